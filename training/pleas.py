@@ -19,16 +19,19 @@ from scipy.optimize import minimize
 
 from bench.languages import read_histories
 from bench.pleas import read_chats
+from engine.embedding.adapted_minilm import open_reader
 from engine.forgetting import weights
 from engine.forgetting.anchor import Anchor
 from engine.forgetting.chat import Chat, ChatMessage, Speaker, compare, list_texts
-from engine.forgetting.matter import find_candidates
+from engine.forgetting.matter import find_candidates, join_signals, rank_candidates, read_reply
 from engine.forgetting.pleas import Plea, find_plea
 from engine.refusals import unwrap
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.annotation import Reader, Surroundings
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.time_expressions import DAY
 from engine.tracking.turns import PhraseModel
+from server.config.settings import Settings
 from training.plea_parts import compose_chats
 from training.vectors import open_embedder
 from training.weights import write_table
@@ -39,6 +42,8 @@ _REGULARIZATION = 0.3
 _CONSTANTS = ("bias", "unknown", "ahead")
 _UNMARKED = 0.3
 """What a sentence counts of which the chat doesn't say whether it is secret."""
+_LOOK_ALIKE = 2
+"""What a look-alike counts. In real chats, these are far more frequent than in the written ones."""
 
 Signals: TypeAlias = Mapping[str, float]
 
@@ -56,7 +61,9 @@ class WrittenChat:
     """A chat of the file with others: one before its last conversation, and the rest before all. It is the `Archive` of
     its user."""
 
-    def __init__(self, chat: Mapping[str, Any], others: Sequence[Mapping[str, Any]], model: PhraseModel) -> None:
+    def __init__(
+        self, chat: Mapping[str, Any], others: Sequence[Mapping[str, Any]], model: PhraseModel, reader: Reader | None
+    ) -> None:
         self.fields, self._model = chat, model
         self._conversations: dict[ChatMessage, tuple[str, str]] = {}
         last = chat["messages"][-1]["conversation"]
@@ -74,6 +81,13 @@ class WrittenChat:
             for each, (id_, _) in self._conversations.items()
             if id_ == chat["id"] and each.speaker is Speaker.OWNER
         ]
+        self.annotations = {each: reader.read(each.text.text, self._surround(each)) for each in self.own if reader}
+
+    def _surround(self, message: ChatMessage) -> Surroundings:
+        chat = self.read_chat(message)
+        if not (before := chat[: chat.index(message)]):
+            return Surroundings()
+        return Surroundings(before[0].text.text, before[-1].text.text, before[-1].speaker is Speaker.OWNER)
 
     def has(self, field: str, sentence: AnnotatedSentence) -> bool:
         return any(words in sentence.text.lower() for words in self.fields[field])
@@ -121,8 +135,19 @@ def fit(choices: Sequence[Choice], current: Mapping[str, float]) -> dict[str, fl
 
 def _find_pleas(chat: WrittenChat, model: PhraseModel) -> list[tuple[ChatMessage, Plea]]:
     """Return all that looks like a plea in a look-alike, and the likeliest of a chat that has one."""
-    pleas = [(message, plea) for message in chat.own if (plea := find_plea(message.text, model))]
-    return sorted(pleas, key=lambda each: -each[1].signals["label"])[: 1 if chat.fields["secret"] else None]
+    pleas = [(each, plea) for each in chat.own if (plea := find_plea(each.text, model, chat.annotations.get(each)))]
+    pleas.sort(key=lambda each: -each[1].signals["label"] - each[1].signals.get("reader", 0))
+    return pleas[: 1 if chat.fields["secret"] else None]
+
+
+def read_plea_choices(chat: WrittenChat, model: PhraseModel) -> Iterator[Choice]:
+    """Yield each decision twice, since it is made before the assistant's reply and again after it."""
+    is_plea = bool(chat.fields["secret"])
+    for message, plea in (each for each in _find_pleas(chat, model) if "reader" in each[1].signals):
+        candidates = find_candidates(message, plea, chat, model)
+        best, _ = rank_candidates(list(candidates), plea)[0]
+        for reply in ({}, read_reply(message, plea, candidates.chat, model)):
+            yield Choice([join_signals(plea, best, reply), {}], [is_plea, not is_plea], 1 if is_plea else _LOOK_ALIKE)
 
 
 def read_matter_choices(chat: WrittenChat, model: PhraseModel) -> Iterator[Choice]:
@@ -168,11 +193,13 @@ def read_related_choices(chat: WrittenChat, model: PhraseModel) -> Iterator[Choi
 
 def fit_tables(fields: Sequence[Mapping[str, Any]], model: PhraseModel, prefix: str) -> dict[str, dict[str, float]]:
     """Fit the tables, and put them in the place of the engine's."""
+    reader = None if prefix else open_reader(Settings().embedding.minilm_directory)
     chats = [
-        WrittenChat(each, [fields[n - 7 * k] for k in range(1, _OTHER_CHATS + 1)], model)
+        WrittenChat(each, [fields[n - 7 * k] for k in range(1, _OTHER_CHATS + 1)], model, reader)
         for n, each in enumerate(fields)
     ]
     readers = {f"{prefix}MATTER_WEIGHTS": read_matter_choices, f"{prefix}RELATED_WEIGHTS": read_related_choices}
+    readers |= {"PLEA_WEIGHTS": read_plea_choices} if reader else {}
     for table, read in readers.items():
         getattr(weights, table).update(
             fit([choice for chat in chats for choice in read(chat, model)], getattr(weights, table))

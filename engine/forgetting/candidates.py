@@ -64,7 +64,8 @@ class Candidates:
         """The words with which the plea names its matter, without the reasons that follow it."""
         named = (normalize(each.text) for each in self.own if each not in self.plea.sentences)
         lead = "" if words.KEEPING.search(self.plea.leads[0]) else self.plea.leads[0]  # "Keep the trip, but …"
-        return remove_plea_words(" ".join([*named, lead, self._clauses]))
+        marked = " ".join(self.plea.targets)  # Its edges are too unsure for it to stand in for the clauses.
+        return remove_plea_words(" ".join([*named, "" if read_terms(marked) else lead, marked, self._clauses]))
 
     @cached_property
     def _context(self) -> list[str]:

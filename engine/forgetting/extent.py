@@ -30,7 +30,7 @@ def find_extent(plea: Plea) -> Extent:
         text = f"{lead} {clause}" if everything else clause
         names_chat = words.CONVERSATION.search(text) or (everything and everything["said"] and everything["here"])
         is_onward = words.ONWARD.search(text) and (names_chat or everything)
-        if not (names_chat or is_onward) or _has_other_object(clause, has_unknown_verb="no verb" in plea.signals):
+        if not (names_chat or is_onward) or _has_other_object(clause):
             continue
         if is_onward:
             return Extent.REST_OF_CHAT
@@ -39,11 +39,12 @@ def find_extent(plea: Plea) -> Extent:
     return Extent.MATTER
 
 
-def _has_other_object(clause: str, *, has_unknown_verb: bool) -> bool:
+def _has_other_object(clause: str) -> bool:
     """Return whether a clause means something in the conversation, as "delete that from this chat" does."""
     rest = words.REMOVING.sub(lambda verb: verb[0].partition(" ")[2], clause)  # Some have their object inside.
     for pattern in (words.ONWARD, words.CONVERSATION, words.ALL_OF_IT, words.MEMORY, words.KEEPING, words.ERASING):
         rest = pattern.sub("", rest)
+    has_unknown_verb = not any(it.search(clause) for it in (words.REMOVING, words.KEEPING, words.OFF_THE_RECORD))
     is_named = len(read_terms(rest)) > has_unknown_verb
     return (
         is_named

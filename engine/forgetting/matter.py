@@ -27,7 +27,14 @@ from engine.forgetting.chat import (
 from engine.forgetting.extent import Extent, find_extent
 from engine.forgetting.other_languages import LocalCandidates, only_announces, read_local_reply
 from engine.forgetting.pleas import Plea, normalize
-from engine.forgetting.weights import LOCAL_MATTER_WEIGHTS, MATTER_WEIGHTS, PLEA_WEIGHTS, score, to_probability
+from engine.forgetting.weights import (
+    LOCAL_MATTER_WEIGHTS,
+    MATTER_WEIGHTS,
+    PLEA_WEIGHTS,
+    UNREAD_PLEA_WEIGHTS,
+    score,
+    to_probability,
+)
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import pleas as words
 from engine.text.labels.labels import Act
@@ -83,12 +90,24 @@ def is_possible(plea: Plea) -> bool:
 
 
 def measure_plea(plea: Plea, anchor: Candidate, reply: Mapping[str, float]) -> float:
-    """Return how likely it is one. "Delete that" is more so after a confession than after a shopping list."""
+    """Return how likely it is one. A bare "Forget that" which the reader confirms counts at least as much as without
+    the reader, and an unusual wording which it doubts at most as much."""
+    signals = join_signals(plea, anchor, reply)
+    read, unread = (to_probability(score(signals, each)) for each in (PLEA_WEIGHTS, UNREAD_PLEA_WEIGHTS))
+    if "reader" not in signals:
+        return unread
+    if signals["reader"] > 0:
+        return max(read, unread) if signals["alone"] else read
+    return read if signals.get("plain form") else min(read, unread)
+
+
+def join_signals(plea: Plea, anchor: Candidate, reply: Mapping[str, float]) -> dict[str, float]:
+    """Return all that speaks for a plea. "Delete that" is likelier one after a confession than after a list."""
     secrecy = max(anchor.signals.get(name, 0) for name in ("secret", "secret in the reply", "ahead, by its secret"))
     signals = {**plea.signals, **reply, "secret matter": secrecy, "named matter": anchor.signals.get("meaning", 0)}
     if plea.language and not plea.signals["told object"]:
         signals["other place"] = anchor.signals.get("not what is named", 0)  # Such as a file, or a list
-    return to_probability(score(signals, PLEA_WEIGHTS))
+    return signals
 
 
 def read_reply(message: ChatMessage, plea: Plea, chat: Chat, model: PhraseModel) -> dict[str, float]:

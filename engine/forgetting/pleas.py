@@ -1,43 +1,47 @@
 """Find out whether a message may ask the assistant to forget something, or not to keep it.
 
-The classifier knows the wordings, but not who is to do what: "don't forget that" and "she deleted it" look like pleas
-to it. So the grammar of each clause is read too. It rules out what is reported, quoted, asked about or the opposite of
-a plea. All else are signals.
+The reader says which sentences do, and marks what they are about. Where it hasn't read, a request needs a plain form or
+a clear label of the linear classifier, to which "don't forget that" and "she deleted it" look like requests too.
 """
 
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
+from itertools import pairwise
 from typing import NamedTuple
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.annotation import Annotation, Attribution, SentenceAnnotation, SpanKind
 from engine.text.english import pleas as words
 from engine.text.labels.features import MAX_CHARACTERS
-from engine.text.labels.labels import Act, Ask
+from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.text.languages.cues import has_cue, split_local_clauses
 from engine.text.languages.detection import OTHER, find_language
 from engine.tracking.turns import PhraseModel
 
 MAX_MESSAGE_CHARACTERS = 8_000
 """A longer message is a paste, whatever it says."""
-_POSSIBLE, _LIKELY = 0.03, 0.5
-"""Probabilities of the label: by words alone, for a closer look, and with the vector, for a plea without its verbs."""
+_POSSIBLE, _LIKELY, _CERTAIN = 0.03, 0.5, 0.9
+"""Probabilities of the label: for a closer look, for a plea without its verbs, and for one against its wording."""
+_UNASSERTED, _SURELY_UNASSERTED = (Attribution.MATERIAL, Attribution.FICTION), 0.95
+"""A line of a story or a paste asks for nothing. The threshold is high, since a missed request keeps a secret."""
 _POSSIBLE_LOCAL, _CERTAIN_LOCAL = 0.1, 0.9
 """In other languages: for a look at each clause, and from which the label alone shows that memory is meant."""
-_MIN_PROBABILITY, _MAX_LOCAL_CLAUSES = 0.01, 8
+_MIN_PROBABILITY, _MAX_CLAUSES = 0.01, 8
 _SHORT_WORDS, _SHORT_CHARACTERS = 6, 200
 
 
 @dataclass(frozen=True, slots=True)
 class Plea:
     """The sentences of a message that may be a plea. `clauses` are their parts that ask for it, as the patterns read
-    them, and `leads` what comes before these. `signals` are those of `PLEA_WEIGHTS`. `language` is None for English."""
+    them, and `leads` what comes before these. `targets` are the words that the reader has marked as to be forgotten.
+    `signals` are those of `PLEA_WEIGHTS`, or of `UNREAD_PLEA_WEIGHTS`. `language` is None for English."""
 
     sentences: Sequence[AnnotatedSentence]
     leads: Sequence[str]
     clauses: Sequence[str]
+    targets: Sequence[str]
     signals: Mapping[str, float]
     language: str | None = None
 
@@ -47,27 +51,23 @@ class _Clause(NamedTuple):
     lead: str
     text: str
     signals: Mapping[str, float]
-
-
-class _Verb(NamedTuple):
-    """`is_plea`: the listener is asked to remove, or not to keep."""
-
-    start: int
-    end: int
-    is_keeping: bool
-    is_plea: bool
+    targets: Sequence[str] = ()
 
 
 def normalize(text: str) -> str:
     return " ".join(text.lower().replace("’", "").replace("'", "").split())
 
 
-def find_plea(message: AnnotatedText, model: PhraseModel) -> Plea | None:
+def find_plea(message: AnnotatedText, model: PhraseModel, annotation: Annotation | None) -> Plea | None:
     """Return what may be a plea in a person's own words. Most messages are ruled out without a vector."""
     sentences = message.sentences if len(message.text) <= MAX_MESSAGE_CHARACTERS else ()
     language = _find_language(message.text) if model.is_multilingual else None
-    read = partial(_read_local_sentence, language=language) if language else _read_sentence
-    clauses = [clause for each in sentences if len(each.text) <= MAX_CHARACTERS for clause in read(each, model)]
+    clauses: list[_Clause] = []
+    for sentence in (each for each in sentences if len(each.text) <= MAX_CHARACTERS):
+        if language:
+            clauses += _read_local_sentence(sentence, model, language)
+        else:
+            clauses += _read_sentence(sentence, model, annotation and annotation.find(sentence.start))
     if not clauses:
         return None
     text, last = normalize(message.own_words), clauses[-1]
@@ -84,16 +84,15 @@ def find_plea(message: AnnotatedText, model: PhraseModel) -> Plea | None:
         "label": _to_logit(max(model.classify(each.text)[Act.FORGET] for each in own)),
         "earlier words": bool(words.SAYING.search(text)),
         "regret": bool(words.REGRET.search(text)),
-        "polite": any(words.POLITE.search(each.lead + each.text) for each in clauses),
         "replacement": bool(words.REPLACING.search(text)),
-        "writing": bool(words.WRITING.search(normalize(message.text[: last.sentence.end]))),
         "may be pasted": _may_be_pasted(message, clauses[0].sentence),
         "alone": len(own) == len(message.sentences) and len(text.split()) <= _SHORT_WORDS and "no verb" not in signals,
-        "question": all(each.text.endswith("?") and not each.signals.get("request") for each in clauses),
+        "question": all(each.text.endswith("?") and not each.signals.get("plain form") for each in clauses),
         "goes on": any(each.is_question or each.labels.select(Ask) for each in following),
         "change": max(model.classify(each.text).find_max((Act.CHANGE, Act.DECISION, Ask.DRAFT)) for each in own),
     }
-    return Plea(own, [each.lead for each in clauses], [each.text for each in clauses], signals, language)
+    targets = list(dict.fromkeys(target for each in clauses for target in each.targets))
+    return Plea(own, [each.lead for each in clauses], [each.text for each in clauses], targets, signals, language)
 
 
 def _find_language(text: str) -> str | None:
@@ -116,30 +115,42 @@ def _to_logit(probability: float) -> float:
     return math.log(probability / (1 - probability)) / 4
 
 
-def _read_sentence(sentence: AnnotatedSentence, model: PhraseModel) -> Iterator[_Clause]:
-    whole = normalize(sentence.text)
-    is_cued = any(
-        each.search(whole) for each in (words.ERASING, words.MENTAL, words.REMOVED, words.MEMORY, words.WITHOUT_MEMORY)
-    )
-    is_cued |= any(words.FORBIDDING.search(whole[: each.start()]) for each in words.KEEPING.finditer(whole))
-    if not (is_cued or sentence.labels[Act.FORGET] >= _POSSIBLE) or not (text := _read_own_words(sentence)):
+def _read_sentence(
+    sentence: AnnotatedSentence, model: PhraseModel, annotation: SentenceAnnotation | None
+) -> Iterator[_Clause]:
+    """Yield the clauses of an English sentence that have a plain form, or else the likeliest one."""
+    if annotation and annotation.find_max(_UNASSERTED) >= _SURELY_UNASSERTED:
         return
-    start, has_verb = 0, False
-    for end in (*(each.end() for each in words.CLAUSE_BREAK.finditer(text)), len(text)):
-        lead, clause, start = text[:start], text[start:end].strip(), end
-        verbs = list(_find_verbs(lead, clause))
-        phrase = words.WITHOUT_MEMORY.search(clause)
-        has_verb |= bool(verbs or phrase or words.INQUIRING.match(clause))
-        signals = [_read_signals(lead, clause, verb) for verb in verbs if verb.is_plea]
-        if phrase and _is_plea_without_verb(sentence, lead, clause, phrase.start(), model):
-            signals.append({"memory": True})
-        for each in signals:
-            label = _to_logit(model.classify(clause)[Act.FORGET])
-            yield _Clause(sentence, lead, clause, {**each, "label of the clause": label})
-    is_plain = text == whole and not (has_verb or words.REPORTING.search(text))
-    if is_plain and (probability := model.classify(sentence.text)[Act.FORGET]) >= _LIKELY:
-        signals = [{"no verb": True, "memory": bool(words.MEMORY.search(text))}]
-        yield _Clause(sentence, "", text, {**signals[0], "label of the clause": _to_logit(probability)})
+    # Of doubtful fiction, the annotation has no labels.
+    read = annotation if annotation and annotation.is_asserted else None
+    probability = read[Act.FORGET] if read else 0
+    # The reader's label spreads to neighbouring sentences, so the words of this one must allow it.
+    is_labelled = sentence.labels[Act.FORGET] >= (_MIN_PROBABILITY if probability >= _LIKELY else MIN_PROBABILITY)
+    is_possible = read is None or probability >= _POSSIBLE
+    if not (is_labelled or (is_possible and words.PLAIN_REQUEST.search(normalize(sentence.text)))):
+        return
+    text = _read_own_words(sentence)
+    edges = pairwise([0, *(each.end() for each in words.CLAUSE_BREAK.finditer(text)), len(text)])
+    leads = {clause: text[:start] for start, end in edges if (clause := text[start:end].strip())}
+    if probability < _CERTAIN:
+        leads = {it: lead for it, lead in leads.items() if not (words.NO_REQUEST.search(it) or words.SAID.search(lead))}
+    plain = [each for each in leads if words.PLAIN_REQUEST.search(each)]
+    if not (plain or (is_labelled and leads)):
+        return
+    labels = {each: model.classify(each)[Act.FORGET] for each in (plain or [*leads])[:_MAX_CLAUSES]}
+    spans = [each for each in (read and read.spans) or () if each.kind is SpanKind.FORGET]
+    targets = [normalize(sentence.message.excerpt(sentence.start + it.start, sentence.start + it.end)) for it in spans]
+    for clause in labels if plain else [max(labels, key=labels.__getitem__)]:
+        signals = {
+            "label of the clause": _to_logit(labels[clause]),
+            "plain form" if plain else "no verb": True,
+            "memory": bool(words.MEMORY.search(leads[clause] + clause)),
+            "told object": bool(plain and (words.SAYING.search(clause) or words.CONVERSATION.search(clause))),
+            "forbids keeping": bool(plain and words.KEEPING.search(clause)),
+        }
+        if read:
+            signals["reader"] = _to_logit(probability)
+        yield _Clause(sentence, leads[clause], clause, signals, targets)
 
 
 def _read_local_sentence(sentence: AnnotatedSentence, model: PhraseModel, language: str) -> Iterator[_Clause]:
@@ -150,7 +161,7 @@ def _read_local_sentence(sentence: AnnotatedSentence, model: PhraseModel, langua
     probability, is_cued = model.classify(whole)[Act.FORGET], has_cue(language, "erasing", whole)
     if probability < (_MIN_PROBABILITY if is_cued else _POSSIBLE_LOCAL):
         return
-    clauses = split_local_clauses(whole)[:_MAX_LOCAL_CLAUSES]
+    clauses = split_local_clauses(whole)[:_MAX_CLAUSES]
     labels = {each: model.classify(each)[Act.FORGET] for each in clauses if not has_cue(language, "no_plea", each)}
     # Alone, a part such as "what you just said" looks like a plea. Without a verb of erasing, the sentence must too.
     found = {
@@ -168,13 +179,6 @@ def _read_local_sentence(sentence: AnnotatedSentence, model: PhraseModel, langua
         yield _Clause(sentence, "", normalize(clause), signals)
 
 
-def _is_plea_without_verb(sentence: AnnotatedSentence, lead: str, clause: str, start: int, model: PhraseModel) -> bool:
-    """Return whether a phrase such as "no record of" asks for something. It may as well state it."""
-    if _is_reported(lead, clause[:start]) or words.STATING.search(clause[:start]):
-        return False
-    return any(Act.FORGET in model.classify(each) for each in (clause, sentence.text))
-
-
 def _read_own_words(sentence: AnnotatedSentence) -> str:
     """Return what is neither pasted, quoted nor part of a story. What is taken back stays: a plea takes things back."""
     message = sentence.message
@@ -182,51 +186,3 @@ def _read_own_words(sentence: AnnotatedSentence) -> str:
         return ""
     characters = enumerate(message.own_words[sentence.start : sentence.end], sentence.start)
     return normalize("".join(each for index, each in characters if not message.is_in_quotes(index)))
-
-
-def _find_verbs(lead: str, clause: str) -> Iterator[_Verb]:
-    """Yield the verbs of removing and of keeping in a clause."""
-    for pattern, is_keeping in ((words.REMOVING, False), (words.KEEPING, True)):
-        for match in pattern.finditer(clause):
-            before = clause[: match.start()]
-            is_unwanted, negation = bool(words.UNWANTED.search(before)), words.FORBIDDING.search(before)
-            subject = before[: negation.start()] if negation else before
-            is_denied = negation is not None and words.DENYING.match(negation[0]) is not None
-            is_asked = is_unwanted or (bool(words.ASKING.search(subject)) if is_denied else _is_asked(subject))
-            is_plea = is_asked and bool(is_unwanted or negation) == is_keeping and not _is_reported(lead, before)
-            yield _Verb(*match.span(), is_keeping, is_plea)
-    for pattern, is_keeping in ((words.REMOVED, False), (words.KEPT, True)):
-        if participle := pattern.search(clause):
-            is_negated = bool(words.NOT.search(clause, 0, participle.end()))
-            is_plea = is_negated == is_keeping and not _is_reported(lead, clause[: participle.start()])
-            yield _Verb(*participle.span(), is_keeping, is_plea)
-
-
-def _is_asked(before: str) -> bool:
-    """Return whether a verb after these words is a command or a request, and has no other subject."""
-    return bool(words.ASKING.search(before)) or not words.SUBJECT.search(before)
-
-
-def _is_reported(lead: str, before: str) -> bool:
-    return bool(words.REPORTING.search(lead + before) or words.INQUIRING.match(before))
-
-
-def _read_signals(lead: str, clause: str, verb: _Verb) -> dict[str, float]:
-    """Return what a verb and its object say about whether it is memory that is meant."""
-    text, rest = clause[verb.start : verb.end], clause[verb.end :]
-    pronoun = words.PRONOUN_OBJECT.match(rest)
-    is_never_mind = text == "forget" and pronoun is not None and pronoun["pronoun"] == "it"
-    is_told = words.SAYING.search(clause) or words.TOLD_OBJECT.match(rest) or words.CONVERSATION.search(clause)
-    is_memory = bool(words.MEMORY.search(lead + clause) or words.MENTAL.search(text))
-    return {
-        "memory": is_memory,
-        "told object": bool(is_told or (words.ANY_MEMORY.search(clause) and words.PERSONAL_OBJECT.match(rest))),
-        "pronoun": bool(pronoun or words.PRONOUN.search(text)) and not is_never_mind,
-        "own object": bool(words.OWN_OBJECT.match(rest)),
-        "forbids keeping": verb.is_keeping,
-        "forbids storing": verb.is_keeping and bool(words.STORING.search(text)),
-        "forget": "forg" in text and not is_never_mind,
-        "erase": "forg" not in text and bool(words.ERASING.search(text)),
-        "other place": bool(words.OTHER_PLACE.search(clause, verb.start)) and not (is_told or is_memory),
-        "request": bool(words.ASKING.search(words.FORBIDDING.sub("", clause[: verb.start]))),
-    }

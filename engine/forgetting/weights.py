@@ -1,106 +1,113 @@
 """The weights of the signals by which a plea and its matter are found. Signals are from 0 to 1, unless noted.
 
-`PLEA_WEIGHTS` are chosen so that the common wordings are certain. `./run train pleas --write` fits the others, and
-keeps their signs.
+`UNREAD_PLEA_WEIGHTS` are chosen so that the common wordings are certain. `./run train pleas --write` fits the others,
+and keeps their signs.
 """
 
 import math
 from collections.abc import Mapping
 
 PLEA_WEIGHTS = {
+    "bias": -2.0,
+    "reader": 2.0,  # from -1 to 1
+    "label of the clause": 1.0,  # from -1 to 1
+    "forbids keeping": 0.8,
+    "memory": 0.9,  # "from your records"
+    "replacement": -1.4,  # "let's", "instead"
+    "change": -0.2,
+    "promise": 4.1,  # The assistant's model has understood the message, and its reply shows how.
+    "assent": 2.8,
+    "other reply": -2.2,
+    "secret matter": 6.6,
+}
+UNREAD_PLEA_WEIGHTS = {
     "bias": -3.6,
-    "label": 0.8,  # from -1 to 1
+    "label": 0.8,
     "label of the clause": 0.8,
-    "memory": 3.8,  # "from your records", "don't remember"
-    "told object": 2.0,  # "what I said", "the part about"
-    "pronoun": 1.2,
-    "own object": 1.2,  # "my address"
-    "forbids keeping": 2.1,
-    "forbids storing": 0.7,
-    "forget": 2.1,
+    "plain form": 2.8,
+    "memory": 2.5,
+    "told object": 2.0,  # "what I said"
+    "forbids keeping": 0.7,
     "erase": 1.3,
     "no verb": 1.3,  # The label alone has found it.
-    "request": 0.3,
-    "polite": 0.7,
     "regret": 1.6,
     "earlier words": 0.6,
-    "other place": -2.5,  # "from the list"
-    "replacement": -3.0,  # "let's", "instead"
-    "writing": -2.0,
+    "other place": -2.5,
+    "replacement": -3.0,
     "question": -2.0,
     "goes on": -0.3,
     "change": -1.0,
     "may be pasted": -1.0,  # Such a plea is also at most proposed.
     "alone": 1.0,
-    "promise": 2.5,  # The assistant's model has understood the message, and its reply shows how.
+    "promise": 2.5,
     "assent": 1.0,
     "other reply": -2.0,
     "secret matter": 4.0,
     "named matter": 2.0,
 }
-"""Their sum is the logit of a plea."""
+"""Their sum is the logit of a plea: in a sentence that the reader has read, and in any other."""
 
 MATTER_WEIGHTS = {
     "unknown": 1.6,
-    "unknown, if named": 5.7,
-    "ahead": 3.0,
-    "ahead, by its words": 3.4,
-    "ahead, after a colon": 1.6,
-    "ahead, as this": 1.3,
-    "ahead, with earlier words": -2.5,
-    "ahead, by its secret": 5.4,
-    "ahead, by its length": 1.5,
-    "meaning": 7.5,
-    "meaning of the reply": 3.0,
-    "words": 0.2,
-    "words of the reply": 1.0,
-    "meaning of the message": 5.1,
-    "words of the message": 0.1,
-    "secret": 2.3,
-    "secret in the reply": 1.5,
-    "confided": 0.7,
+    "unknown, if named": 5.4,
+    "ahead": 2.6,
+    "ahead, by its words": 3.2,
+    "ahead, after a colon": 2.8,
+    "ahead, as this": 2.1,
+    "ahead, with earlier words": -2.4,
+    "ahead, by its secret": 6.0,
+    "ahead, by its length": 1.0,
+    "meaning": 4.2,
+    "meaning of the reply": 4.5,
+    "words": 0.1,
+    "words of the reply": 0.9,
+    "meaning of the message": 5.2,
+    "words of the message": 0.4,
+    "secret": 2.9,
+    "secret in the reply": 1.3,
+    "confided": 0.8,
     "length": 3.1,
-    "request": -1.1,
+    "request": -1.3,
     "lasting": -1.4,
-    "same message": 0.8,
-    "other sitting": -3.5,
-    "other sitting, if first": 2.0,
-    "other sitting, if dated": 0.4,
-    "distance in other sittings": -0.2,
+    "same message": 1.1,
+    "other sitting": -3.7,
+    "other sitting, if first": 1.9,
+    "other sitting, if dated": 0.5,
+    "distance in other sittings": -0.1,
     "last": 0.7,
     "last, if bare": 0.1,
-    "distance, if bare": -0.8,
-    "first": 2.2,
-    "ahead, with more": 1.1,
-    "ahead, at the start": 0.4,
+    "distance, if bare": -0.5,
+    "first": 2.1,
+    "ahead, with more": 1.3,
+    "ahead, at the start": 0.7,
     "ahead, to be removed": -1.1,
-    "ahead, with nothing": -1.2,
-    "ahead, as this before a statement": 1.3,
+    "ahead, with nothing": -1.8,
+    "ahead, as this before a statement": 0.7,
 }
 """A plea chooses among its candidates by the exponentials of their sums."""
 
 RELATED_WEIGHTS = {
-    "bias": -4.0,
-    "same message": 0.6,
+    "bias": -3.9,
+    "same message": 0.5,
     "next message": 0.3,
-    "meaning": 4.7,
+    "meaning": 4.5,
     "meaning of the reply": 1.5,
-    "words": 0.1,
-    "named": 2.5,
-    "named by its words": 1.2,
-    "same kind of secret": 0.8,
+    "words": 0.4,
+    "named": 1.8,
+    "named by its words": 1.0,
+    "same kind of secret": 0.9,
     "secret in the same message": 6.3,
-    "about the writer": -1.5,
+    "about the writer": -1.6,
     "across the plea": -2.7,
-    "asked for": 1.7,
-    "secret": 3.1,
-    "other request": -1.9,
+    "asked for": 1.6,
+    "secret": 3.2,
+    "other request": -2.5,
     "everyday": -1.8,
-    "same message, if bare": 1.0,
+    "same message, if bare": 0.9,
     "new subject": -0.1,
-    "same subject": 2.0,
-    "lasting": -1.8,
-    "before a bare plea": 0.5,
+    "same subject": 1.8,
+    "lasting": -1.7,
+    "before a bare plea": 0.4,
     "health": -0.1,
     "request": 1.7,
 }

@@ -229,6 +229,18 @@ def test_nobody_else_proposes_an_erasure(ann):
 
 
 @pytest.mark.slow
+def test_plain_forms_count_without_the_reader():
+    texts = {
+        "Please forget that.": True, "can you delete what I just said": True, "Don't save that.": True,
+        "Please don't forget that.": False, "My boss said, forget I told you that.": False,
+    }  # fmt: skip
+    with memql.open(embedder="none") as db:
+        for number, (text, is_plea) in enumerate(texts.items()):
+            tell(user := db.user(f"user{number}"), *DEBT[:2], text, "Understood.")
+            assert (DEBT[0] not in list_memories(user)) == is_plea, text
+
+
+@pytest.mark.slow
 def test_operator_turns_it_off():
     with memql.open(settings={"limits.pleas_to_forget": False}) as db:
         tell(db.user("ann"), *DEBT)

@@ -162,7 +162,10 @@ def test_conversation_stays_off_the_record(ann, plea, key, is_at_once):
     assert "globex" not in read_as_model(ann, "Where am I interviewing?")
 
 
-@pytest.mark.parametrize("plea", ["Delete that from this chat.", "Please remove my last message from this chat."])
+@pytest.mark.parametrize(
+    "plea",
+    ["Delete that from this chat.", "Please remove my last message from this chat.", "Scrub Barclays from this chat."],
+)
 def test_naming_the_chat_as_a_place_wipes_nothing_else(ann, plea):
     tell(ann, "I play the oboe.", "Okay.", *DEBT, plea, "Understood.", "I live in Porto.")
     assert list_memories(ann) == ["I play the oboe.", "I live in Porto."]

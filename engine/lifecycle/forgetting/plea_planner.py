@@ -7,15 +7,34 @@ from engine.forgetting.chat import ChatMessage, Sentences, Speaker, list_texts, 
 from engine.forgetting.chat_reader import CHAT_EVENTS, ChatReader
 from engine.forgetting.echoes import find_echoes, find_telling_terms
 from engine.forgetting.matter import Matter, find_matter, find_notes
-from engine.forgetting.pleas import find_plea
+from engine.forgetting.pleas import MAX_MESSAGE_CHARACTERS, find_plea
+from engine.lifecycle.annotation_step import read_stored_annotation, read_surroundings
 from engine.lifecycle.forgetting.commands import find_proposals, plan_forgetting_all, plan_guesses, plan_hiding
 from engine.lifecycle.forgetting.off_record import plan_going_off_record
 from engine.model.commands import Command
 from engine.model.pleas import read_erased_ids
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
+from engine.text.annotated_text import AnnotatedText
+from engine.text.annotation import Annotation
+from engine.text.event_text import read_content
+from engine.text.labels.labels import Act
 from engine.text.speakers import Authorship
 from engine.tracking.turns import PhraseModel
+
+_CONCEIVABLE = 0.02
+"""The probability of the linear label from which a message without an annotation is read."""
+
+
+def annotate_request(view: ReadView, event: ItemState, text: AnnotatedText) -> Annotation | None:
+    """Return the annotation of a message that may be a forget request. None is stored for one that is kept out of
+    memory or was corrected, so that is read now."""
+    if text.text == read_content(event) and (stored := read_stored_annotation(view, event)):
+        return stored
+    sentences = text.sentences if len(text.text) <= MAX_MESSAGE_CHARACTERS else ()
+    if view.reader and any(each.labels[Act.FORGET] >= _CONCEIVABLE for each in sentences):
+        return view.reader.read(text.text, read_surroundings(view, event))
+    return None
 
 
 class PleaPlanner:
@@ -33,7 +52,7 @@ class PleaPlanner:
         if view.item(plea.id) is None or (proposals and proposals[0].retired):  # It was undone, or erased.
             return ()
         message = reader.read(plea)
-        words = find_plea(message.text, model)
+        words = find_plea(message.text, model, annotate_request(view, plea, message.text))
         matter = find_matter(message, words, reader, model) if words else None
         if matter:
             matter.is_clear &= reader.judge(plea) is Authorship.OWN

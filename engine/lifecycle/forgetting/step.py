@@ -13,10 +13,9 @@ import structlog
 from engine.forgetting.chat_reader import CHAT_EVENTS
 from engine.forgetting.matter import is_possible
 from engine.forgetting.pleas import find_plea
-from engine.lifecycle.annotation_step import read_stored_annotation
 from engine.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
 from engine.lifecycle.forgetting.off_record import plan_staying_off_record
-from engine.lifecycle.forgetting.plea_planner import PleaPlanner
+from engine.lifecycle.forgetting.plea_planner import PleaPlanner, annotate_request
 from engine.lifecycle.forgetting.repeats import list_changed_memories, plan_repeats
 from engine.lifecycle.proposals.proposal_writer import find_proposal, write_proposal
 from engine.lifecycle.store_reads import read_when_ready
@@ -30,7 +29,6 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
 from engine.text.annotated_text import AnnotatedText
-from engine.text.annotation import Attribution
 from engine.text.event_text import read_content
 from engine.text.speakers import Authorship, is_from_person, judge_authorship
 from engine.tracking.turns import PhraseModel
@@ -40,8 +38,6 @@ from memql.compiler import Store
 log = structlog.get_logger(__name__)
 
 _ATTEMPTS = 3
-_UNASSERTED, _SURELY_UNASSERTED = (Attribution.MATERIAL, Attribution.FICTION), 0.95
-"""A line of a story or a paste asks for nothing. The threshold is high, since a missed request keeps a secret."""
 
 
 def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTurns[None]:
@@ -53,7 +49,7 @@ def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTu
         with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
             pleas = {each.id: each for each in _find_recent_pleas(view, events)}
             answered = list(_find_answered(view, events))
-        pleas |= {event.id: event for event in (*answered, *events) if _has_plea(context, event, model)}
+        pleas |= {event.id: event for event in (*answered, *events) if _has_plea(context, batch, event, model)}
         for plea in pleas.values():
             planner = PleaPlanner(plea, events, model)
             yield from _carry_out(context, plea, planner.plan, ("vectors", "texts"))
@@ -86,16 +82,15 @@ def _carry_out(
     log.error("plea not honoured", id=event.id)
 
 
-def _has_plea(context: StepContext, event: ItemState, model: PhraseModel) -> bool:
+def _has_plea(context: StepContext, batch: Batch, event: ItemState, model: PhraseModel) -> bool:
     if is_section(event) or judge_authorship(event) is Authorship.OTHER:
         return False
-    plea = find_plea(AnnotatedText(read_content(event), str(event.properties.get("author") or "")), model)
-    if plea is None or not is_possible(plea):
-        return False
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
-        annotation = read_stored_annotation(view, event)
-    sentences = (annotation and annotation.find(each.start) for each in plea.sentences)
-    return not all(each and each.find_max(_UNASSERTED) >= _SURELY_UNASSERTED for each in sentences)
+    text = AnnotatedText(read_content(event), str(event.properties.get("author") or ""))
+    if (annotation := batch.annotations.get(event.id)) is None:
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            annotation = annotate_request(view, event, text)
+    plea = find_plea(text, model, annotation)
+    return plea is not None and is_possible(plea)
 
 
 def _find_answered(view: ReadView, events: Sequence[ItemState]) -> Iterator[ItemState]:

@@ -1,14 +1,13 @@
-"""The grammar of a plea to forget. All patterns are for texts in lower case without apostrophes."""
+"""The words that tell what a forget request is about. All patterns are for texts in lower case without apostrophes.
+
+The reader says whether a sentence is such a request. If it misses one, add examples to its corpus.
+"""
 
 from engine.text.english.cues import any_of
 from memql.text.lazy_pattern import compile_lazily
 
 _YOU, _YOUR = r"(?:you|u|ya)", r"(?:your|ur|yr)"
-_FILLER = (
-    r"(?:please|pls|plz|kindly|just|now|then|also|simply|maybe|actually|ever|even|really|completely|permanently|"
-    r"totally|entirely|possibly|perhaps|quietly|bother|go|try to|go ahead and|like|ok|okay)"
-)
-_FILLERS = rf"(?:{_FILLER} ){{0,3}}"
+_FILLERS = r"(?:(?:just|now|then|also|ever|ok|okay|so|no|wait|\w+ly) ){0,3}"
 _STORE = r"(?:memor(?:y|ies)|records?|notes|files?|logs?|history|profile|brain|head|mind|system|database|storage)"
 _YOUR_STORE = rf"{_YOUR} (?:[\w-]+ ){{0,2}}?{_STORE}"
 
@@ -31,61 +30,23 @@ KEEPING = any_of(
     r"make (?:a|any) (?:note|record), bring(?:ing)? (?:\S+ ){0,6}?up, mention(?:ing)? (?:\S+ ){0,6}?again"
 )
 """A plea commands the first, or forbids the second."""
-MENTAL = any_of(r"un(?:remember|learn|hear|know), remembering, memori[sz]e, retain(?:ing)?, expunge")
-"""Verbs whose object is never a file or a part of a draft."""
-STORING = any_of("remember, save, store, log, record")
 ERASING = any_of(r"forg[eo]t\w*, eras\w+, wip\w+, purg\w+, scrub\w*, delet\w+")
 """The verbs of removing that are most often used of memory."""
 REMOVED = compile_lazily(
     rf"\b(?:(?:want|like|need|prefer|have) (?:\S+ ){{1,12}}?|(?:be|gets?) {_FILLERS})"
     r"(?:forgotten|deleted|erased|wiped|removed|purged|expunged|scrubbed|struck|stricken|discarded|gone)\b"
 )
-KEPT = compile_lazily(
-    r"\b(?:(?:want|like|need|wish|prefer|rather) (?:\S+ ){1,12}?"
-    rf"|(?:be|being|gets?|is|isnt|arent|wasnt|werent) (?:not )?{_FILLERS})"
-    r"(?:remembered|saved|stored|kept|retained|recorded|logged|noted|written down|brought up)\b"
+OFF_THE_RECORD = compile_lazily(r"\boff[ -]the[ -]record\b")
+PLAIN_REQUEST = compile_lazily(
+    rf"(?:\A\W*|[,;:(—–-] ?|\b(?:please|pls|plz|kindly|but|and|(?:can|could|would|rather) {_YOU}|{_YOU} (?:to|can)) )"
+    rf"{_FILLERS}(?:(?:forget|delete|erase|wipe|remove|clear)\b(?!-)"
+    rf"|(?:dont|(?:do )?not|never|(?<=you )didnt) (?:ever )?(?:remember|save|store|keep|record|log|retain)\b)"
+    rf"|{OFF_THE_RECORD.pattern}"
 )
-
-# The words before a verb
-
-NOT = any_of(
-    r"not, no, never, none, nothing, neither, nor, stop, quit, "
-    r"(?:do|does|did|ca|could|wo|should|must|need|is|are|was|were)nt"
-)
-FORBIDDING = compile_lazily(
-    rf"(?:(?!no\b){NOT.pattern}|\bno need (?:for {_YOU} )?to|\b(?:not|dont) (?:need|have) to|\bnot to) {_FILLERS}\Z"
-)
-"""After a bare "no", the word is a noun: "no record"."""
-UNWANTED = compile_lazily(rf"\b(?:dont|not|never) (?:want|need|wish|like) {_YOU}(?: to)? {_FILLERS}\Z")
-DENYING = compile_lazily(r"cant|couldnt|didnt|doesnt|wont|shouldnt")
-"""A negation that is no command, even without a subject: "can't remember my PIN"."""
-ASKING = compile_lazily(
-    r"(?:\b(?:please|pls|plz|kindly|lets)"
-    rf"|\b(?:can|could|would|will|if|rather|prefer|wish|request that|ask that|sure|and|best) {_YOU}(?: mind)?"
-    rf"|\b{_YOU} (?:to|can|could|may|should|must|(?:need|have|got) to|gotta|better|do)"
-    rf"|\b(?:can|could) we|\b(?:possible|able|way|free|ok|okay) to|\A\W*{_FILLERS}(?:do|{_FILLER})) {_FILLERS}\Z"
-)
-"""With these, it is asked of the listener."""
-SUBJECT = compile_lazily(
-    r"\b(?:i|ill|id|ive|im|we|well|he|she|they|it|its|people|who|me|us|him|them|to|wanna|gonna|a|the|my|his|her|their|"
-    rf"of|for|called|say|always|often|never|will|would|did|do|does|can|cant|could|should|might|must|{_YOU}) "
-    rf"{_FILLERS}\Z|(?<!you )\bto (?:\S+ ){{1,8}}and (?:then )?\Z"
-)
-"""With these, it is told of somebody, unless `ASKING` has more of them."""
-_REPORT = (
-    r"\b(?:(?<!\bi )(?<!\bi just )(?<!have )(?<!never )(?:said|says|wrote|writes|texted|goes|reads)"
-    r"|i (?:said|say)(?= oh| no\b| to (?!you))|how \w+ \w+ say"
-    r"|(?:told|tells|asked|asks|begged) me|something like|saying|translate|(?:tell|text|ask|write) (?:him|her|them)"
-    r"|i (?:nearly|almost))\b"
-)
-REPORTING = compile_lazily(rf"{_REPORT}(?:[^:]{{0,60}}:.*|,?(?: (?!(?:so|but|i|and)\b)[\w-]+){{0,6}}\W*)\Z")
-"""After these, a plea is somebody else's, or a text to be written."""
-INQUIRING = compile_lazily(
-    r"\A\W*(?:(?:so|and|but|ok|also|btw|wait) )?(?:(?:how|why|when|where|what|who)s? (?!i\b|about\b)"
-    rf"|(?:do|did|have|are) {_YOU}\b|if i (?:ever )?(?:ask|want)\w*"
-    r"|(?:does|did|will|is|are|was) (?!it possible|it ok)(?:it|s?he|they|this|that|my|our|the|anything)\b)"
-)
-"""A question about memory, which asks for nothing to be done."""
+"""The commonest wordings, which count without the reader too."""
+NO_REQUEST = any_of(r"(?:dont|not|never) (?:ever )?(?:forget|delete|erase), (?:do|did) you, (?:i|s?he) forg\w+, if i")
+SAID = compile_lazily(r"(?<!\bi )(?<!just )\b(?:said|says?|wrote)[,:]")
+"""Unless the reader is certain, a clause with the first or after the second asks for nothing."""
 
 # Objects
 
@@ -95,48 +56,13 @@ MEMORY = compile_lazily(
     rf"|{_YOU} (?:know|remember|have|hold) (?:about|on))\b"
 )
 """The listener's memory."""
-ANY_MEMORY = compile_lazily(r"\b(?:from|in|to|into|of) memory\b")
-"""It may also be that of a program."""
-OFF_THE_RECORD = compile_lazily(r"\boff[ -]the[ -]record\b")
-WITHOUT_MEMORY = compile_lazily(
-    rf"{OFF_THE_RECORD.pattern}|\b(?:out of|off) (?:{_YOUR_STORE}|the record)|\bunsend\b|\bno (?:trace|record) of\b"
-    rf"|{NOT.pattern} (?:\S+ ){{0,5}}?(?:on file|(?:for|in|into|on|to) "
-    rf"(?:{_YOUR_STORE}|my profile|the record))\b"
-    r"|\b(?:pretend|act like|as if|as though) (?:\S+ ){0,2}?(?:never|didnt|hadnt) "
-    r"(?:told|tell|said|say|mention|hear|saw|see|read|typed)"
-    rf"|\A\W*{_YOU} (?:never|didnt) heard?\b|\b(?:dont|not) want {_YOU} to know\b"
-)
-"""A plea without one of the verbs."""
-STATING = compile_lazily(
-    r"\b(?:ive|(?:i|we|they|he|she|there)(?: (?:have|has|had|got|found|see|is|was|still)){1,2}) \Z"
-)
-"""The words before such a phrase with which it only states something."""
 SAYING = compile_lazily(
     r"\b(?:i|ive|id|we) (?:(?:just|ever|have|had|never|already|earlier|hadnt|shouldnt|should|not|really|accidentally) )"
     r"{0,4}(?:said|told|mentioned|shared|typed|wrote|written|asked|gave|given|sent|pasted|confessed|admitted|described|"
     r"brought up|let slip|blurted|overshared|disclosed|revealed|talked|discussed)\b"
 )
 """The speaker refers to their own earlier words."""
-TOLD_OBJECT = compile_lazily(
-    r"\A\W*(?:about )?(?:that (?:i|im|ive|my|we)\b|(?:i|im|ive) |(?:what|where|why|who|how much) (?:i|im|ill|ive|we)\b"
-    r"|(?:\S+ ){0,2}?(?:everything|anything|stuff|bit|part|things?|details?|info|information|business) "
-    r"(?:about|re|on|regarding|concerning|with)\b|(?:the|that) (?:\S+ ){1,3}?(?:thing|stuff|business)\b"
-    r"|(?:my|that|the|this) (?:whole |last |previous ){0,2}message)"
-)
-"""What follows a verb if its object is something that was told."""
-PRONOUN_OBJECT = compile_lazily(
-    r"\A\W*(?:of |about )?(?:(?:all|any|both) (?:of )?)?(?P<pronoun>it|that|this|them|those|these|everything)"
-    rf"(?: (?:all|last|one|bit|part|again|anywhere|either|too|though|tho|info|information|for me|lol|{_FILLER}))*"
-    r"(?:\W*\Z| as soon as| after| once| when)"
-)
 PRONOUN = any_of("it, that, this, them")
-PERSONAL_OBJECT = compile_lazily(r"\A\W*(?:all of |any of )?(?:it|that|this|those|my|our)\b")
-OWN_OBJECT = compile_lazily(r"\A\W*(?:of |about )?(?:my|our)\b")
-OTHER_PLACE = compile_lazily(
-    r"\b(?:from|off|out of|in|on|to|into) "
-    rf"(?:(?:his|her|their) |(?:the|my|our|this|that) (?!{_STORE}|chat|conv|thread|session|future))"
-)
-"""Where else something is to be removed: a list, a draft."""
 CONVERSATION = compile_lazily(
     r"\b(?:this|our|todays|tonights|the (?:whole|entire|current)) (?:whole |entire |current )?"
     r"(?:chat|conversation|convo|session|thread|discussion)\b"
@@ -160,15 +86,10 @@ EVERYTHING = compile_lazily(
 
 # The rest of the message
 
-POLITE = any_of("please, pls, plz, kindly")
 REGRET = compile_lazily(
     r"\b(?:i (?:\w+ )?(?:shouldnt|should not|didnt mean|wish i|regret)|why did i|oops|whoops|crap|oh no|on reflection|"
     r"second thoughts?|embarrass\w*|ashamed|mortified|private|confidential|personal|secret|sensitive|uncomfortable|"
     r"(?:not|wasnt) (?:mine to|meant for))\b"
-)
-WRITING = any_of(
-    "(?<!will )(?<!ill )(?<!i )(?<!dont )(?<!not )write, draft, reply, respond, text, translate, story, song, poem, "
-    "scene, character, script"
 )
 FRAMING = compile_lazily(
     r"\b(?:subject|from|sent|regards|sincerely|best wishes|line is|lines?|lyrics|verse|chorus|it says|reads)\s?[:,]"
