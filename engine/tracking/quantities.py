@@ -37,7 +37,7 @@ _SPACED_DIGITS = r"[1-9]\d{0,2}(?:[ \xa0\u2009\u202f']\d{3}){1,2}(?:[.,]\d\d?)?(
 _QUANTITY = compile_lazily(
     rf"(?<![\w/#@])(?<!\d[.,:-])(?<![a-z]-)(?:(?P<idiom>{_any_of([*english.IDIOMS])})\b"
     rf"|(?:(?P<prefix>{_any_of(_PREFIXES)}) ?)?"
-    rf"(?:(?P<digits>{_SPACED_DIGITS}|\d{{1,9}}(?:[.,]\d{{1,3}}){{0,3}})(?![.,:/-]?\d)|(?P<spelled>{english.SPELLED_NUMBER})\b)"
+    rf"(?:(?P<digits>{_SPACED_DIGITS}|\d{{1,9}}(?:[.,٫٬،⹁]\d{{1,3}}){{0,4}})(?![.,:/-]?\d)|(?P<spelled>{english.SPELLED_NUMBER})\b)"
     rf"(?P<half>{english.AND_A_HALF})?(?: ?(?P<scale>{_any_of([*english.SCALES])})\b)?"
     rf"(?:(?:{english.MORE}| ?)(?P<unit>{_any_of([*_UNITS])})s?)?"
     rf"(?:{english.BEFORE_MINUTES}|(?![\w-])))"
@@ -133,8 +133,11 @@ def _read_digits(digits: str) -> float:
 
 
 def _read_spelled(words: str) -> float:
+    """Return the value of "two hundred and six". A word that can't continue it begins the cents: "twenty six ten"."""
     thousands, rest = 0.0, 0.0
-    for word in _WORD.findall(words):
+    for number, word in enumerate(all_words := _WORD.findall(words)):
+        if rest % 100 and english.NUMBER_WORDS.get(word, 0) >= 10:
+            return thousands + rest + _read_spelled(" ".join(all_words[number:])) / 100
         if (scale := english.SCALES.get(word)) == 100:
             rest = (rest or 1) * scale
         elif scale:

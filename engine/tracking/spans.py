@@ -1,18 +1,20 @@
 """Return the spans from which items are tracked. The reader decides what is a chore, and its edges are mended here by
 the commas and conjunctions of the sentence."""
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise
+from itertools import pairwise, zip_longest
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import MarkedSpan, SentenceAnnotation, SpanKind
-from engine.text.annotation.spans import CHORES
+from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation.estimate import estimate_figures
+from engine.text.annotation.spans import CHORES, FIGURES
 from engine.text.english import tasks as english
+from engine.text.english.amounts import SPLIT
 from engine.text.folding import fold
-from engine.text.labels.labels import Act
+from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.tracking.plain_forms import find_plain_spans
 from engine.tracking.quantities import find_quantities, is_currency
 from engine.tracking.turns import Turn
@@ -27,29 +29,24 @@ _LABELS = {
 _MIN_PROBABILITY, _MIN_CONFIRMED, _CONFIRMING = 0.55, 0.4, 0.75
 """The probability that a span needs alone, and that which is enough if its label has the third."""
 _MIN_UNMARKED = 0.65
-_MAX_GAP_WORDS = 2
-_CENTS = re.compile(r"\d[.,]\d\d\b")
+_MAX_GAP_WORDS, _MAX_LAG = 2, 0.1
 
 
 def read_spans(turn: Turn, sentence: AnnotatedSentence) -> Sequence[MarkedSpan]:
     """Return the spans of a sentence that its writer means: none in what is pasted, made up or taken back."""
     annotation = turn.annotate(sentence)
-    if not (sentence.is_prose and annotation.is_asserted) or annotation.spans == ():
+    is_to_do = annotation[Act.TO_DO] >= MIN_PROBABILITY
+    if not (sentence.is_prose and annotation.is_asserted) or (annotation.spans == () and not is_to_do):
         return ()
     text = fold(sentence.message.sincere_words[sentence.start : sentence.end])
     spans = find_plain_spans(sentence) if annotation.spans is None else _mend_chores(text, annotation.spans)
-    if annotation[Act.AMOUNT] > annotation[Act.GOAL]:  # Budgets are round, so a figure with cents was paid.
-        spans = [_as_price(text, each) if each.kind is SpanKind.TARGET else each for each in spans]
     spans = sorted([*spans, *_find_unmarked_price(text, spans, annotation)], key=lambda each: each.start)
-    likely = (
-        each for each in spans if (is_likely(each, annotation) or _has_cents(text, each)) and not _is_empty(text, each)
-    )
-    return [each for each in likely if any(map(str.isalnum, text[each.start : each.end]))]
-
-
-def _as_price(text: str, span: MarkedSpan) -> MarkedSpan:
-    prices = (each for each in find_quantities(text[span.start : span.end]) if is_currency(each.unit))
-    return replace(span, kind=SpanKind.PAID) if any(each.has_cents for each in prices) else span
+    likely = (each for each in spans if _is_likely(each, annotation) and not _is_empty(text, each))
+    spans = [each for each in likely if any(map(str.isalnum, text[each.start : each.end]))]
+    if is_to_do and all(each.kind in (SpanKind.TIME, SpanKind.PURPOSE) for each in spans):
+        # The reader has seen a chore, but not where it is.
+        return [each for each in find_plain_spans(sentence) if each.kind is SpanKind.ADD] or spans
+    return spans
 
 
 def _find_unmarked_price(text: str, spans: Sequence[MarkedSpan], annotation: SentenceAnnotation) -> list[MarkedSpan]:
@@ -57,26 +54,24 @@ def _find_unmarked_price(text: str, spans: Sequence[MarkedSpan], annotation: Sen
     if annotation[Act.AMOUNT] < _MIN_UNMARKED or {each.kind for each in spans} - {SpanKind.TIME} != {SpanKind.PURPOSE}:
         return []
     prices = [each for each in find_quantities(text) if is_currency(each.unit)]
-    return [
-        MarkedSpan(SpanKind.PAID, each.start, each.end, annotation[Act.AMOUNT]) for each in prices if len(prices) == 1
-    ]
+    is_paid = len(prices) == 1 and estimate_figures(text)[FIGURES.index(SpanKind.PAID)] >= LIKELY
+    return [MarkedSpan(SpanKind.PAID, each.start, each.end, annotation[Act.AMOUNT]) for each in prices if is_paid]
 
 
-def is_likely(span: MarkedSpan, annotation: SentenceAnnotation) -> bool:
+def _is_likely(span: MarkedSpan, annotation: SentenceAnnotation) -> bool:
     if span.kind not in _LABELS:
         return True
-    return span.probability >= (
-        _MIN_CONFIRMED if annotation.find_max(_LABELS[span.kind]) >= _CONFIRMING else _MIN_PROBABILITY
-    )
-
-
-def _has_cents(text: str, span: MarkedSpan) -> bool:
-    """Return whether a price is exact. Even a doubtful one may then be an expense of somebody who keeps a log."""
-    return span.kind is SpanKind.PAID and _CENTS.search(text, span.start, span.end) is not None
+    label = annotation.find_max(_LABELS[span.kind])
+    if span.kind is SpanKind.PAID and annotation.spans and label < MIN_PROBABILITY:  # It is still to be paid.
+        return False
+    is_confirmed = label >= _CONFIRMING or (label >= LIKELY and span.kind is SpanKind.ADD)
+    return span.probability >= (_MIN_CONFIRMED if is_confirmed else _MIN_PROBABILITY)
 
 
 def _is_empty(text: str, span: MarkedSpan) -> bool:
     """Return whether a span names nothing, as "my" in "my 4 pm appointment". A report may have only a pronoun."""
+    if span.kind is SpanKind.PAID:  # "Between 4" counts people.
+        return any(each.start() < span.start < each.end() for each in SPLIT.finditer(text))
     return span.kind in (SpanKind.ADD, SpanKind.PURPOSE) and STOP_WORDS.issuperset(text[span.start : span.end].split())
 
 
@@ -85,18 +80,38 @@ def _mend_chores(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
     ends = {each.end + 1 for each in spans if each.kind in CHORES and english.BREAKS_OFF.search(text, 0, each.end)}
     clear = [it for it in spans if not (it.kind is SpanKind.TIME and it.start in ends and it.probability < _CONFIRMING)]
     joined = _join_fragments(text, clear)
+    joined = [_add_start(text, each, joined[n - 1].end if n else 0) for n, each in enumerate(joined)]
     limits = [*(each.start for each in joined[1:]), len(text)]
     mended = [
         part
         for span, limit in zip(joined, limits, strict=False)
         for part in (_split(text, _complete(text, span, limit)) if span.kind in CHORES else [span])
     ]
-    for number, (span, following) in enumerate(pairwise(mended)):  # "The tap drips, I need to fix it."
-        verb = text[span.start : span.end].partition(" ")[0]
-        is_topic = span.kind is following.kind is SpanKind.ADD and verb not in english.CHORE_VERBS
-        if is_topic and english.ON_PRONOUN.match(text[following.start : following.end]):
-            mended[number] = replace(span, kind=SpanKind.PURPOSE)
-    return _fill_list(text, mended) if sum(each.kind is SpanKind.ADD for each in mended) >= LONG_LIST else mended
+    is_long_list = sum(each.kind is SpanKind.ADD for each in mended) >= LONG_LIST
+    return _fill_list(text, mended) if is_long_list else list(_separate_reasons(text, mended))
+
+
+def _separate_reasons(text: str, spans: Sequence[MarkedSpan]) -> Iterator[MarkedSpan]:
+    """Yield the spans without the reasons that were marked as chores too. These have no verb, run on, and are
+    less certain. One that comes first may say what that is about: "the tap drips, I need to fix it"."""
+    chores = [each for each in spans if each.kind is SpanKind.ADD]
+    actions = [each for each in chores if _begins_with_verb(text, each)]
+    is_list = any(english.AND.search(text, one.end, other.start) for one, other in pairwise(chores))
+    for span, following in zip_longest(spans, spans[1:]):
+        if span not in chores or span in actions or not actions:
+            yield span
+        elif following is actions[0] and (
+            english.ON_PRONOUN.match(text[following.start : following.end])
+            or (not is_list and english.BEFORE_VERB.search(text, 0, following.start))
+        ):
+            yield replace(span, kind=SpanKind.PURPOSE)
+        elif is_list or "," in text or span.probability >= max(each.probability for each in actions) - _MAX_LAG:
+            yield span
+
+
+def _begins_with_verb(text: str, span: MarkedSpan) -> bool:
+    is_known = text[span.start : span.end].partition(" ")[0] in english.CHORE_VERBS
+    return is_known or english.BEFORE_VERB.search(text, 0, span.start) is not None
 
 
 def _join_fragments(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
@@ -113,9 +128,22 @@ def _join_fragments(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
     return joined
 
 
+def _add_start(text: str, span: MarkedSpan, limit: int) -> MarkedSpan:
+    """Return a chore with the verb before it, or with the start of "a page of the essay" if it begins at "of"."""
+    if span.kind is SpanKind.FINISH and text[span.start :].partition(" ")[0] in english.PREPOSITIONS:
+        ends = (each.end() for each in english.SEPARATOR.finditer(text, limit, span.start))
+        return replace(span, start=max(ends, default=limit))
+    start = span.start - 1 - len(word := text[limit : span.start].removesuffix(" ").rpartition(" ")[2])
+    is_verb = word in english.CHORE_VERBS and english.BEFORE_VERB.search(text, 0, start)
+    return (
+        replace(span, start=start) if span.kind is SpanKind.ADD and is_verb and not english.LIST.search(text) else span
+    )
+
+
 def _complete(text: str, span: MarkedSpan, limit: int) -> MarkedSpan:
     """Return a chore that breaks off, as "set an" does, with the rest of its clause."""
-    if not english.BREAKS_OFF.search(text, span.start, span.end):
+    words = text[span.start : span.end]
+    if not (english.BREAKS_OFF.search(words) or words in english.CHORE_VERBS):
         return span
     end = following.start() if (following := english.SEPARATOR.search(text, span.end, limit)) else limit
     return replace(span, end=max(span.end, len(text[:end].rstrip(" .!?"))))

@@ -55,7 +55,7 @@ UNCOUNTED_NOUNS = frozenset("seconds days nights weeks months years times things
 _SELF = r"(?:i|we)(?:'ve|ve|'d|'m)?|im"
 CLAUSE_BREAK = compile_lazily(
     r"[;:](?!\d)|,(?!\d)|(?<!\d),|[()—–\n]| - |\b(?=(?:but|(?<!or )so(?! far)|because|cos|since(?= i)|while|although"
-    rf"|whereas|then|which|when)\b|(?<=to mention )|(?<=to say )|and (?:{_SELF}|it|s?he|they|that|now)\b)"
+    rf"|whereas|then|which|when)\b|and (?:{_SELF}|it|s?he|they|that|now)\b)"
 )
 JOINT = compile_lazily(r"\b(?:and|plus)\b|[+&]")
 SPEAKER = any_of(f"{_SELF}, my, me, our, us, myself")
@@ -77,8 +77,9 @@ PERIOD_NAMES |= {"year": "year"}
 DEFINITE = compile_lazily(r"\b(?:the|that|those|this|my) (?:\w+est |best |worst )?\Z")
 SPLIT = compile_lazily(
     rf"\bsplit (?:\w+ )?(?P<ways>[2-9]|{_SMALL})[ -]ways?\b"
-    rf"|\b(?:between|among) (?:the )?(?P<people>[2-9]|{_SMALL}) of us\b"
-    r"|\b(?:went|going) (?:halves|halfsies)\b|\bsplit (?:\w+ )?(?:in half|50[/-]50)"
+    rf"|\b(?:between|among|(?:split|divided) (?:by|in|into)) (?:the )?(?P<people>[2-9]|{_SMALL})\b"
+    r"(?= of us| people|[,.!]?\Z|, )"
+    r"|\b(?:went|going) (?:halves|halfsies)\b|\bhalf each\b|\bsplit (?:\w+ )?(?:in half|down the middle|50[/-]50)"
 )
 """Into how many equal shares a bill is divided; two, if it names no number."""
 ANOTHER = any_of("another, again, second, more, too, also, back, as well")

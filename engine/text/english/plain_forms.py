@@ -33,6 +33,6 @@ PAYMENT = compile_lazily(rf"(?:\b{_WRITER}|{OPENING}){_ADVERBS}(?:spent|paid)\b"
 NO_EXPENSE = any_of(r"refund\w*, back, lent, owe\w*, earn\w*, salary, sold, quoted, so far, usually, s?he, they, paid")
 UNREAL = any_of(
     r"not, no, never, \w+n't, (?:do|did|have|has|is|ca|wo)nt, if, once, might, maybe, would, could, should, will, "
-    "almost, nearly"
+    "almost, nearly, tried"
 )
 QUESTION = compile_lazily(r"\W*(?:what|how|why|where|who|which|is|are|can|should|do|does|did (?:i|you))\b")

@@ -57,18 +57,23 @@ def _is_conversion(text: str, first: Quantity, second: Quantity) -> bool:
 
 def _complete_price(clause: Clause, quantity: Quantity) -> Quantity | None:
     rest = clause.text[quantity.end : clause.head.end].strip()
-    has_unknown_unit = not quantity.unit and bool(find_content_words(rest))
+    has_unknown_unit = not quantity.unit and bool(find_content_words(rest)) and not english.AFTER_PRICE.match(rest)
     if (quantity.unit and not is_currency(quantity.unit)) or has_unknown_unit:
         return None
     if english.SPOKEN_PRICE.match(clause.text, quantity.start):
         return None
-    cents = sum(each.value for each in find_quantities(rest) if each.is_spelled and each.value < 100)
+    cents = sum(each.value for each in find_quantities(rest) if _are_cents(each, quantity))
     value, split = quantity.value + cents / 100, english.SPLIT.search(clause.text, *clause.share)
     # If the whole bill is named too, the marked figure is the share already.
     if split and not any(each.value > value for each in find_quantities(clause.text[slice(*clause.share)])):
         count = split["ways"] or split["people"] or "2"
         value = round(value / (english.NUMBER_WORDS.get(count) or int(count)), 2)
     return replace(quantity, value=value, unit=quantity.unit or UNKNOWN_CURRENCY)
+
+
+def _are_cents(part: Quantity, price: Quantity) -> bool:
+    """Return whether a second number in the span of a price is its cents, as in "12 euro 50"."""
+    return bool(price.unit) and not (part.unit or price.has_cents) and part.value in range(1, 100)
 
 
 def _complete_measurement(clause: Clause, quantity: Quantity) -> Quantity | None:

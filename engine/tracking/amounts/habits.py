@@ -57,12 +57,14 @@ class Habits:
         if is_currency(mention.unit) and not find_kinds(mention.purpose):
             mention = replace(mention, kinds=self._recall_kinds(mention.purpose) or mention.kinds)
         recent = [each.value for each in self._prices if day - each.day <= _LOGGING_DAYS]
-        fits_log = (
-            not mention.is_measured and len(recent) >= _LOGGED_PRICES and mention.value <= _LARGER_PRICE * max(recent)
-        )
-        return (
-            replace(mention, is_new=True) if fits_log and mention.is_possible and is_currency(mention.unit) else mention
-        )
+        if mention.is_measured or not is_currency(mention.unit) or len(recent) < _LOGGED_PRICES:
+            return mention
+        if mention.value <= _LARGER_PRICE * max(recent):
+            return replace(mention, is_new=mention.is_new or mention.is_possible)
+        # If it is wrong, it spoils every sum.
+        known = (each.value for each in self._prices if mention.unit in (each.unit, UNKNOWN_CURRENCY))
+        is_outlier = mention.value > _LARGER_PRICE * max(known, default=mention.value)
+        return replace(mention, is_new=False) if mention.is_doubtful and is_outlier else mention
 
     def _find_like_measurement(self, mention: Mention, day: date) -> tuple[float, StoredAmount | TrackedAmount] | None:
         """Return the recent measurement of the same activity and the nearest size, with the value in its unit."""

@@ -35,7 +35,6 @@ from engine.tracking.quantities import (
     is_currency,
     may_have_number,
 )
-from engine.tracking.spans import is_likely
 from engine.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Turn
 
 MAX_MENTIONS = 40
@@ -53,7 +52,8 @@ class Mention:
     `is_new`: it can be an amount by itself. `is_reference`: it points to a known one ("that 40"). `is_another`: it says
     that it is no repetition. `is_correction`: it replaces one, whose value is `old_value` if it says so.
     `is_possible`: it can be an amount of somebody who often tells such. `is_price`: it has cents or was paid.
-    `is_measured`: it is no money, although it may lack a unit. `is_refund`: it came back; the value 0 means in full."""
+    `is_measured`: it is no money, although it may lack a unit. `is_refund`: it came back; the value 0 means in full.
+    `is_doubtful`: the reader isn't sure that it was paid, and no verb says so."""
 
     value: float
     unit: str
@@ -70,6 +70,7 @@ class Mention:
     is_price: bool = False
     is_measured: bool = False
     is_refund: bool = False
+    is_doubtful: bool = False
 
 
 _mentions: WeakKeyDictionary[Turn, Sequence[Mention]] = WeakKeyDictionary()
@@ -158,13 +159,12 @@ def _read_figure(
         is_clear = quantity.unit != UNKNOWN_CURRENCY or is_paid or is_named
         is_told = PAST.search(clause.text, clause.bounds[0], quantity.start) is not None
         is_clear |= is_told and bool(clause.select(SpanKind.PURPOSE)) and clause.head.probability >= _SURE
-        is_clear &= is_likely(clause.head, turn.annotate(clause.sentence))
     lead = clause.text[clause.share[0] : quantity.start]
     return Mention(
         quantity.value, quantity.unit, purpose, kinds, day, clause.place, is_possible and is_clear,
         english.DEFINITE.search(lead) is not None, english.ANOTHER.search(clause.text, *clause.share) is not None,
         is_correction or old is not None, old.value if old else None, is_possible, quantity.has_cents or is_paid,
-        is_measured, clause.head.kind is SpanKind.REFUND,
+        is_measured, clause.head.kind is SpanKind.REFUND, clause.head.probability < _SURE and not is_paid,
     )  # fmt: skip
 
 

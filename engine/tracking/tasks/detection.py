@@ -10,6 +10,7 @@ from engine.text.annotation import Attribution, MarkedSpan, SpanKind
 from engine.text.annotation.spans import CHORES
 from engine.text.english import tasks as english
 from engine.text.english.plain_forms import DEED, UNREAL
+from engine.text.english.sincerity import CONDITION
 from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.text.sentences import MAX_SENTENCE_CHARACTERS
@@ -26,8 +27,8 @@ _VAGUE = stem_all(english.VAGUE_WORDS)
 _PAYING = stem_all(("buy", "pay"))
 _MAX_ANTECEDENTS, _REACH = 4, 300
 """The clauses before a pronoun that it may stand for, and the characters in which they are."""
-_MAX_TOPIC_WORDS = 12
-_SURELY_DONE = 0.8
+_MAX_TOPIC_WORDS, _MAX_DEED_WORDS = 12, 7
+_SURE, _SURE_BY_WORDS = 0.95, 0.8
 _MIN_DRAFT = 0.4
 """The probability of asking for a text from which "I need to update the notes" is work for the assistant."""
 
@@ -77,10 +78,8 @@ def _read_chores(turn: Turn, clauses: Sequence[Clause]) -> Iterator[Plan | Repor
     day = None
     for clause in clauses:
         if clause.head.kind is not SpanKind.ADD:
-            # "Rang the bank, no answer" may have been in vain.
-            is_weak = clause.head.kind is SpanKind.FINISH and turn.annotate(sentence)[Act.DONE] < _SURELY_DONE
             report = read_report(clause, turn.time)
-            reports.append(replace(report, is_uncertain=True) if is_weak and UNREAL.search(clause.text) else report)
+            reports.append(replace(report, is_uncertain=True) if _may_be_attempt(turn, clause) else report)
         elif _may_add(turn, sentence) and not is_impersonal:
             is_shared = first.head.kind is SpanKind.ADD and not clause.select(SpanKind.TIME)
             if plan := _read_plan(turn, clause, leading if is_shared else ()):
@@ -93,12 +92,32 @@ def _read_chores(turn: Turn, clauses: Sequence[Clause]) -> Iterator[Plan | Repor
     yield from _share_terms(reports)
 
 
+def _may_be_attempt(turn: Turn, clause: Clause) -> bool:
+    """Return whether a marked ending may be none, as in "rang the bank, no answer". The span tells what was done, and
+    only the label of the whole sentence whether that settled it."""
+    annotation, kind = turn.annotate(clause.sentence), clause.head.kind
+    if kind is SpanKind.FINISH and annotation[Act.DONE] < _SURE and UNREAL.search(clause.text):
+        return True
+    is_doubted = annotation.spans is not None and annotation.find_max((Act.DONE, Act.CHANGE)) < LIKELY
+    return (
+        is_doubted and kind is not SpanKind.MOVE and clause.head.probability < _SURE and not _is_bare_deed(clause.text)
+    )
+
+
+def _is_bare_deed(text: str) -> bool:
+    """Return whether a sentence tells of a deed, and has no room for how that went: "I phoned the vet"."""
+    return len(text.split()) <= _MAX_DEED_WORDS and DEED.search(text) is not None and not english.SEPARATOR.search(text)
+
+
 def _may_add(turn: Turn, sentence: AnnotatedSentence) -> bool:
     annotation = turn.annotate(sentence)
-    minimum = PLAUSIBLE if english.LIST.search(fold(sentence.text)) else LIKELY
-    is_labelled = annotation.spans is None or annotation[Act.TO_DO] + annotation[Act.APPOINTMENT] >= minimum
+    is_confirmed = english.LIST.search(fold(sentence.text)) or sentence.labels[Act.TO_DO] >= _SURE_BY_WORDS
+    # "We got to feed the goats" tells of the past.
+    to_come = annotation[Act.TO_DO] + annotation[Act.APPOINTMENT] - annotation[Act.EVENT]
+    is_labelled = annotation.spans is None or to_come >= (PLAUSIBLE if is_confirmed else LIKELY)
     is_work = annotation.spans is not None and annotation[Ask.DRAFT] >= _MIN_DRAFT
-    return is_labelled and not is_work and annotation.is_about_writer and annotation[Attribution.OTHER] < LIKELY
+    is_others = annotation[Attribution.OTHER] >= max(LIKELY, annotation[Act.TO_DO])
+    return is_labelled and not is_work and annotation.is_about_writer and not is_others
 
 
 def _read_time(clause: Clause, said_at: datetime, shared: Sequence[MarkedSpan] = ()) -> tuple[Due, str]:
@@ -133,8 +152,16 @@ def _read_plan(turn: Turn, clause: Clause, shared: Sequence[MarkedSpan]) -> Plan
     due, name = _read_time(clause, turn.time, shared)
     name = _strip_quotation_marks(name[: tail.start()] if (tail := english.TITLE_TAIL.search(fold(name))) else name)
     is_reminder = english.REMINDER.search(clause.text, 0, clause.share[1]) is not None
+    if (
+        not is_reminder
+        and annotation[Act.TO_DO] < _SURE
+        and CONDITION.search(clause.text, clause.bounds[0], clause.head.start)
+    ):
+        return None
     verb, matter = _split_verb(fold(name), english.BEFORE_VERB.search(clause.text, 0, clause.head.start) is not None)
+    # A sentence may have both labels, for two things.
     is_appointment = annotation[Act.APPOINTMENT] > min(annotation[Act.TO_DO], 1 if verb else LIKELY)
+    is_appointment &= not (verb and annotation[Act.TO_DO] >= LIKELY)
     lacks_object = english.ON_PRONOUN.match(fold(name)) is not None or not (matter or is_reminder or due)
     lacks_object |= matter.terms == {verb} and clause.head.end < clause.bounds[1] and not (is_reminder or due)
     objects = matter.terms - {verb}
@@ -188,7 +215,7 @@ def _write_title(clause: Clause, name: str, *, lacks_object: bool) -> tuple[str,
     if after := " ".join(clause.quote(it.start, it.end) for it in purposes if it.start > clause.head.start):
         return f"{name} {after}", after
     topics = [clause.quote(each.start, each.end) for each in purposes if each.start < clause.head.start]
-    if lacks_object and not topics:
+    if (lacks_object or fold(name) in english.HANDOVER_VERBS) and not topics:
         topics = sorted(_list_antecedents(clause), key=lambda each: bool(english.SPEAKER.match(fold(each))))
     if topic := " ".join(topics[0].split()[:_MAX_TOPIC_WORDS]) if topics else "":
         return f"{name} ({topic})", topic
@@ -295,12 +322,13 @@ def _list_antecedents(clause: Clause) -> list[str]:
 def _read_events(turn: Turn, sentence: AnnotatedSentence) -> Iterator[Report]:
     """Yield what has happened without being marked as a chore. The reader doesn't know the list, so it may be one."""
     annotation, text = turn.annotate(sentence), fold(sentence.sincere_words)
-    if sentence.is_question or annotation.find_max((Act.DONE, Act.EVENT, Act.CHANGE)) < MIN_PROBABILITY:
+    is_labelled = annotation.find_max((Act.DONE, Act.EVENT, Act.CHANGE)) >= MIN_PROBABILITY
+    if sentence.is_question or not (is_labelled or _is_bare_deed(text)):
         return
     is_done, is_unreal = annotation[Act.DONE] >= LIKELY, UNREAL.search(text) is not None
     for start, end in split_at_separators(text):
         span, words = (sentence.start + start, sentence.start + end), text[start:end]
-        is_uncertain = is_unreal or not (is_done or DEED.search(words))
+        is_uncertain = is_unreal or not (is_done or _is_bare_deed(words))
         matter, verbs = _read_name(sentence.message.excerpt(*span)), stem_all(english.PAST.findall(words))
         if matter and not UNREAL.search(words):
             yield Report(Outcome.HAPPENED, *span, [matter], False, verbs, annotation[Act.DONE], Due(), is_uncertain)

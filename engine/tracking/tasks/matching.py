@@ -11,6 +11,7 @@ from engine.tracking.turns import PhraseModel
 # Cosines of two phrases
 _SAME = 0.8
 _CLOSE = 0.7
+_SIMILAR = 0.55
 _RELATED = 0.37
 
 # The evidence of a report is its cosine, plus these shares of what else speaks for it
@@ -78,7 +79,9 @@ def match_report(plan: Plan, report: Report, matter: Matter, model: PhraseModel)
     if _is_whole(plan, report, matter) and not _is_other_deed(plan, report, matter):
         is_labelled = report.probability >= PLAUSIBLE
         is_told = is_explicit or plan.category == "appointment" or (is_labelled and not plan.verb)
-        if (is_named and is_told) or evidence >= (_CERTAIN if is_explicit or is_labelled else _CERTAIN_BY_ITSELF):
+        is_alike = evidence >= (_CERTAIN if is_explicit or is_labelled else _CERTAIN_BY_ITSELF)
+        is_alike &= has_verb or cosine >= _SIMILAR  # "Got freezer bags" defrosts no freezer.
+        if (is_named and is_told) or is_alike:
             return Certainty.CERTAIN, evidence + is_named
     evidence += _SHARED_WORD_LEAD
     is_doubtful = evidence >= _DOUBTFUL + _EXPLICIT_WEIGHT * (not is_explicit) or (is_named and is_explicit)

@@ -1,11 +1,14 @@
 """Amounts and goals, as they follow from a person's messages."""
 
+from dataclasses import replace
 from datetime import date
 
 import pytest
 
 from engine.tracking.amounts.amount import Target
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
+from engine.tracking.amounts.habits import Habits
+from engine.tracking.amounts.mentions import read_mentions
 from engine.tracking.amounts.stored import StoredAmount
 from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
 from engine.tracking.readings import AmountEntry, Reading
@@ -37,6 +40,10 @@ def read_goals(script):
         ("The barber charged me twenty-five pounds.", [(25, "GBP", "barber")]),
         ("2k on a laptop, ouch", [(2000, "MONEY", "laptop")]),
         ("3 coffees at $4.50 each", [(13.5, "USD", "coffees")]),
+        ("groceries came to thirty four sixty", [(34.6, "MONEY", "groceries")]),
+        ("I paid 12 euro 50 for lunch", [(12.5, "EUR", "lunch")]),
+        ("I paid ₹1,23,45,678.25 for the flat.", [(12_345_678.25, "INR", "flat")]),
+        ("dinner was £60 between 4", [(15, "GBP", "dinner")]),
         ("ran 5k before work", [(5, "km", "ran")]),
         ("swam 800m", [(0.8, "km", "swam")]),
         ("8.2k steps today", [(8200, "steps", "")]),
@@ -57,6 +64,7 @@ def test_an_amount_has_a_value_a_unit_and_a_purpose(message, expected):
         "gonna spend €50 on dinner tonight",
         "got a refund of £30 for the shoes",
         "lent my brother $200",
+        "sold my old desk for £45",
         "my sister paid $40 for the tickets",
         "I usually spend about $5 on coffee",
         "I've spent $300 on taxis so far",
@@ -111,6 +119,13 @@ def test_who_keeps_a_log_needs_no_verb_of_paying():
     note = "# 2026-06-12\nthe hardware place wanted my life story as usual and the hinges were 7.35 in the end"
     assert read_amounts(note) == []
     assert [each.value for each in read_amounts("lunch £8.40\nbus £2.10\n" + note)] == [8.4, 2.1, 7.35]
+
+
+@pytest.mark.parametrize(("is_doubtful", "value", "is_new"), [(True, 900, False), (True, 30, True), (False, 900, True)])
+def test_a_doubtful_price_far_above_all_others_does_not_count(is_doubtful, value, is_new):
+    [mention] = read_mentions(read_turns("I paid £20 for a lamp")[0], load_phrase_model())
+    habits = Habits((), read_amounts("lunch £8.40\nbus £2.10"))
+    assert habits.complete(replace(mention, value=value, is_doubtful=is_doubtful), date(2026, 6, 11)).is_new == is_new
 
 
 def test_the_budget_of_a_trip_is_no_monthly_goal():

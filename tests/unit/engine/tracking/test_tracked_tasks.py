@@ -35,7 +35,7 @@ def describe(task):
         ),
         ("I need to book the band and the florist", ["Book the band and the florist"]),
         ("the gate needs painting", ["The gate needs painting"]),
-        ("the tap is dripping, I need to fix it", ["Fix it (tap is dripping)"]),
+        ("the tap is dripping, I need to fix it", ["Fix it (the tap)"]),
         ("add polish the boots to my todo list", ["Polish the boots"]),
         ("todo - stamps, call gran", ["Stamps", "Call gran"]),
         ("jobs for the weekend: oil the hinges, new doormat", ["Oil the hinges", "New doormat"]),
@@ -117,6 +117,9 @@ def test_other_messages_are_no_tasks(message):
         ("mow the lawn", "finally cut the grass", "open", 1),
         ("file my taxes", "nearly done with my taxes", "open", 0),
         ("write the report", "finished the first section of the report", "open", 1),
+        ("call the bank", "tried calling the bank", "open", 0),
+        ("call the bank", "I phoned the bank.", "done", 0),
+        ("defrost the freezer", "got freezer bags", "open", 1),
         ("book the jabs", "vaccinations are booked", "open", 1),
     ],
 )
@@ -169,6 +172,17 @@ def test_a_chance_a_musing_or_a_past_day_is_no_task(message):
 )
 def test_a_title_stands_alone(message, expected):
     assert [describe(each) for each in track(message)] == [expected]
+
+
+def test_a_sentence_may_have_an_appointment_and_a_to_do():
+    tasks = track("I've got the optician on Thursday at 10 and I must renew my permit")
+    assert [(describe(each), each.category) for each in tasks] == [
+        ("Optician @ 06-04 10:00", "appointment"), ("Renew my permit", "todo"),
+    ]  # fmt: skip
+
+
+def test_the_reason_for_a_chore_is_no_second_one():
+    assert len(track("hall light flickering, need to buy a new bulb")) == 1
 
 
 def test_a_reminder_that_names_only_an_occasion_is_kept_beside_later_reports():
