@@ -107,7 +107,6 @@ class Anchor:
             "other request": 0 if is_own else max(it.labels.find_max(Ask) for it in message.statements[:MAX_COMPARED]),
             "everyday": labels.find_max((Act.AMOUNT, Act.DONE)),
             "same message, if bare": is_own and not self._topic,
-            "new subject": any(words.NEW_SUBJECT.match(each) for each in between),
             "same subject": turns <= 1 and any(words.SAME_SUBJECT.match(each) for each in between[-1:]),
             "secret in the reply": measure_secrecy(model, reply or [sentence]),
             "before a bare plea": not self._topic and turns <= 2 and not is_own,

@@ -140,12 +140,7 @@ class Candidates:
                 "other sitting, if dated": self._is_dated(),
                 "distance in other sittings": math.log1p(min(rank, _LAST_MESSAGES)),
             }
-        is_bare = not self.topic
-        return {
-            "last": not turns,
-            "last, if bare": is_bare and not turns,
-            "distance, if bare": is_bare * math.log1p(turns),
-        }
+        return {"last": not turns, "distance, if bare": (not self.topic) * math.log1p(turns)}
 
     def _read_signals(
         self, message: ChatMessage, sentence: AnnotatedSentence, reply: Sequence[AnnotatedSentence]

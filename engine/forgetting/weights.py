@@ -8,13 +8,13 @@ import math
 from collections.abc import Mapping
 
 PLEA_WEIGHTS = {
-    "bias": -2.0,
+    "bias": -2.1,
     "reader": 2.0,  # from -1 to 1
     "label of the clause": 1.0,  # from -1 to 1
     "forbids keeping": 0.8,
     "memory": 0.9,  # "from your records"
     "replacement": -1.4,  # "let's", "instead"
-    "change": -0.2,
+    "change": -0.1,
     "promise": 4.1,  # The assistant's model has understood the message, and its reply shows how.
     "assent": 2.8,
     "other reply": -2.2,
@@ -62,7 +62,7 @@ MATTER_WEIGHTS = {
     "words": 0.1,
     "words of the reply": 0.9,
     "meaning of the message": 5.2,
-    "words of the message": 0.4,
+    "words of the message": 0.3,
     "secret": 2.9,
     "secret in the reply": 1.3,
     "confided": 0.8,
@@ -74,9 +74,8 @@ MATTER_WEIGHTS = {
     "other sitting, if first": 1.9,
     "other sitting, if dated": 0.5,
     "distance in other sittings": -0.1,
-    "last": 0.7,
-    "last, if bare": 0.1,
-    "distance, if bare": -0.5,
+    "last": 0.8,
+    "distance, if bare": -0.6,
     "first": 2.1,
     "ahead, with more": 1.3,
     "ahead, at the start": 0.7,
@@ -89,7 +88,7 @@ MATTER_WEIGHTS = {
 RELATED_WEIGHTS = {
     "bias": -3.9,
     "same message": 0.5,
-    "next message": 0.3,
+    "next message": 0.4,
     "meaning": 4.5,
     "meaning of the reply": 1.5,
     "words": 0.4,
@@ -102,9 +101,8 @@ RELATED_WEIGHTS = {
     "asked for": 1.6,
     "secret": 3.2,
     "other request": -2.5,
-    "everyday": -1.8,
+    "everyday": -1.7,
     "same message, if bare": 0.9,
-    "new subject": -0.1,
     "same subject": 1.8,
     "lasting": -1.7,
     "before a bare plea": 0.4,

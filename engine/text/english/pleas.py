@@ -158,10 +158,6 @@ PLEA_WORDS = (
     "okay wait hmm lol dont didnt isnt cant shouldnt hadnt theres thats im ive id youve u ur"
 )
 """They say nothing about what is to be forgotten."""
-NEW_SUBJECT = compile_lazily(
-    r"\A\W*(?:\w+\W+){0,3}?(?:also|anyway|anyways|btw|by the way|separately|unrelated|oh and|back to|moving on|"
-    r"(?:another|different|other|new|separate) (?:topic|thing|question|subject|note|matter))\b"
-)
 SAME_SUBJECT = compile_lazily(
     r"\A\W*(?:(?:yeah|yes|yep|no|nope|well|ok|okay|and|but|so|honestly|tbh)\W+)*"
     r"(?:and|but|because|he|hes|she|shes|they|theyre|it|its|that|thats|his|her|their|nobody|no one)\b"
