@@ -120,6 +120,12 @@ def test_sum_is_only_of_the_things_that_were_asked_for(ann):
     assert not ann.context("How far have I run in total?").has_computed_lines
 
 
+def test_few_amounts_are_not_summed_for_another_question(ann):
+    say(ann, "I ran 5 km today.", "I ran 8 km today.")
+    assert "13 km" in ann.context("How far have I run in total?").text
+    assert not ann.context("How many medals have I won for running?").has_computed_lines
+
+
 def test_what_was_tracked_stays_when_the_reader_is_installed(tmp_path):
     def read_state(user):
         return [(each.id, each.status) for each in user.tasks(status=None)], [each.id for each in user.amounts()]

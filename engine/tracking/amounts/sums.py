@@ -11,7 +11,7 @@ from engine.text.labels.labels import Ask, Labels, Subject
 from engine.text.languages.cues import has_cue
 from engine.text.languages.detection import find_language
 from engine.text.time_expressions import find_local_times, find_time_expressions, to_datetime
-from engine.tracking.amounts.kinds import find_topic
+from engine.tracking.amounts.kinds import find_topic, remove_kinds
 from engine.tracking.amounts.stored import StoredAmount, StoredGoal, count_towards, find_target_unit
 from engine.tracking.amounts.sum_text import Days, write_rest, write_sum
 from engine.tracking.amounts.topics import Topic, find_missed_topic, find_named_things, find_topics
@@ -73,9 +73,17 @@ def summarize_amounts(
             each = _create_sum(topic, days, amounts, goals, topics)
             if not sums or (each.amounts and all(each.amounts != other.amounts for other in sums)):
                 sums.append(each)
-    # One amount of all time is no total: more likely, the others weren't recognized.
-    is_lone = len({amount.id for each in sums for amount in each.amounts}) == 1 and not asked_periods
-    return [] if is_lone and not sums[0].goals else sums[:MAX_SUMS]
+    if sums and not (asked_periods or sums[0].goals) and _may_mislead("" if language else text, topics, amounts):
+        return []
+    return sums[:MAX_SUMS]
+
+
+def _may_mislead(request: str, topics: Sequence[Topic], amounts: Sequence[StoredAmount]) -> bool:
+    """Return whether sentences answer better than a sum of all time. One amount is no total: more likely, the others
+    weren't recognized. A few are none if the request has a word that they don't account for."""
+    summed = {each.id: f"{each.purpose} {each.unit}" for topic in topics for each in topic.select(amounts)}
+    rest = find_topic(remove_kinds(english.SUMMING.sub(" ", request))) - find_topic(" ".join(summed.values()))
+    return len(summed) == 1 or (0 < len(summed) < MIN_SUMMED and bool(rest))
 
 
 def _find_periods(text: str, today: date, earliest: date) -> list[Days]:
