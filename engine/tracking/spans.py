@@ -40,6 +40,8 @@ def read_spans(turn: Turn, sentence: AnnotatedSentence) -> Sequence[MarkedSpan]:
         return ()
     text = fold(sentence.message.sincere_words[sentence.start : sentence.end])
     spans = find_plain_spans(sentence) if annotation.spans is None else _mend_chores(text, annotation.spans)
+    if annotation.spans and annotation[Act.AMOUNT] > annotation[Act.GOAL] and _reads_as_payment(text):
+        spans = [replace(it, kind=SpanKind.PAID) if _is_doubtful_target(it) else it for it in spans]
     spans = sorted([*spans, *_find_unmarked_price(text, spans, annotation)], key=lambda each: each.start)
     likely = (each for each in spans if _is_likely(each, annotation) and not _is_empty(text, each))
     spans = [each for each in likely if any(map(str.isalnum, text[each.start : each.end]))]
@@ -49,12 +51,20 @@ def read_spans(turn: Turn, sentence: AnnotatedSentence) -> Sequence[MarkedSpan]:
     return spans
 
 
+def _reads_as_payment(text: str) -> bool:
+    return bool(estimate_figures(text)[FIGURES.index(SpanKind.PAID)] >= LIKELY)
+
+
+def _is_doubtful_target(span: MarkedSpan) -> bool:
+    return span.kind is SpanKind.TARGET and span.probability < _CONFIRMING
+
+
 def _find_unmarked_price(text: str, spans: Sequence[MarkedSpan], annotation: SentenceAnnotation) -> list[MarkedSpan]:
     """Return the only price of a sentence that reports an amount, if just its purpose is marked."""
     if annotation[Act.AMOUNT] < _MIN_UNMARKED or {each.kind for each in spans} - {SpanKind.TIME} != {SpanKind.PURPOSE}:
         return []
     prices = [each for each in find_quantities(text) if is_currency(each.unit)]
-    is_paid = len(prices) == 1 and estimate_figures(text)[FIGURES.index(SpanKind.PAID)] >= LIKELY
+    is_paid = len(prices) == 1 and _reads_as_payment(text)
     return [MarkedSpan(SpanKind.PAID, each.start, each.end, annotation[Act.AMOUNT]) for each in prices if is_paid]
 
 
@@ -62,8 +72,8 @@ def _is_likely(span: MarkedSpan, annotation: SentenceAnnotation) -> bool:
     if span.kind not in _LABELS:
         return True
     label = annotation.find_max(_LABELS[span.kind])
-    if span.kind is SpanKind.PAID and annotation.spans and label < MIN_PROBABILITY:  # It is still to be paid.
-        return False
+    if span.kind is SpanKind.PAID and annotation.spans and label < MIN_PROBABILITY <= annotation[Act.TO_DO]:
+        return False  # It is still to be paid.
     is_confirmed = label >= _CONFIRMING or (label >= LIKELY and span.kind is SpanKind.ADD)
     return span.probability >= (_MIN_CONFIRMED if is_confirmed else _MIN_PROBABILITY)
 

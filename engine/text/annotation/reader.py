@@ -54,7 +54,7 @@ _SELF, _LASTING, _MIN_MIXED = OUTPUTS.index(Attribution.SELF), OUTPUTS.index(Dur
 _MIXED_COLUMNS, _WORDS_SHARE = [COLUMNS[Act.HEALTH], COLUMNS[Act.ABOUT]], 0.55
 """The share is too small for words alone to put a sentence into every prompt."""
 _FIGURE_COLUMNS = [WORD_CLASSES.index(each) for each in FIGURES]
-_MIN_STORED = 0.05
+_MIN_STORED, _SURELY_FICTION = 0.05, 0.8
 _WINDOWS_PER_TURN = 8
 _MATERIAL = {Attribution.MATERIAL.value: 1.0}
 
@@ -112,6 +112,8 @@ class Reader:
                 results.append(
                     SentenceAnnotation(start, end, _name_probabilities(_add_words(row, text[start:end])), marked)
                 )
+        if _is_doubtful_fiction(results, surroundings):
+            return (yield from self.read_in_turns(text, replace(surroundings, previous="")))
         read = dict(zip(spans, results, strict=True))
         for start, end in _find_remark(text, results):
             alone = self.read(text[start:end], surroundings)
@@ -182,6 +184,13 @@ def _load_model(load_encoder: LoadEncoder, weights: Path) -> _Model | Refusal:
         return encoder
     layers = {name: array for name, array in arrays.items() if name.startswith(("head.", "tagger."))}
     return _Model(encoder, layers, f"reader-{digest[:8]}")
+
+
+def _is_doubtful_fiction(sentences: Sequence[SentenceAnnotation], surroundings: Surroundings) -> bool:
+    """Return whether a whole message is barely taken for fiction outside of a role play. A remark that changes the
+    subject can be, so the turn before it must not be the only reason."""
+    is_doubtful = bool(sentences) and all(LIKELY <= each[Attribution.FICTION] < _SURELY_FICTION for each in sentences)
+    return is_doubtful and bool(surroundings.previous) and surroundings.role_play is not Duration.ROLE_PLAY
 
 
 def _find_remark(text: str, sentences: Sequence[SentenceAnnotation]) -> list[Span]:

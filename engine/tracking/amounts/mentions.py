@@ -184,9 +184,10 @@ def _read_local_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseM
 
 
 def _find_purpose(figure: Figure) -> str:
-    """Return a few words for what a figure is about: the marked ones, or else those beside it."""
+    """Return a few words for what a figure is about: the surest marked ones, or else those beside it."""
     clause, quantity = figure.clause, figure.quantity
-    marked = [clause.text[each.start : each.end] for each in clause.select(SpanKind.PURPOSE)]
+    spans = sorted(clause.select(SpanKind.PURPOSE), key=lambda each: -round(each.probability, 1))
+    marked = [clause.text[each.start : each.end] for each in spans]
     start, end = clause.bounds
     nearby = clause.text[quantity.end : end], clause.text[start : quantity.start]
     purposes = [each for words in marked or nearby if (each := _shorten(words, clause.sentence))]

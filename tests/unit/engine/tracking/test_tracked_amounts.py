@@ -44,6 +44,7 @@ def read_goals(script):
         ("I paid 12 euro 50 for lunch", [(12.5, "EUR", "lunch")]),
         ("I paid ₹1,23,45,678.25 for the flat.", [(12_345_678.25, "INR", "flat")]),
         ("dinner was £60 between 4", [(15, "GBP", "dinner")]),
+        ("Talking of food, I spent $9.20 on lunch.", [(9.2, "USD", "lunch")]),
         ("ran 5k before work", [(5, "km", "ran")]),
         ("swam 800m", [(0.8, "km", "swam")]),
         ("8.2k steps today", [(8200, "steps", "")]),
