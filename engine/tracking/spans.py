@@ -41,7 +41,7 @@ def read_spans(turn: Turn, sentence: AnnotatedSentence) -> Sequence[MarkedSpan]:
     text = fold(sentence.message.sincere_words[sentence.start : sentence.end])
     spans = find_plain_spans(sentence) if annotation.spans is None else _mend_chores(text, annotation.spans)
     if annotation.spans and annotation[Act.AMOUNT] > annotation[Act.GOAL] and _reads_as_payment(text):
-        spans = [replace(it, kind=SpanKind.PAID) if _is_doubtful_target(it) else it for it in spans]
+        spans = [replace(it, kind=SpanKind.PAID) if _may_be_paid(it) else it for it in spans]
     spans = sorted([*spans, *_find_unmarked_price(text, spans, annotation)], key=lambda each: each.start)
     likely = (each for each in spans if _is_likely(each, annotation) and not _is_empty(text, each))
     spans = [each for each in likely if any(map(str.isalnum, text[each.start : each.end]))]
@@ -55,8 +55,8 @@ def _reads_as_payment(text: str) -> bool:
     return bool(estimate_figures(text)[FIGURES.index(SpanKind.PAID)] >= LIKELY)
 
 
-def _is_doubtful_target(span: MarkedSpan) -> bool:
-    return span.kind is SpanKind.TARGET and span.probability < _CONFIRMING
+def _may_be_paid(span: MarkedSpan) -> bool:
+    return span.kind in (SpanKind.TARGET, SpanKind.RECEIVED) and span.probability < _MIN_UNMARKED
 
 
 def _find_unmarked_price(text: str, spans: Sequence[MarkedSpan], annotation: SentenceAnnotation) -> list[MarkedSpan]:

@@ -11,8 +11,6 @@ ESTIMATE_WEIGHTS, FIGURE_WEIGHTS = "estimates", "figures"
 ESTIMATED_LABELS = (Duration.LASTING, Attribution.SELF)
 """Words alone hardly tell whom a sentence is about, so `SELF` also stands for the people in the writer's life."""
 _MIN_KEPT = 0.01
-_STRICTNESS = 2
-"""The factor by which the odds of `SELF` are lowered, since the unseen surroundings may be a story or a paste."""
 
 
 def estimate_annotation(text: str, span: Span, labels: Labels, *, is_note: bool = False) -> SentenceAnnotation:
@@ -21,8 +19,6 @@ def estimate_annotation(text: str, span: Span, labels: Labels, *, is_note: bool 
     estimates = [1, 1] if is_note else load_classifier(ESTIMATE_WEIGHTS, ESTIMATED_LABELS).predict(text).tolist()
     if find_language(text):  # The corpus has too few sentences in other languages to tell.
         estimates[1] = 1
-    else:
-        estimates[1] /= estimates[1] + _STRICTNESS * (1 - estimates[1])
     pairs = zip((*LABELS, *ESTIMATED_LABELS), labels.probabilities.tolist() + estimates, strict=True)
     return SentenceAnnotation(*span, {label: probability for label, probability in pairs if probability >= _MIN_KEPT})
 
