@@ -82,7 +82,7 @@ class Network:
         """Continue with the mean of the weights that these results of `compress` stand for."""
         adapters = [Adapter({name: array.astype(np.float32) for name, array in it.items()}, "") for it in results]
         for name, weight in self.weights.items():
-            difference = np.mean([each.read_difference(name) for each in adapters], axis=0)
+            difference = np.array([each.read_difference(name) for each in adapters]).mean(axis=0)
             weight.data = torch.from_numpy(difference) + self._published.get(name, 0)
 
     def _apply_layer(self, rows: Tensor, mask: Tensor, layer: str) -> Tensor:

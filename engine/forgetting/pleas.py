@@ -67,7 +67,7 @@ def find_plea(message: AnnotatedText, model: PhraseModel, annotation: Annotation
         if language:
             clauses += _read_local_sentence(sentence, model, language)
         else:
-            clauses += _read_sentence(sentence, model, annotation and annotation.find(sentence.start))
+            clauses += _read_sentence(sentence, model, annotation.find(sentence.start) if annotation else None)
     if not clauses:
         return None
     text, last = normalize(message.own_words), clauses[-1]

@@ -62,8 +62,8 @@ class Habits:
         if mention.value <= _LARGER_PRICE * max(recent):
             return replace(mention, is_new=mention.is_new or mention.is_possible)
         # If it is wrong, it spoils every sum.
-        known = (each.value for each in self._prices if mention.unit in (each.unit, UNKNOWN_CURRENCY))
-        is_outlier = mention.value > _LARGER_PRICE * max(known, default=mention.value)
+        values = (each.value for each in self._prices if mention.unit in (each.unit, UNKNOWN_CURRENCY))
+        is_outlier = mention.value > _LARGER_PRICE * max(values, default=mention.value)
         return replace(mention, is_new=False) if mention.is_doubtful and is_outlier else mention
 
     def _find_like_measurement(self, mention: Mention, day: date) -> tuple[float, StoredAmount | TrackedAmount] | None:
