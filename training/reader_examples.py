@@ -1,6 +1,6 @@
 """Turn the conversations of the corpus into the windows that the reader sees in use, with their labels.
 
-Only the folder `work` has attributions. For the other files, the labels narrow them down: a sentence with `taste` is
+Only its folders have attributions. For the other files, the labels narrow them down: a sentence with `taste` is
 about the writer, and one with `quoted` is material or fiction. What isn't known doesn't count in the loss.
 """
 
