@@ -53,7 +53,7 @@ class Mention:
     that it is no repetition. `is_correction`: it replaces one, whose value is `old_value` if it says so.
     `is_possible`: it can be an amount of somebody who often tells such. `is_price`: it has cents or was paid.
     `is_measured`: it is no money, although it may lack a unit. `is_refund`: it came back; the value 0 means in full.
-    `is_doubtful`: the reader isn't sure that it was paid, and no verb says so."""
+    `is_doubtful`: the reader isn't sure that it was paid, and neither a verb nor a known kind of expense says so."""
 
     value: float
     unit: str
@@ -159,12 +159,13 @@ def _read_figure(
         is_clear = quantity.unit != UNKNOWN_CURRENCY or is_paid or is_named
         is_told = PAST.search(clause.text, clause.bounds[0], quantity.start) is not None
         is_clear |= is_told and bool(clause.select(SpanKind.PURPOSE)) and clause.head.probability >= _SURE
+    is_doubtful = clause.head.probability < _SURE and not (is_paid or _find_expense_kinds(purpose))
     lead = clause.text[clause.share[0] : quantity.start]
     return Mention(
         quantity.value, quantity.unit, purpose, kinds, day, clause.place, is_possible and is_clear,
         english.DEFINITE.search(lead) is not None, english.ANOTHER.search(clause.text, *clause.share) is not None,
         is_correction or old is not None, old.value if old else None, is_possible, quantity.has_cents or is_paid,
-        is_measured, clause.head.kind is SpanKind.REFUND, clause.head.probability < _SURE and not is_paid,
+        is_measured, clause.head.kind is SpanKind.REFUND, is_doubtful,
     )  # fmt: skip
 
 

@@ -323,7 +323,8 @@ def _read_events(turn: Turn, sentence: AnnotatedSentence) -> Iterator[Report]:
     """Yield what has happened without being marked as a chore. The reader doesn't know the list, so it may be one."""
     annotation, text = turn.annotate(sentence), fold(sentence.sincere_words)
     is_labelled = annotation.find_max((Act.DONE, Act.EVENT, Act.CHANGE)) >= MIN_PROBABILITY
-    if sentence.is_question or not (is_labelled or _is_bare_deed(text)):
+    is_own_deed = _is_bare_deed(text) and (english.SPEAKER.match(text) or english.PAST.match(text))
+    if sentence.is_question or not (is_labelled or is_own_deed):
         return
     is_done, is_unreal = annotation[Act.DONE] >= LIKELY, UNREAL.search(text) is not None
     for start, end in split_at_separators(text):
