@@ -33,17 +33,23 @@ _MAX_TURNS_WITHOUT_ANNOTATION = 12
 
 @dataclass(frozen=True, slots=True)
 class _Conversation:
-    """What has been said in a stream so far. `last_time` is that of the last annotated message."""
+    """What has been said in a stream so far. `last_time` is that of the last annotated message, and `opener` the
+    author of the opening."""
 
     surroundings: Surroundings
     began_with_role_play: bool = False
     last_time: int = 0
+    opener: str = ""
 
     def surround(self, event: ItemState) -> Surroundings:
         has_lapsed = event.valid_from - self.last_time >= ROLE_PLAY_PAUSE and not self.began_with_role_play
         is_ended = has_lapsed and self.surroundings.role_play is Duration.ROLE_PLAY
         role_play = Duration.ROLE_PLAY_END if is_ended else self.surroundings.role_play
-        return replace(self.surroundings, role_play=role_play, author=str(event.properties.get("author") or ""))
+        author = _read_author(event)
+        # In a group, the work that one person began with doesn't make another's words material.
+        is_others = author and self.opener and author != self.opener and role_play is not Duration.ROLE_PLAY
+        opening = "" if is_others else self.surroundings.opening
+        return replace(self.surroundings, opening=opening, role_play=role_play, author=author)
 
     def add(self, event: ItemState, annotation: Annotation | None) -> "_Conversation":
         text, is_by_person, before = _read_context(event), is_from_person(event), self.surroundings
@@ -53,6 +59,7 @@ class _Conversation:
             Surroundings(text if is_opening else before.opening, text, is_by_person, role_play),
             role_play is Duration.ROLE_PLAY if is_opening else self.began_with_role_play,
             event.valid_from if annotation else self.last_time,
+            _read_author(event) if is_opening else self.opener,
         )
 
 
@@ -78,6 +85,10 @@ def annotate_events(context: StepContext, batch: Batch) -> InTurns[None]:
             if annotation := (yield from reader.read_in_turns(text, conversation.surround(event))):
                 batch.annotations[event.id] = annotation
         conversations[event.stream] = conversation.add(event, batch.annotations.get(event.id))
+
+
+def _read_author(event: ItemState) -> str:
+    return str(event.properties.get("author") or "")
 
 
 def _read_context(event: ItemState) -> str:
