@@ -133,6 +133,7 @@ def _read_sentence(
     edges = pairwise([0, *(each.end() for each in words.CLAUSE_BREAK.finditer(text)), len(text)])
     leads = {clause: text[:start] for start, end in edges if (clause := text[start:end].strip())}
     if probability < _CERTAIN:
+        is_labelled &= not (words.NO_REQUEST.search(text) or words.SAID.search(text))
         leads = {it: lead for it, lead in leads.items() if not (words.NO_REQUEST.search(it) or words.SAID.search(lead))}
     plain = [each for each in leads if words.PLAIN_REQUEST.search(each)]
     if not (plain or (is_labelled and leads)):
