@@ -25,7 +25,7 @@ from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Attribution, read_annotation
-from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation.annotation import LIKELY, SURELY_MATERIAL
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.labels.classifier import Vector, find_classifier
@@ -43,7 +43,6 @@ _HEAD_CHARACTERS = 1_000
 _BEFORE_ALL = -(2**62)
 _BYTES_PER_CHARACTER = 50
 """Memory of a message with all that is known about its sentences."""
-_SURELY_MATERIAL = 0.9
 _MIN_SMALL_TALK = 0.8
 """The probability from which a sentence counts as small talk. It is high, since no context has such a one."""
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
@@ -159,7 +158,7 @@ class Sentence(AnnotatedSentence):
     @property
     def _is_doubtful_material(self) -> bool:
         probability = self.annotation[Attribution.MATERIAL] if self.message.annotation else 0
-        return LIKELY <= probability < _SURELY_MATERIAL and not (self.retraction or self.is_in_quotes)
+        return LIKELY <= probability < SURELY_MATERIAL and not (self.retraction or self.is_in_quotes)
 
     @property
     def own_labels(self) -> dict[Label, float]:

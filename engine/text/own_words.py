@@ -26,6 +26,12 @@ def keep_own_words(text: str, author: str) -> str:
     return SAYING.sub(lambda saying: _blank(saying[0]), own_text)
 
 
+def blank_own_label(sentence: str) -> str:
+    """Return a sentence with spaces in place of a label such as "PS:", which names no speaker."""
+    label, _, rest = sentence.partition(":")
+    return rest.rjust(len(sentence)) if rest and label.lower() in _OWN_LABELS else sentence
+
+
 def _blank(text: str) -> str:
     return "\n".join(" " * len(line) for line in text.split("\n"))
 

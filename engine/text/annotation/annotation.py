@@ -11,7 +11,7 @@ from enum import StrEnum, auto
 from engine.text.annotation.spans import MarkedSpan
 from engine.text.labels.labels import Act
 
-LIKELY = 0.5
+LIKELY, SURELY_MATERIAL = 0.5, 0.9
 _MIN_LASTING = 0.7
 """It is above `LIKELY`, since a wrong instruction would be in every prompt."""
 _MIN_PERSONAL = 0.3

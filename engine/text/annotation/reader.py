@@ -22,6 +22,7 @@ from engine.refusals import unwrap
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotation.annotation import (
     LIKELY,
+    SURELY_MATERIAL,
     Annotation,
     Attribution,
     Duration,
@@ -35,6 +36,7 @@ from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import COLUMNS, LABELS, Act
 from engine.text.languages.detection import find_language
 from engine.text.machine_text import blank_machine_text
+from engine.text.own_words import blank_own_label
 from engine.text.passages import Span
 from engine.text.pasted_text import find_pasted
 from engine.text.sentences import find_sentences
@@ -115,10 +117,13 @@ class Reader:
         if _is_doubtful_fiction(results, surroundings):
             return (yield from self.read_in_turns(text, replace(surroundings, previous="")))
         read = dict(zip(spans, results, strict=True))
-        for start, end in _find_remark(text, results):
-            alone = self.read(text[start:end], surroundings)
+        for start, end in _find_remark(text, results) or _find_doubtful_condition(text, results):
+            alone = self.read(blank_own_label(text[start:end]), surroundings)
             for each in alone.sentences[:1] if alone else ():
-                read[start, end] = replace(each, start=start, end=end)
+                marked = tuple(
+                    replace(it, start=it.start + each.start, end=it.end + each.start) for it in each.spans or ()
+                )
+                read[start, end] = replace(each, start=start, end=end, spans=marked)
         sentences = [read.get(span) or SentenceAnnotation(*span, _MATERIAL, ()) for span in find_sentences(text)]
         state = surroundings.role_play
         for each in sentences:
@@ -200,6 +205,21 @@ def _find_remark(text: str, sentences: Sequence[SentenceAnnotation]) -> list[Spa
     pastes = list(find_pasted(text)) if len(material) > 1 else []
     outside = [span for span in material if not any(start < span[1] and span[0] < end for start, end in pastes)]
     return outside if pastes and len(outside) == 1 else []
+
+
+def _find_doubtful_condition(text: str, sentences: Sequence[SentenceAnnotation]) -> list[Span]:
+    """Return the one sentence that may be material, if it tells of health and the message shows no paste. A missed
+    allergy is dangerous, so that is read again without the words around it."""
+    material = [each for each in sentences if each.source is Attribution.MATERIAL]
+    if len(material) != 1 or material[0][Attribution.MATERIAL] >= SURELY_MATERIAL or any(find_pasted(text)):
+        return []
+    words = blank_own_label(text[material[0].start : material[0].end])
+    is_part = words.strip() != text.strip()
+    return (
+        [(material[0].start, material[0].end)]
+        if is_part and Act.HEALTH in load_word_classifier().classify(words)
+        else []
+    )
 
 
 def _add_words(row: NDArray[np.float32], sentence: str) -> NDArray[np.float32]:
