@@ -229,8 +229,8 @@ def _add_words(row: NDArray[np.float32], sentence: str) -> NDArray[np.float32]:
     if row[_SELF] >= _MIN_MIXED:
         words = load_word_classifier().classify(sentence).probabilities[_MIXED_COLUMNS]
         mixed[_MIXED_COLUMNS] += _WORDS_SHARE * np.maximum(0, words - row[_MIXED_COLUMNS])
-    if row[_LASTING] >= _MIN_MIXED:
-        mixed[_LASTING] = min(row[_LASTING], (row[_LASTING] + estimate_lasting(sentence)) / 2)
+    if row[_LASTING] >= LIKELY:
+        mixed[_LASTING] = (row[_LASTING] + estimate_lasting(sentence)) / 2
     return mixed
 
 
