@@ -169,6 +169,8 @@ class Limits(BaseModel):
     """Fewest messages of a conversation that gets a summary, without greetings and logs."""
 
     # Profiles
+    pinned_lines: int = Field(50, ge=1)
+    """Lines that are in every prompt of one user. More would leave no room for what a request needs."""
     profile_essential_lines: int = Field(30, ge=1)
     """Essential facts in each section of a profile, such as allergies, instructions or relatives: more than people
     usually have."""

@@ -21,13 +21,13 @@ from engine.projections.columns.adjacency import RelationSteps
 from engine.projections.columns.visibility import Numbers
 from engine.read.lineage import find_version_read
 from engine.read.read_view import ReadView
-from memql.catalog.catalog import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM
+from memql.catalog.catalog import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM, PINNED
 
 SourceChange: TypeAlias = Literal["corrected", "superseded", "forgotten"]
 
 _BOOKKEEPING = frozenset(
     {"aliases", "category", "confidence", "importance", "metadata", "payload", "priority", "remind_at", "tags"}
-    | {ANNOTATION_PROPERTY}
+    | {ANNOTATION_PROPERTY, PINNED}
 )
 """Properties that say nothing which an answer could repeat."""
 

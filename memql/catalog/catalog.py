@@ -31,6 +31,9 @@ RESERVED = frozenset(
 ANNOTATION_PROPERTY = "sentence_annotations"
 """The property in which a memory has the labels of its sentences: see engine/text/annotation/stored.py."""
 
+PINNED, PINNABLE_KINDS = "pinned", ("Memory", "Fact", "Insight")
+"""The property that says whether an item is in every prompt of its owner, and the kinds that have it."""
+
 _NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
@@ -46,7 +49,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Goal", "target"): "float", ("Goal", "unit"): "string", ("Goal", "period"): "string",
     ("Goal", "is_maximum"): "boolean", ("Goal", "tags"): "string[]", ("Goal", "method"): "string",
     ("Event", "message_id"): "string", ("Stream", "consolidate"): "boolean",
-    ("Memory", ANNOTATION_PROPERTY): "string",
+    ("Memory", ANNOTATION_PROPERTY): "string", **{(kind, PINNED): "boolean" for kind in PINNABLE_KINDS},
     ("Task", "recurrence"): "string", ("Task", "is_reminder"): "boolean",
     ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
 })  # fmt: skip
@@ -75,7 +78,7 @@ STREAM_KINDS = ("Event", ANSWER_KIND)
 EPISODE_CATEGORIES = ("conversation", "procedure")
 """The categories of the server's insights that are about a part of one stream, and belong to it like its memories."""
 
-TRACKED_CATEGORIES = ("amount", "thread")
+TRACKED_CATEGORIES = ("amount", "thread", "statement")
 """The categories of the insights that consolidation tracks in a person's messages, as it does tasks and goals. All of
 these belong to the stream of their first source."""
 
@@ -119,7 +122,7 @@ class Kind:
         if self.name in ADDED_KINDS and not self.is_declared:
             return []
         own = {"Event": (self.text,), "Task": ("recurrence", "is_reminder")}.get(self.name, ())
-        omitted = (*_NO_GRAPH_COLUMNS, *own)
+        omitted = (*_NO_GRAPH_COLUMNS, *own, *([PINNED] if self.name in PINNABLE_KINDS else []))
         return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
 
@@ -211,6 +214,7 @@ KINDS = (
             payload="string",
             utc_offset="integer",
             sentence_annotations="string",
+            pinned="boolean",
             **_TIME_PROPERTIES,
             **_SOURCE_PROPERTIES,
         ),
@@ -231,6 +235,7 @@ KINDS = (
             tense="string",
             exclusivity="string",
             ends="string[]",
+            pinned="boolean",
             category="string",
             confidence="float",
             **_TIME_PROPERTIES,
@@ -257,6 +262,7 @@ KINDS = (
             unit="string",
             day="date",
             summary="string",
+            pinned="boolean",
             speaker="string",
             **_SOURCE_PROPERTIES,
         ),
