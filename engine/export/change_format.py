@@ -36,7 +36,9 @@ from engine.model.events import (
 )
 from engine.model.references import DOMAINS
 from engine.refusals import RefusedError
+from engine.text.labels.labels import CONTENT_LABELS
 from memql.catalog.indexes import IndexType
+from memql.catalog.tenant_settings import DEFAULT_LABELS
 from memql.errors import invalid, suggest_name
 from memql.types.temporal import InvalidTimeError
 from memql.types.values import (
@@ -171,6 +173,7 @@ def _read_item(id_: Any, find_root: RootLookup) -> int:
 TEXT, INTEGER = _value_of("a text", str), _value_of("a whole number", int)
 NUMBER, FLAG = _value_of("a number", int, float), _value_of("true or false", bool)
 DOMAIN = _one_of(DOMAINS)
+_LABELS = _list_of("a list of labels of sentences", _one_of(tuple(map(str, CONTENT_LABELS))))
 INDEX_TYPE = _one_of(get_args(IndexType))
 TIME = ValueFormat("a time such as 2026-03-14T09:26:53Z", _read_time, lambda time, ids: iso(time))
 ITEM = ValueFormat("the id of an item", _read_item, lambda root, ids: ids.items.get(root))
@@ -268,6 +271,7 @@ CHANGES = (
     ChangeFormat("settings", TenantConfigured, (
         Field("activation_half_life_days", INTEGER, 0), Field("default_ttl_days", INTEGER, 0),
         Field("ttl_since", TIME, 0),
+        *(Field(name, _LABELS, default) for name, default in DEFAULT_LABELS.items()),
     )),
     ChangeFormat("loss", LossAccepted, (
         Field("kept", INTEGER, name="lastKept"), Field("lost", INTEGER, name="lastLost"),

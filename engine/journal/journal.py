@@ -20,9 +20,11 @@ from engine.model.record_format import GENESIS, StoredRecord
 
 SCHEMA_VERSION = 4
 """Version of the file's schema. A file of an older version is rebuilt from its records when it is opened."""
-MAX_FILE_VERSION = 6
+PACKED_FILE_VERSION = 6
 """The same schema, once it holds a packed row or a record of version 5; files of version 5 have only the latter. An
 older release reads only the last records when it opens a journal, so the file itself has to say that it is newer."""
+MAX_FILE_VERSION = 7
+"""The same schema, once it holds a record of version 6."""
 APPLICATION_ID = 0x4D656D51
 _CREATE = """
 CREATE TABLE meta (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
@@ -302,9 +304,14 @@ def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> N
 
 def _raise_file_version(db: sqlite3.Connection, headers: Sequence[bytes]) -> None:
     """Give the file the number that rows with these headers need, in the open transaction."""
-    is_newer = any(is_packed(header) or header.startswith(b'{"v":5,') for header in headers)
-    if is_newer and db.execute("PRAGMA user_version").fetchone()[0] < MAX_FILE_VERSION:
-        db.execute(f"PRAGMA user_version = {MAX_FILE_VERSION}")
+    if any(header.startswith(b'{"v":6,') for header in headers):
+        version = MAX_FILE_VERSION
+    elif any(is_packed(header) or header.startswith(b'{"v":5,') for header in headers):
+        version = PACKED_FILE_VERSION
+    else:
+        return
+    if db.execute("PRAGMA user_version").fetchone()[0] < version:
+        db.execute(f"PRAGMA user_version = {version}")
 
 
 def connect(path: Path) -> sqlite3.Connection:

@@ -78,3 +78,6 @@ class ConfigureTenant(Command):
 
     activation_half_life_days: int | None = None
     default_ttl_days: int | None = None
+    ignored_labels: tuple[str, ...] | None = None
+    pinned_labels: tuple[str, ...] | None = None
+    withheld_labels: tuple[str, ...] | None = None

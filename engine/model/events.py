@@ -5,14 +5,14 @@ instead of 0.5 µs), and an import or a rebuild creates one for every item.
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from types import MappingProxyType
 from typing import ClassVar, TypeAlias
 
 from memql.catalog.catalog import COMMON_PROPERTIES, Catalog, Kind, Property, RelationKind
 from memql.catalog.indexes import IndexDefinition, IndexType
 from memql.catalog.predicates import Predicate
-from memql.catalog.tenant_settings import TenantSettings
+from memql.catalog.tenant_settings import DEFAULT_LABELS, TenantSettings
 from memql.types.values import FOREVER, Value
 
 
@@ -251,10 +251,13 @@ class TenantConfigured:
     activation_half_life_days: int
     default_ttl_days: int
     ttl_since: int
+    ignored_labels: tuple[str, ...] = ()
+    pinned_labels: tuple[str, ...] = DEFAULT_LABELS["pinned_labels"]
+    withheld_labels: tuple[str, ...] = ()
 
     @property
     def settings(self) -> TenantSettings:
-        return TenantSettings(self.activation_half_life_days, self.default_ttl_days, self.ttl_since)
+        return TenantSettings(**asdict(self))
 
 
 @dataclass(slots=True)

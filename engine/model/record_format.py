@@ -32,14 +32,15 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.state import ItemState, create_item_state
+from memql.catalog.tenant_settings import DEFAULT_LABELS
 from memql.errors import Problem
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER, Value, properties_from_json, properties_to_json
 
-RECORD_VERSION = 5
+RECORD_VERSION = 6
 """Version 2 added the events `VersionsErased` and `RelationsErased`; version 3 added `RecordUndone`, and vectors of
 passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped`, `TenantConfigured` and
-plain nodes."""
+plain nodes; version 6 added the labels of `TenantConfigured`."""
 GENESIS = bytes(32)
 """The previous hash of the first record."""
 
@@ -105,7 +106,7 @@ _CONTENT_FIELDS = {each: tuple(name for name in _USER_FIELDS if name in each.__s
 """Those of each type of event."""
 _FRAME_FIELDS = frozenset({*_USER_FIELDS, "vector", "erased"})
 """Event fields that are not part of the header."""
-_TUPLE_FIELDS = ("keys", "labels", "positions", "roots", "spoiled", "versions")
+_TUPLE_FIELDS = ("keys", "labels", "positions", "roots", "spoiled", "versions", *DEFAULT_LABELS)
 
 
 def _encode_structure(event: Event) -> dict[str, Any]:
@@ -134,6 +135,8 @@ def _encode_structure(event: Event) -> dict[str, Any]:
         }
         if fields.get("valid_to") == FOREVER:
             del fields["valid_to"]
+        if isinstance(event, TenantConfigured):
+            return {name: value for name, value in fields.items() if value != DEFAULT_LABELS.get(name)}
         return fields
     # Nearly every event is the first version of an item: values that all first versions share are left out.
     fields = {
@@ -246,6 +249,8 @@ def _required_version(events: Iterable[Event]) -> int:
     """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
     it would misread."""
     types = set(map(type, events))
+    if TenantConfigured in types and any(type(it) is TenantConfigured and it.settings.changed_labels for it in events):
+        return 6
     if types & {IndexDeclared, IndexDropped, TenantConfigured} or any(
         type(event) is ItemRecorded and event.kind == PLAIN_KIND for event in events
     ):
@@ -330,7 +335,7 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
 
 Upgrade: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
 
-UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4), lambda header: header)
+UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4, 5), lambda header: header)
 """Functions that convert the header of a record of version n to version n + 1. They run when a record is read; the
 journal itself is not rewritten, so that hashes stay valid."""
 

@@ -1,20 +1,38 @@
 """The settings that the administrators of a tenant change while it runs. They are in its journal, so that every node,
 backup and export has them, and the audit log says who changed them."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 MAX_DAYS = 36_500
 """The longest period that a setting or a retention rule can name."""
+DEFAULT_LABELS: Mapping[str, tuple[str, ...]] = {
+    "ignored_labels": (),
+    "pinned_labels": ("health", "instruction"),
+    "withheld_labels": (),
+}
+"""The settings that name labels of sentences. Records and exports omit these values, so they can never change."""
 
 
 @dataclass(frozen=True, slots=True)
 class TenantSettings:
-    """Each value is 0 if it is not set."""
+    """Each number is 0 if it is not set. Labels are acts and subjects of sentences, such as `health` and `@money`."""
 
     activation_half_life_days: int = 0
     default_ttl_days: int = 0
     ttl_since: int = 0
     """When the time to live was turned on. It doesn't apply to what was recorded before."""
+    ignored_labels: tuple[str, ...] = ()
+    """No fact, statement, task, goal or amount is derived from a sentence with one of these labels."""
+    pinned_labels: tuple[str, ...] = DEFAULT_LABELS["pinned_labels"]
+    """Facts and statements with one of these labels are in every prompt, unless a person unpins them."""
+    withheld_labels: tuple[str, ...] = ()
+    """Nothing with one of these labels reaches a prompt, even if it is pinned."""
+
+    @property
+    def changed_labels(self) -> dict[str, tuple[str, ...]]:
+        """The lists of labels that differ from their defaults, by the names of their settings."""
+        return {name: labels for name, default in DEFAULT_LABELS.items() if (labels := getattr(self, name)) != default}
 
     def describe(self) -> str:
         """Return the values for the audit log.
@@ -23,6 +41,6 @@ class TenantSettings:
         'settings: half-life of activation not set, time to live 90 days'
         """
         periods = {"half-life of activation": self.activation_half_life_days, "time to live": self.default_ttl_days}
-        return "settings: " + ", ".join(
-            f"{name} {days} days" if days else f"{name} not set" for name, days in periods.items()
-        )
+        values = [f"{name} {days} days" if days else f"{name} not set" for name, days in periods.items()]
+        values += (f"{name.replace('_', ' ')} [{', '.join(labels)}]" for name, labels in self.changed_labels.items())
+        return "settings: " + ", ".join(values)

@@ -59,16 +59,21 @@ def check_message(message, code):
 
 
 @pytest.mark.parametrize(
-    ("mutation", "arguments"), [("remember", {"text": "tea"}), ("configureTenant", {"activationHalfLifeDays": 7})]
+    ("mutation", "arguments", "version"),
+    [
+        ("remember", {"text": "tea"}, 6),
+        ("configureTenant", {"activationHalfLifeDays": 7}, 6),
+        ("configureTenant", {"pinnedLabels": []}, 7),
+    ],
 )
-async def test_first_packed_row_or_record_of_version_5_makes_the_file_newer(mutation, arguments, open_server, data):
+async def test_first_packed_row_or_newer_record_makes_the_file_newer(mutation, arguments, version, open_server, data):
     assert read_version(data / JOURNAL) == 4
     async with open_server() as caller:
         await caller.do(mutation, **arguments)
-    assert read_version(data / JOURNAL) == 6
+    assert read_version(data / JOURNAL) == version
     assert recovery.inspect_journal((data / JOURNAL).parent) is True
     assert recovery.rebuild_index((data / JOURNAL).parent) is None
-    assert read_version(data / JOURNAL) == 6
+    assert read_version(data / JOURNAL) == version
 
 
 def raise_file_version(data):

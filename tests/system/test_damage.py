@@ -17,7 +17,7 @@ import pytest
 
 from engine.journal import salvage
 from engine.journal.catalog_loader import load_catalog
-from engine.journal.journal import JOURNAL_READ_ERRORS, MAX_FILE_VERSION, SCHEMA_VERSION
+from engine.journal.journal import JOURNAL_READ_ERRORS, PACKED_FILE_VERSION, SCHEMA_VERSION
 from engine.journal.recovery import JournalDamage, accept_loss, open_journal, rebuild_index, verify_journal
 from engine.journal.salvage import JOURNAL_FILE
 from engine.limits import Limits
@@ -370,6 +370,6 @@ def test_older_journal_version_is_upgraded(open_ledger: Callable[..., Ledger], r
     assert check_outcome(ledger.directory, content) == "RIGHT"
     journal_and_index = open_journal(ledger.directory, SteppingClock())
     assert not isinstance(journal_and_index, JournalDamage)
-    version = MAX_FILE_VERSION if records else SCHEMA_VERSION
+    version = PACKED_FILE_VERSION if records else SCHEMA_VERSION
     assert journal_and_index[0].db.execute("PRAGMA user_version").fetchone() == (version,)
     journal_and_index[0].close()

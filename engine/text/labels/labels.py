@@ -76,6 +76,10 @@ class Style(StrEnum):
 LASTING = Act.HEALTH, Act.ABOUT, Act.TASTE, Act.CHANGE, Act.GOAL, Act.DECISION
 """What stays true of a person for a while."""
 TASKS = Act.TO_DO, Act.APPOINTMENT, Act.DONE
+PINNABLE_LABELS = Act.HEALTH, Act.INSTRUCTION, Act.ABOUT, Act.TASTE, Act.DECISION, Act.GOAL, *Subject
+"""The kinds and subjects of what a profile says."""
+CONTENT_LABELS = *PINNABLE_LABELS, Act.CHANGE, *TASKS, Act.AMOUNT, Act.EVENT
+"""The labels that a tenant can ignore or withhold. The others steer a conversation, and tell nothing to keep."""
 
 Label: TypeAlias = Act | Subject | Ask | Style
 LABELS: tuple[Label, ...] = (*Act, *Subject, *Ask, *Style)

@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict, replace
 
 from engine.model.catalog_commands import (
     ConfigureTenant,
@@ -26,6 +27,7 @@ from engine.model.events import (
     apply_declaration,
 )
 from engine.refusals import RefusedError
+from engine.text.labels.labels import CONTENT_LABELS, LABELS, PINNABLE_LABELS
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.validation import Validator
 from memql.catalog.catalog import (
@@ -43,7 +45,7 @@ from memql.catalog.catalog import (
     RelationKind,
 )
 from memql.catalog.predicates import FACT_CATEGORIES, PREDICATES
-from memql.catalog.tenant_settings import MAX_DAYS
+from memql.catalog.tenant_settings import MAX_DAYS, TenantSettings
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
 from memql.types.values import PROPERTY_TYPES
 
@@ -209,8 +211,34 @@ def configure_tenant(view: DecisionView, command: ConfigureTenant, principal: Pr
         command.activation_half_life_days, old.activation_half_life_days, "activation_half_life_days"
     )
     ttl = choose_days(command.default_ttl_days, old.default_ttl_days, "default_ttl_days")
-    event = TenantConfigured(half_life, ttl, (old.ttl_since or view.recorded_at) if ttl else 0)
-    return Decision(() if event.settings == old else (event,))
+    ttl_since = (old.ttl_since or view.recorded_at) if ttl else 0
+    new = replace(
+        choose_labels(old, command), activation_half_life_days=half_life, default_ttl_days=ttl, ttl_since=ttl_since
+    )
+    return Decision(() if new == old else (TenantConfigured(**asdict(new)),))
+
+
+def choose_labels(old: TenantSettings, command: ConfigureTenant) -> TenantSettings:
+    """Return the settings with the command's labels, sorted. Raise `RefusedError` for one that a setting can't have."""
+
+    def choose(place: str, choices: Sequence[str]) -> tuple[str, ...]:
+        labels = getattr(old if getattr(command, place) is None else command, place)
+        for index, label in enumerate(labels):
+            if label not in choices:
+                hint = f"choose from {', '.join(choices)}"
+                if label in LABELS:
+                    message = f"sentences can't be {place.removesuffix('_labels')} by the label `{label}`"
+                else:
+                    message, hint = f"sentences have no label `{label[:80]}`", suggest_name(label, choices) or hint
+                raise RefusedError(invalid("INVALID_VALUE", message, f"{place}[{index}]", hint))
+        return tuple(sorted(set(labels)))
+
+    return replace(
+        old,
+        ignored_labels=choose("ignored_labels", CONTENT_LABELS),
+        pinned_labels=choose("pinned_labels", PINNABLE_LABELS),
+        withheld_labels=choose("withheld_labels", CONTENT_LABELS),
+    )
 
 
 def set_catalog(view: DecisionView, command: SetCatalog) -> Decision:

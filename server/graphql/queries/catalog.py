@@ -67,6 +67,11 @@ class TenantSettings:
     default_ttl_days: int | None = field(
         "Days after which new events and memories without `validTo` are forgotten; null: never."
     )
+    ignored_labels: list[str] = field(
+        "Labels of sentences from which no fact, statement, task, goal or amount is derived."
+    )
+    pinned_labels: list[str] = field("Labels of the facts and statements that are in every prompt.")
+    withheld_labels: list[str] = field("Labels of what never reaches a prompt, such as `health` or `@money`.")
 
 
 @strawberry.type(description="The names that the queries of a tenant can use, built in and declared.")
@@ -100,6 +105,9 @@ def _to_graphql(catalog: TenantCatalog) -> Catalog:
         settings=TenantSettings(
             activation_half_life_days=catalog.settings.activation_half_life_days or None,
             default_ttl_days=catalog.settings.default_ttl_days or None,
+            ignored_labels=list(catalog.settings.ignored_labels),
+            pinned_labels=list(catalog.settings.pinned_labels),
+            withheld_labels=list(catalog.settings.withheld_labels),
         ),
         kinds=[
             CatalogKind(

@@ -337,6 +337,9 @@ MUTATIONS: Sequence[MutationEntry] = (
         input_fields={
             "activation_half_life_days": "Days in which unused activation falls to half; 0 for the server's setting.",
             "default_ttl_days": "Days after which new events and memories without `validTo` are forgotten; 0: never.",
+            "ignored_labels": "Labels of sentences from which no fact, statement, task, goal or amount is derived.",
+            "pinned_labels": "Labels of the facts and statements that are in every prompt.",
+            "withheld_labels": "Labels of what never reaches a prompt, such as `health` or `@money`.",
         },
         scope=Scope.ADMIN,
     ),

@@ -91,6 +91,7 @@ EVENTS: st.SearchStrategy[Event] = st.one_of(
     st.builds(IndexDeclared, st.text(), st.just("unique"), st.text(), st.lists(st.text(), max_size=2).map(tuple)),
     st.builds(IndexDropped, st.text()),
     st.builds(TenantConfigured, *[st.integers(0, 36_500)] * 3),
+    st.builds(TenantConfigured, *[st.just(0)] * 3, *[st.sampled_from([(), ("@money", "health")])] * 3),
     st.builds(CatalogSet, st.booleans()),
     st.builds(
         lambda pairs: StateFolded({"rank": pairs}, {}), st.lists(st.tuples(NUMBERS, st.just(0.5))).map(tuple)
