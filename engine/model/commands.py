@@ -165,6 +165,7 @@ class Remember(NewItem):
     happened_from: Time | None = None
     happened_to: Time | None = None
     payload: str | None = None
+    pinned: bool | None = None
     on_existing_key: OnExistingKey = "fail"
 
 
@@ -555,6 +556,8 @@ assert all(PROPERTY_NAME.match(name) for name in STATE)
 
 REREAD_STATEMENT = "rereadMessage"
 """The statement by which consolidation withdraws what it has wrongly derived from a message."""
+UNDO_CHANGE_STATEMENT = "undoChange"
+"""The statement by which a person takes back one thing that a message has changed."""
 RETENTION_ID = "memql:retention"
 """The id of the principal that applies the retention rules."""
 CONSOLIDATION_ID = "memql:consolidation"

@@ -27,7 +27,7 @@ from google.genai.types import Content, FunctionDeclaration, Part
 
 from memql.client import Context, ContextLine, Database, Item, User
 from memql.client.messages import RECENT_TURNS, replace_surrogates
-from memql.client.tool_definitions import TOOLS, Tool, select_tools
+from memql.client.tool_definitions import DEFAULT_NAMES, Tool, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 from memql.text.cleaning import clean_message, clean_text
 
@@ -68,7 +68,7 @@ class MemQLMemoryService(BaseMemoryService):
         of ADK's `preload_memory`, it keeps its text and its place throughout a tool loop."""
         return _PreloadTool(self._recall_turn)
 
-    def tools(self, *, names: Sequence[str] = tuple(TOOLS), prefix: str = "") -> list[BaseTool]:
+    def tools(self, *, names: Sequence[str] = DEFAULT_NAMES, prefix: str = "") -> list[BaseTool]:
         """Return the tools of `User.tools` for the user of each session. `search` and `remember` keep to its app."""
 
         def call(name: str, arguments: Mapping[str, Any], run: ToolContext) -> str:

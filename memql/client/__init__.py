@@ -33,7 +33,7 @@ from .core.runtime import StatementError
 from .database_sync import Database
 from .documents import Document, DocumentChange
 from .grants import Grant
-from .results import Added, Erased, Hit, Hits, Item, LaterSentence, Profile
+from .results import Added, Change, Changes, Erased, Hit, Hits, Item, LaterSentence, Profile
 from .retention import RetentionPreview, RetentionTemplate
 from .table import LiveTable, Table
 from .tool_definitions import Tool
@@ -59,11 +59,11 @@ else:
 
 __all__ = [
     "ActiveUser", "ActivityCounts", "Added", "Amount", "Analytics", "Answer", "AnswerSource", "AsyncContext",
-    "AsyncConversation", "AsyncDatabase", "AsyncTools", "AsyncUser", "AuthenticationError", "ClientError",
-    "ConflictError", "ConnectError", "Context", "ContextLine", "Conversation", "Database", "DisconnectedError",
-    "Document", "DocumentChange", "Erased", "ExpectedLine", "ForbiddenError", "Goal", "GoalPeriod", "Grant", "Hit",
-    "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError", "LiveTable",
-    "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
+    "AsyncConversation", "AsyncDatabase", "AsyncTools", "AsyncUser", "AuthenticationError", "Change", "Changes",
+    "ClientError", "ConflictError", "ConnectError", "Context", "ContextLine", "Conversation", "Database",
+    "DisconnectedError", "Document", "DocumentChange", "Erased", "ExpectedLine", "ForbiddenError", "Goal", "GoalPeriod",
+    "Grant", "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError",
+    "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
     "RetentionTemplate", "Retries", "Sentence", "ServerBusyError", "StatementError", "Table", "Task", "Thread", "Tool",
     "Tools", "UnavailableError", "User",
 ]  # fmt: skip

@@ -28,10 +28,10 @@ def _query(name: str, variables: str, field: str, directive: str = "") -> Docume
     return Document(name, f"query {name}({variables}){directive} {{ result: {field} }}")
 
 
-def _mutation(field: str, selection: str) -> Document:
+def _mutation(field: str, selection: str, *, has_key: bool = True) -> Document:
     name = field[0].upper() + field[1:]
     text = f"mutation {name}($input: {name}Input!) {{ result: {field}(input: $input) {{ {selection} }} }}"
-    return Document(name, text, key_paths=(("input", "idempotencyKey"),))
+    return Document(name, text, key_paths=(("input", "idempotencyKey"),) if has_key else ())
 
 
 def _list(field: str, selection: str) -> Document:
@@ -52,6 +52,7 @@ TASKS = _list("tasks", _TASK)
 GOALS = _list("goals", f"{_WORK} target unit period isMaximum periods {{ firstDay lastDay total unit count }}")
 AMOUNTS = _list("insights", f"id title value unit day tags speaker {_SENTENCES}")
 THREADS = _list("insights", f"id title summary speaker {_SENTENCES}")
+STATEMENTS = _list("insights", f"{_VERSION} {_SOURCES}")
 STREAMS = _list("streams", _VERSION)
 EVENTS = _query(
     "Events",
@@ -127,6 +128,13 @@ BLOCKED_SHARERS = _query(
     f"blockedSharers(first: $first, after: $after) {{ nodes {{ blockedOwner }} {_PAGE} }}",
 )
 PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
+PINNED = _query("Pinned", _WAIT, f"pinnedItems(waitForMemories: $waitForMemories) {{ nodes {{ {_VERSION} }} }}")
+CHANGES = _query(
+    "Changes",
+    "$events: [ID!]!, $first: Int!",
+    "turnChanges(events: $events, first: $first) "
+    f"{{ totalCount nodes {{ id action text eventId item {{ {_VERSION} }} }} }}",
+)
 _QUERY_VARIABLES = f"$query: String!, $params: JSON, {_WAIT}"
 _QUERY_FIELD = (
     "memql(query: $query, params: $params, waitForMemories: $waitForMemories) "
@@ -169,6 +177,8 @@ PUT_DOCUMENT = _mutation(
 REMOVE_DOCUMENT = _mutation("removeDocument", "... on RemoveDocumentPayload { removedSections outdatedAnswerIds }")
 CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
 CORRECT_TASK = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ ... on Task {{ {_TASK} }} }} }}")
+PIN = _mutation("pinItem", f"... on PinItemPayload {{ item {{ {_VERSION} }} }}", has_key=False)
+UNDO_CHANGE = _mutation("undoChange", "... on UndoChangePayload { position undone }", has_key=False)
 FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
 FORGET_WITH_REPEATS = _mutation(
     "forgetItem",

@@ -44,6 +44,7 @@ class AsyncQueries:
         sources: Sequence[str] = (),
         embedding: Mapping[str, Any] | None = None,
         domain: Domain | None = None,
+        pinned: bool | None = None,
     ) -> Item:
         """Store `text` as a memory, unchanged. With the `key` of an earlier one, it becomes the next version of that.
 
@@ -53,7 +54,8 @@ class AsyncQueries:
         retention rules. After `expires` it is hidden. `payload` is any JSON, which is returned with it but not
         searched. `sources` are the IDs of the items that it follows from. `embedding` is a vector of your own:
         `{"model": name, "vector": numbers}`. With the `domain` "organization", which a database may write and a user
-        may not, all users read it.
+        may not, all users read it. If it is `pinned`, it is in each of its owner's contexts; by default the server
+        decides that by its words.
         """
         fields = without_none(
             text=text,
@@ -66,6 +68,7 @@ class AsyncQueries:
             payload=None if payload is None else to_payload(payload),
             links=[{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources],
             embedding=embedding,
+            pinned=pinned,
             domain=domain and domain.upper(),
         )
         return Item.parse((await self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])

@@ -6,7 +6,7 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
+from typing import Any, Literal
 
 from .messages import IS_USER_FIELD
 
@@ -91,6 +91,12 @@ class Item:
     @property
     def metadata(self) -> Mapping[str, Any]:
         return self.properties.get("metadata") or {}
+
+    @property
+    def pinned(self) -> bool | None:
+        """Whether it is in every prompt; None if that was never set."""
+        value = self.properties.get("pinned")
+        return value if isinstance(value, bool) else None
 
     @property
     def payload(self) -> Any:
@@ -194,6 +200,35 @@ class Added:
     """Messages that the conversation had already."""
     system_count: int
     """System messages. They are left out, since they may contain a context: what is forgotten would stay in them."""
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """One thing that a message has changed. `str(change)` is its action and its text."""
+
+    id: str = field(repr=False)
+    """What `undo` takes."""
+    action: Literal["added", "pinned", "changed", "finished", "ended", "forgotten"]
+    text: str
+    """The item's text, or the forgotten words, shortened."""
+    item: Item = field(repr=False)
+    event_id: str = field(repr=False)
+    """The ID of the message."""
+
+    @classmethod
+    def parse(cls, node: Mapping[str, Any]) -> Change:
+        return cls(node["id"], node["action"].lower(), node["text"], Item.parse(node["item"]), node["eventId"])
+
+    def __str__(self) -> str:
+        return f"{self.action}: {self.text}"
+
+
+class Changes(list[Change]):
+    """The changes of some messages, in the order of these. `total_count` includes those beyond the limit."""
+
+    def __init__(self, page: Mapping[str, Any]) -> None:
+        super().__init__(map(Change.parse, page["nodes"]))
+        self.total_count: int = page["totalCount"]
 
 
 @dataclass(frozen=True, slots=True)

@@ -143,7 +143,19 @@ Errors say where the mistake is and which names exist.""",
         ("memql",),
         {"query": "memql", "cypher": "memql", "statement": "memql", "params": "parameters"},
     ),
+    "pin": ToolDefinition(
+        "Put a memory, fact or statement into every later prompt, or take it out without forgetting it. Use it only "
+        "when the user asks you to always keep something in mind, or to stop bringing it up.",
+        {
+            "item": _describe("string", "ID of the item, from `search` or `remember`."),
+            "pinned": _describe("boolean", "False unpins it.", default=True),
+        },
+        ("item",),
+        ITEM_SYNONYMS,
+    ),
 }
+DEFAULT_NAMES = tuple(name for name in TOOLS if name != "pin")
+"""An application has to choose that its model may change all later prompts."""
 
 WRITE_HINT = "run it with the mutation `memqlWrite`, or preview it with EXPLAIN"
 NAME_HINT = "; name the entity that does"
@@ -167,7 +179,7 @@ def select_tools(options: ToolOptions) -> list[Tool]:
     """Raise `TypeError` or `ValueError` if an option or a name is unknown."""
     if unknown := sorted(options.keys() - ToolOptions.__annotations__.keys()):
         raise TypeError(f"tools have no option `{unknown[0]}`, but {', '.join(ToolOptions.__annotations__)}")
-    names = options.get("names", list(TOOLS))
+    names = options.get("names", DEFAULT_NAMES)
     names = [names] if isinstance(names, str) else names
     if unknown := [name for name in names if name not in TOOLS]:
         raise ValueError(f"there is no tool {unknown[0]!r}; `names` are among {', '.join(TOOLS)}")

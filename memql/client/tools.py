@@ -68,6 +68,10 @@ class AsyncTools:
                 fields = {"id": arguments["item"], "reason": arguments["reason"]}
                 item = (await connection.execute(operations.FORGET_WITH_REPEATS, {"input": fields}))["result"]["item"]
                 return {"forgotten": arguments["item"], **(item or {})}
+            case "pin":
+                fields = {"id": arguments["item"], "pinned": arguments["pinned"]}
+                await connection.execute(operations.PIN, {"input": fields})
+                return fields
             case "tasks":
                 status = arguments["status"] and arguments["status"].upper()
                 variables = {"status": status, "first": int(arguments["limit"])}

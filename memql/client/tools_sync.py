@@ -69,6 +69,10 @@ class Tools:
                 fields = {"id": arguments["item"], "reason": arguments["reason"]}
                 item = (connection.execute(operations.FORGET_WITH_REPEATS, {"input": fields}))["result"]["item"]
                 return {"forgotten": arguments["item"], **(item or {})}
+            case "pin":
+                fields = {"id": arguments["item"], "pinned": arguments["pinned"]}
+                connection.execute(operations.PIN, {"input": fields})
+                return fields
             case "tasks":
                 status = arguments["status"] and arguments["status"].upper()
                 variables = {"status": status, "first": int(arguments["limit"])}

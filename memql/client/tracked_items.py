@@ -9,6 +9,7 @@ from typing import Any, Literal, TypeAlias
 
 Status: TypeAlias = Literal["open", "active", "blocked", "done", "abandoned"]
 UNFINISHED: tuple[Status, ...] = ("open", "active", "blocked")
+STATEMENT_FILTER: Mapping[str, Any] = {"category": {"eq": "statement"}, "isDerived": True}
 
 
 def to_status_filter(status: Status | Sequence[Status] | None) -> dict[str, Any]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from datetime import date, datetime
 from types import EllipsisType
 from typing import Any, Unpack
@@ -20,10 +21,10 @@ from .messages import Messages, read_recent_turns
 from .parameters import to_parameters
 from .queries import AsyncQueries
 from .questions import Question, read_question
-from .results import Added, Erased, Hits, Item, Profile
+from .results import Added, Change, Changes, Erased, Hits, Item, Profile
 from .tool_definitions import ToolOptions
 from .tools import AsyncTools
-from .tracked_items import UNFINISHED, Amount, Goal, Status, Task, Thread, to_status_filter
+from .tracked_items import STATEMENT_FILTER, UNFINISHED, Amount, Goal, Status, Task, Thread, to_status_filter
 from .variables import Lifetime, Where, to_expiry, to_filter, to_reference, without_none
 
 DEFAULT_CONVERSATION = "default"
@@ -98,8 +99,9 @@ class AsyncUser(AsyncQueries):
         expires: Lifetime | None = None,
         reason: str | None = None,
     ) -> Item:
-        """Correct the memory or fact `id`, and return its new version. The earlier one stays in its `history`. `text`,
-        `metadata` and the end of its validity, `expires`, are replaced if given. `reason` goes to the audit log."""
+        """Correct the memory, fact or statement `id`, and return its new version. The earlier one stays in its
+        `history`. `text`, `metadata` and the end of its validity, `expires`, are replaced if given. `reason` goes to
+        the audit log."""
         properties = without_none(text=text, metadata=metadata) or None
         fields = without_none(id=id, set=properties, validTo=to_expiry(expires), reason=reason)
         return Item.parse((await self._connection.execute(operations.CORRECT, {"input": fields}))["result"]["item"])
@@ -138,6 +140,42 @@ class AsyncUser(AsyncQueries):
             if receipt["remaining"]["isEmpty"] or len(erased) == count:
                 self._connection.unsent_time_zone = self.time_zone  # It may be erased too.
                 return Erased.parse(list(erased), receipt)
+
+    # Steering
+
+    async def pin(self, id: str, *, reason: str | None = None) -> Item:
+        """Put the memory, fact or statement `id` into every context, and return its new version. `reason` goes to the
+        audit log. Raise `LimitExceededError` if too many are pinned."""
+        return await self._set_pinned(id, True, reason)
+
+    async def unpin(self, id: str, *, reason: str | None = None) -> Item:
+        """Keep the item `id`, but only for the contexts that need it, and return its new version. A memory takes its
+        facts and statements along. `reason` goes to the audit log."""
+        return await self._set_pinned(id, False, reason)
+
+    async def pinned(self) -> list[Item]:
+        """Return the facts, statements and memories that every context has, by the user's choice or the server's."""
+        return list(map(Item.parse, (await self._connection.read(operations.PINNED, {}))["nodes"]))
+
+    async def changes(self, added: Added | str | Sequence[str], *, limit: int = 100) -> Changes:
+        """Wait until some messages are consolidated, and return up to `limit` things that they have changed. `added` is
+        the result of `add`, or its IDs.
+
+        >>> print(*ann.changes(ann.add("I moved to Lisbon.")), sep="\\n")
+        """
+        ids = added.ids if isinstance(added, Added) else [added] if isinstance(added, str) else added
+        operation = replace(operations.CHANGES, awaits_own_events=True)
+        data = await self._connection.execute(operation, {"events": list(ids), "first": limit})
+        return Changes(data["result"])
+
+    async def undo(self, change: Change | str) -> bool:
+        """Take back a `change`, or the one with this ID. Return False if it was undone or overwritten before."""
+        fields = {"id": change.id if isinstance(change, Change) else change}
+        operation = replace(operations.UNDO_CHANGE, awaits_own_events=True)
+        result = (await self._connection.execute(operation, {"input": fields}))["result"]
+        # The next read waits for the statements and tasks that follow from it.
+        self._connection.state.note_events(self.id, self._connection.position)
+        return bool(result["undone"])
 
     # Reading
 
@@ -236,6 +274,15 @@ class AsyncUser(AsyncQueries):
         `memories`."""
         return await self._list(operations.FACTS, where, limit, newest_first)
 
+    async def statements(
+        self, *, where: Where | None = None, limit: int | None = None, newest_first: bool = False
+    ) -> list[Item]:
+        """Return what the user has said about themselves and still holds, in their own words, where that makes no clear
+        fact. `where`, `limit` and `newest_first` are those of `memories`."""
+        own = {**(to_filter(where) if where else {}), **STATEMENT_FILTER}
+        nodes = await self._list_own(operations.STATEMENTS, own, _NEWEST_FIRST if newest_first else [], limit)
+        return list(map(Item.parse, nodes))
+
     async def conversations(self, *, limit: int | None = None, newest_first: bool = False) -> list[AsyncConversation]:
         """Return the user's conversations: all or the first `limit`, in the order in which they began or
         `newest_first`."""
@@ -256,7 +303,7 @@ class AsyncUser(AsyncQueries):
 
     def tools(self, **options: Unpack[ToolOptions]) -> AsyncTools:
         """Return tools with which a language model uses this user's memory, and nobody else's: `search`, `remember`,
-        `forget`, `tasks`, and a `query` that only reads.
+        `forget`, `tasks`, and a `query` that only reads. `pin` is offered only if `names` has it.
 
         >>> ann.tools(names=["search", "tasks"]).call("search", '{"text": "allergy"}')
 
@@ -445,6 +492,10 @@ class AsyncUser(AsyncQueries):
     ) -> list[Any]:
         variables = {"where": {**where, "owner": {"eq": self.id}}, "orderBy": order}
         return await self._read_nodes(document, variables, limit, TRACKED_PAGE_SIZE)
+
+    async def _set_pinned(self, id: str, pinned: bool, reason: str | None) -> Item:
+        fields = without_none(id=id, pinned=pinned, reason=reason)
+        return Item.parse((await self._connection.execute(operations.PIN, {"input": fields}))["result"]["item"])
 
     async def _set_task_status(self, id: str, status: Status, reason: str | None) -> Task:
         if not id.startswith("task_"):

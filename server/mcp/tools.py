@@ -393,6 +393,15 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
             result["item"] = {"restatements": [], "echoes": [], **result.get("item", {})}
         return to_result_with_json(result)
 
+    @server.tool(annotations=changes, description=TOOLS["pin"].description)
+    async def pin(
+        item: Annotated[str, _describe("pin", "item")], pinned: Annotated[bool, _describe("pin", "pinned")] = True
+    ) -> Annotated[CallToolResult, WriteResult]:
+        if await must_propose():
+            input_ = {"id": item, "set": {"pinned": pinned}, "reason": "Pin it" if pinned else "Unpin it"}
+            return to_result_with_json(await mutate("correctItem", "... on CorrectItemPayload { position }", input_))
+        return await write_directly("pinItem", "... on PinItemPayload { position }", {"id": item, "pinned": pinned})
+
     @server.resource("memql://items/{item}", name="read_item", title="Item", mime_type="application/json")
     async def read_resource(item: str) -> str:
         """An item with its history, relations and sources."""

@@ -41,7 +41,9 @@ def test_pytest_finds_the_fixture(repository, tmp_path):
 def test_chat_example(run_example):
     lines = run_example("chat.py").splitlines()
     assert lines[1] == "monday  Assistant: Thanks, I will keep that in mind."
-    assert lines[3] == "friday  Assistant: Try a mushroom risotto. It has no peanuts."
+    assert "friday  Assistant: Try a mushroom risotto. It has no peanuts." in lines
+    assert "sunday  Memory updated, ended: Ann lives in Porto" in lines
+    assert any("Ann lives in Braga" in line for line in lines)
 
 
 def test_code_of_the_manual_is_taken_from_the_examples(repository):

@@ -37,6 +37,26 @@ def test_a_memory_is_stored_found_and_forgotten(service, ann):
     assert service.refused("POST /api/forget", user="ann", id=memory["id"])[:2] == (409, "RETIRED")
 
 
+def test_memories_are_listed_corrected_and_pinned(service):
+    notes = [service.ok("POST /api/memories", user="ann", text=text, pinned=True) for text in ("Desk 9", "Gate 4")]
+    first = service.ok("GET /api/memories", user="ann", limit=1)
+    second = service.ok("GET /api/memories", user="ann", limit=1, after=first["next"])
+    assert (second["items"] + first["items"], second["next"]) == (notes, None)
+    assert service.ok("GET /api/memories", user="ann", kind="statement")["items"] == []
+    corrected = service.ok("POST /api/update", user="ann", id=notes[0]["id"], text="Desk 10")
+    assert service.refused("POST /api/update", user="ann", id=notes[0]["id"])[:2] == (400, "MISSING")
+    service.ok("POST /api/unpin", user="ann", id=notes[1]["id"])
+    assert service.ok("GET /api/pinned", user="ann")["items"] == [corrected]
+
+
+def test_a_change_is_listed_and_undone(service):
+    ids = service.ok("POST /api/messages", user="ann", messages="I live in Porto.")["ids"]
+    (change,) = service.ok("POST /api/changes", user="ann", ids=ids, limit=500)["changes"]
+    assert service.ok("GET /api/memories", user="ann", kind="fact")["items"] == [change["item"]]
+    assert service.ok("POST /api/undo", user="ann", id=change["id"]) == {"undone": True}
+    assert service.ok("GET /api/memories", user="ann", kind="fact")["items"] == []
+
+
 def test_tasks_have_the_users_days(service):
     message = {"role": "user", "content": "I have to call the dentist tomorrow.", "time": "2026-05-05T03:00:00Z"}
     service.ok("POST /api/messages", user=42, messages=[message, "I need to buy milk."], time_zone="America/Chicago")
@@ -114,8 +134,9 @@ def test_a_body_must_be_a_json_object(service):
 def test_the_description_needs_no_key_and_has_only_the_own_routes(memql_db):
     paths = httpx.get(f"{memql_db.url}/openapi.json", trust_env=False).json()["paths"]
     assert [operation["operationId"] for each in paths.values() for operation in each.values()] == [
-        "add_messages", "get_context", "record_answer", "search", "remember", "get_profile", "list_tasks", "forget",
-        "erase_user", "put_document", "query",
+        "add_messages", "get_context", "record_answer", "search", "remember", "list_memories", "update", "pin",
+        "unpin", "list_pinned", "list_changes", "undo", "get_profile", "list_tasks", "forget", "erase_user",
+        "put_document", "query",
     ]  # fmt: skip
 
 

@@ -13,7 +13,16 @@ __all__ = ["connect", "service"]
 SECRET = "quokka"
 ROUTES = [*api.routes.entries, *handlers.routes.entries]
 READING = {"get_context", "search", "get_profile", "list_tasks", "query", "ping", "get_all", "get", "history"}
-BY_ID = {"get", "history", "update", "delete", "batch_update", "batch_delete"}
+READING |= {"list_memories", "list_pinned", "list_changes"}
+BY_ID = {"get", "history", "update", "delete", "batch_update", "batch_delete", "pin", "unpin", "undo"}
+EVENT_IDS = {}
+"""The message of each memory that `find_memory_id` has returned."""
+
+
+def find_memory_id(user):
+    memory = next(each for each in user.memories() if SECRET in each.text)
+    EVENT_IDS[memory.id] = memory.key
+    return format_id(memory.id, user.id)
 
 
 def create_request(route, user, memory_id):
@@ -25,6 +34,9 @@ def create_request(route, user, memory_id):
         "search": {"text": question}, "remember": {"text": "Likes tea"}, "get_profile": {}, "list_tasks": {},
         "forget": {"id": item_id}, "erase_user": {}, "put_document": {"key": "notes", "text": "Tea is hot."},
         "query": {"query": "MATCH (m:Memory) RETURN m.text AS text"},
+        "list_memories": {}, "update": {"id": item_id, "text": "Likes tea"}, "pin": {"id": item_id},
+        "unpin": {"id": item_id}, "list_pinned": {}, "list_changes": {"ids": [EVENT_IDS.get(item_id, "evt_none")]},
+        "undo": {"id": f"{EVENT_IDS.get(item_id)}.forgotten.{item_id}"},
     }  # fmt: skip
     named = {"user_id": user} if user is not None else {}
     foreign = {
@@ -56,7 +68,7 @@ def ann(memql_db):
 
 @pytest.fixture
 def memory_id(ann):
-    return format_id(ann.memories()[0].id, "ann")
+    return find_memory_id(ann)
 
 
 @pytest.mark.slow
@@ -67,7 +79,8 @@ def test_the_requests_of_these_tests_work_for_the_owner(memql_db, service):
         if not any(SECRET in memory.text and memory.version == 1 for memory in user.memories()):
             user.conversation().clear()
             user.add(f"I am allergic to {SECRET} fur. I have to wash the {SECRET} on Friday.")
-        response = call(service, route, "ann", format_id(user.memories()[0].id, "ann"))
+        user.pin(user.facts()[0].id)
+        response = call(service, route, "ann", find_memory_id(user))
         assert response.status_code == 200, (route.path, response.text)
         assert name not in READING - {"ping"} or SECRET in response.text, (route.path, response.text)
 
@@ -87,7 +100,8 @@ def test_nobody_reaches_another_user(connect, ann, memory_id, caller):
             if user == "ann" and name != "ping":
                 assert response.status_code == 403, (route.path, response.text)
             elif name in BY_ID:
-                assert response.status_code == 404, (route.path, response.text)
+                is_own = route.path.startswith("/api/")  # These check the user's name and the scope first.
+                assert response.status_code in ((400, 403, 404) if is_own else (404,)), (route.path, response.text)
     everything = bob.ok("POST /api/query", query="MATCH (m:Memory) RETURN m.text AS text", all_users=True)
     assert SECRET not in str(everything)
     assert read_all(ann) == before

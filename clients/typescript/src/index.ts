@@ -14,7 +14,7 @@ export type { Document, DocumentChange, DocumentFile, DocumentOptions, Domain } 
 export type { Grant, ShareOptions } from "./grants.js";
 export type { Messages } from "./messages.js";
 export type { LiveRows, Row } from "./queries.js";
-export type { Added, Context, Erased, Hit, Item, LaterSentence, Profile } from "./results.js";
+export type { Added, Change, Context, Erased, Hit, Item, LaterSentence, Profile } from "./results.js";
 export type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
 export { Tools } from "./tools.js";
 export type { Tool, ToolName, ToolOptions } from "./tools.js";

@@ -58,6 +58,7 @@ export const operations = {
   amounts: list("insights", `id purpose: title value unit day tags speaker ${SENTENCES}`),
   threads: list("insights", `id title summary speaker ${SENTENCES}`),
   correctTask: mutation("correctItem", `... on CorrectItemPayload { item { ... on Task { ${TASK} } } }`),
+  statements: list("insights", `${VERSION} ${SOURCES}`),
   streams: list("streams", VERSION),
   events: query(
     "Events",
@@ -121,6 +122,19 @@ export const operations = {
     }`,
   ),
   profile: query("Profile", WAIT, `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`),
+  pinned: query(
+    "Pinned",
+    WAIT,
+    `result: pinnedItems(waitForMemories: $waitForMemories) { nodes { ${VERSION} } }`,
+  ),
+  changes: {
+    ...query(
+      "Changes",
+      "$events: [ID!]!, $first: Int!",
+      `result: turnChanges(events: $events, first: $first) { totalCount nodes { id action text eventId item { ${VERSION} } } }`,
+    ),
+    waitFor: "own",
+  },
   query: query(
     "Query",
     `$query: String!, $params: JSON, ${WAIT}`,
@@ -171,6 +185,12 @@ export const operations = {
   remember: mutation("remember", `... on RememberPayload { item: memory { ${VERSION} } }`),
   rememberItem: mutation("rememberItem", `... on RememberItemPayload { item { ${VERSION} } }`),
   correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
+  pin: { ...mutation("pinItem", `... on PinItemPayload { item { ${VERSION} } }`), keyPaths: [] },
+  undoChange: {
+    ...mutation("undoChange", "... on UndoChangePayload { position undone }"),
+    keyPaths: [],
+    waitFor: "own",
+  },
   forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
   forgetWithRepeats: mutation(
     "forgetItem",

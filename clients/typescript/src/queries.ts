@@ -60,6 +60,8 @@ export interface RememberOptions extends AddOptions {
   readonly embedding?: Embedding;
   /** With "organization", which a database may write and a user may not, all users read it. */
   readonly domain?: Domain;
+  /** Whether it is in each of its owner's contexts. Default: the server decides by its words. */
+  readonly pinned?: boolean;
 }
 
 /** What a database and its users have in common. Pass users' text as parameters, never as part of a statement. */

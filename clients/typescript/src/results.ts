@@ -24,6 +24,8 @@ export interface Item {
   readonly author: string | null;
   readonly role: string | null;
   readonly metadata: Readonly<Record<string, Json>>;
+  /** Whether it is in every prompt; null if that was never set. */
+  readonly pinned?: boolean | null;
   /** The value that was stored with it, or null. A text that is not JSON is returned as it is. */
   readonly payload: Json;
   /** All properties, by their names in MemQL, such as `predicate` of a fact. */
@@ -109,6 +111,18 @@ export interface Added {
   readonly systemCount: number;
 }
 
+/** One thing that a message has changed. */
+export interface Change {
+  /** What `undo` takes. */
+  readonly id: string;
+  readonly action: "added" | "pinned" | "changed" | "finished" | "ended" | "forgotten";
+  /** The item's text, or the forgotten words, shortened. */
+  readonly text: string;
+  readonly item: Item;
+  /** The ID of the message. */
+  readonly eventId: string;
+}
+
 export interface Erased {
   readonly ids: readonly string[];
   /** Whether no file holds the content any more. If not, the server continues by itself. */
@@ -151,6 +165,11 @@ export interface HitJson extends Pick<Hit, "score" | "relevance"> {
   readonly facts: readonly ItemJson[];
 }
 
+export interface ChangeJson extends Omit<Change, "action" | "item"> {
+  readonly action: string;
+  readonly item: ItemJson;
+}
+
 export interface ProfileJson {
   readonly text: string;
   readonly sections: readonly {
@@ -178,6 +197,7 @@ export function parseItem({ stream, sources = [], provenance, ...item }: ItemJso
     author: read("author"),
     role: read("role"),
     metadata: (item.properties["metadata"] ?? {}) as Item["metadata"],
+    pinned: typeof item.properties["pinned"] === "boolean" ? item.properties["pinned"] : null,
     payload: parsePayload(read("payload"), item.kind),
     conversation: stream?.externalKey ?? null,
     sources: sources.map(parseItem),
@@ -209,6 +229,10 @@ export function parseHit({ score, relevance, node, passage, sources, facts }: Hi
     sources: sources.map(parseItem),
     facts: facts.map(parseItem),
   };
+}
+
+export function parseChange({ action, item, ...change }: ChangeJson): Change {
+  return { ...change, action: action.toLowerCase() as Change["action"], item: parseItem(item) };
 }
 
 export function parseProfile(profile: ProfileJson | null): Profile {

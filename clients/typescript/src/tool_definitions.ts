@@ -165,6 +165,32 @@ export const TOOLS = {
       "statement": "memql",
       "params": "parameters"
     }
+  },
+  "pin": {
+    "description": "Put a memory, fact or statement into every later prompt, or take it out without forgetting it. Use it only when the user asks you to always keep something in mind, or to stop bringing it up.",
+    "parameters": {
+      "type": "object",
+      "properties": {
+        "item": {
+          "type": "string",
+          "description": "ID of the item, from `search` or `remember`."
+        },
+        "pinned": {
+          "type": "boolean",
+          "description": "False unpins it.",
+          "default": true
+        }
+      },
+      "required": [
+        "item"
+      ],
+      "additionalProperties": false
+    },
+    "synonyms": {
+      "id": "item",
+      "item_id": "item",
+      "memory_id": "item"
+    }
   }
 };
 

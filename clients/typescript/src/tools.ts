@@ -18,7 +18,7 @@ import type { Where } from "./variables.js";
 export type ToolName = keyof typeof TOOLS;
 
 export interface ToolOptions {
-  /** The tools to offer. Default: all. */
+  /** The tools to offer. Default: all but `pin`. */
   readonly names?: readonly ToolName[];
   /** What their names begin with, such as "memory_". Default: nothing. */
   readonly prefix?: string;
@@ -45,7 +45,7 @@ export class Tools {
     private readonly options: ToolOptions,
   ) {
     const all = Object.keys(TOOLS) as ToolName[];
-    const { names = all, prefix = "" } = options;
+    const { names = all.filter((name) => name !== "pin"), prefix = "" } = options;
     const actions = [names].flat();
     const unknown = actions.find((name) => !all.includes(name));
     if (unknown !== undefined) {
@@ -118,6 +118,11 @@ export class Tools {
       input: { id, reason },
     });
     return { forgotten: id, ...item };
+  }
+
+  private async pin({ item: id, pinned }: Record<string, unknown>) {
+    await this.connection.execute(operations.pin, { input: { id, pinned } });
+    return { id, pinned };
   }
 
   private async tasks({ status, limit }: Record<string, unknown>) {

@@ -15,9 +15,11 @@ import { operations } from "./operations.js";
 import { ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS, findUnknownOptions } from "./options.js";
 import { Queries, withNotices } from "./queries.js";
 import type { Embedding } from "./queries.js";
-import { parseContext, parseHit, parseItem, parseProfile } from "./results.js";
+import { parseChange, parseContext, parseHit, parseItem, parseProfile } from "./results.js";
 import type {
   Added,
+  Change,
+  ChangeJson,
   Context,
   ContextJson,
   Erased,
@@ -178,7 +180,7 @@ export class User extends Queries {
   }
 
   /**
-   * Corrects the memory or fact `id`, and returns its new version. The earlier one stays in its `history`. `text`,
+   * Corrects the memory, fact or statement `id`, and returns its new version. The earlier one stays in its `history`. `text`,
    * `metadata` and `expires` are replaced if given. `reason` goes to the audit log.
    */
   async update(
@@ -301,6 +303,69 @@ export class User extends Queries {
     return this.list(operations.facts, options);
   }
 
+  /** Returns what the user has said about themselves and still holds, in their own words, where that makes no clear fact. */
+  async statements(options: ListOptions = {}): Promise<Item[]> {
+    this.connection.checkOptions("statements", options, ["where", "limit", "newestFirst"]);
+    const { where, limit, newestFirst } = options;
+    const own = { ...(where && toFilter(where)), category: { eq: "statement" }, isDerived: true };
+    return (
+      await this.listOwn<ItemJson>(operations.statements, own, newestFirst ? NEWEST_FIRST : [], limit)
+    ).map(parseItem);
+  }
+
+  /**
+   * Puts the memory, fact or statement `id` into every context, and returns its new version. `reason` goes to the audit
+   * log. Throws `LimitExceededError` if too many are pinned.
+   */
+  pin(id: string, options: { readonly reason?: string } = {}): Promise<Item> {
+    this.connection.checkOptions("pin", options, ["reason"]);
+    return this.write(operations.pin, { id, pinned: true, reason: options.reason });
+  }
+
+  /**
+   * Keeps the item `id`, but only for the contexts that need it, and returns its new version. A memory takes its facts
+   * and statements along. `reason` goes to the audit log.
+   */
+  unpin(id: string, options: { readonly reason?: string } = {}): Promise<Item> {
+    this.connection.checkOptions("unpin", options, ["reason"]);
+    return this.write(operations.pin, { id, pinned: false, reason: options.reason });
+  }
+
+  /** Returns the facts, statements and memories that every context has, by the user's choice or the server's. */
+  async pinned(): Promise<Item[]> {
+    return (await this.connection.read<{ nodes: ItemJson[] }>(operations.pinned, {})).nodes.map(parseItem);
+  }
+
+  /**
+   * Waits until some messages are consolidated, and returns up to `limit` things that they have changed, by default 100.
+   * `added` is the result of `add`, or its IDs.
+   */
+  async changes(
+    added: Added | string | readonly string[],
+    options: { readonly limit?: number } = {},
+  ): Promise<Change[] & { totalCount: number }> {
+    this.connection.checkOptions("changes", options, ["limit"]);
+    const events = typeof added === "object" && "ids" in added ? added.ids : [added].flat();
+    const variables = { events, first: options.limit ?? 100 };
+    const page = await this.connection.execute<{ nodes: ChangeJson[]; totalCount: number }>(
+      operations.changes,
+      variables,
+    );
+    return Object.assign(page.nodes.map(parseChange), { totalCount: page.totalCount });
+  }
+
+  /** Takes back a `change`, or the one with this ID. Returns false if it was undone or overwritten before. */
+  async undo(change: Change | string): Promise<boolean> {
+    const input = { id: typeof change === "string" ? change : change.id };
+    const result = await this.connection.execute<{ position: number; undone: boolean }>(
+      operations.undoChange,
+      { input },
+    );
+    // The next read waits for the statements and tasks that follow from it.
+    this.connection.noteEvents(result.position);
+    return result.undone;
+  }
+
   /** Returns the user's conversations. */
   async conversations(options: Omit<ListOptions, "where"> = {}): Promise<Conversation[]> {
     this.connection.checkOptions("conversations", options, ["limit", "newestFirst"]);
@@ -328,7 +393,7 @@ export class User extends Queries {
 
   /**
    * Returns tools with which a language model uses this user's memory, and nobody else's: `search`, `remember`, `forget`,
-   * `tasks`, and a `query` that only reads.
+   * `tasks`, and a `query` that only reads. `pin` is offered only if `names` has it.
    */
   tools(options: ToolOptions = {}): Tools {
     this.connection.checkOptions("tools", options, ["names", "prefix", "metadata", "where"]);

@@ -101,7 +101,8 @@ def _plan_fact_verdict(view: ReadView, reply: FactVerdict, event: ItemState) -> 
         command, doubt = plan_ending(view, old, new, event), ""
     if command is None:
         return None
-    if isinstance(reply.old, str) and old.recorded_at > max(event.recorded_at, event.valid_from) and old.version > 1:
+    last = view.find_last_revision(old)
+    if isinstance(reply.old, str) and last.recorded_at > max(event.recorded_at, event.valid_from) and last.version > 1:
         doubt = doubt or "is about a fact that has changed since the message"
     return Verdict(command, old, new, event, reply.reason, reply.sources, view.position, reply.doubt or doubt)
 

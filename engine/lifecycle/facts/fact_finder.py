@@ -110,7 +110,7 @@ def _split_by_owner(
     others."""
     memories = {event.id: memory for event in events if (memory := find_memory(view, event))}
     plans = [plan for plan in plans if not (plan.event.id in memories and memories[plan.event.id].retired)]
-    changed_ids = {id_ for id_, memory in memories.items() if memory.retired or memory.version > 1}
+    changed_ids = {id_ for id_, it in memories.items() if it.retired or view.find_last_revision(it).version > 1}
     omitted_ids = changed_ids - {plan.event.id for plan in plans}
     events = [
         blank_sentences(it, find_lost_sentences(read_memory_versions(view, it))) if it.id in changed_ids else it

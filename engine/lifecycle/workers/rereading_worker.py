@@ -85,7 +85,7 @@ class RereadingWorker(RetryingWorker):
         stores: list[Store] = ["vectors"] if self._context.embedder else []
         with self._context.tenant.read_view(WORKER, ReadOptions(valid_at=None, stores=stores)) as view:
             (current,) = view.last_known_items([memory.root])
-            is_unchanged = current.version == 1 and is_open(view, current)
+            is_unchanged = view.find_last_revision(current).version == 1 and is_open(view, current)
             command = plan_rereading(view, self._reader, current) if is_unchanged else None
         if command:
             write_once(self._context, command)

@@ -12,7 +12,6 @@ from collections.abc import Iterator, Sequence, Set
 from functools import partial
 
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     Command,
     Link,
     NameEntity,
@@ -65,13 +64,15 @@ def follow_sources(
     sources: Sequence[int],
     principal: Principal,
     kept: Set[int] = frozenset(),
+    *,
+    withdraws: bool = False,
 ) -> list[Event]:
     """Return the changes of the items that depend on `sources`, which the events change. `view` is the state before
     them. What the events write themselves stays, and so do the roots in `kept` and what the principal may not
-    change."""
+    change. With `withdraws`, the facts that the events retire were never true, so what they have ended continues."""
     cascade = _Cascade(view, events, principal, kept)
     for root in sources:
-        cascade.follow(root)
+        cascade.follow(root, withdraws=withdraws)
     cascade.shorten_facts()
     cascade.reopen_facts()
     return cascade.after.events[len(events) :]
@@ -116,7 +117,7 @@ class _Cascade:
         self._checked_facts: set[int] = set()
         """Facts that may have lost a source."""
 
-    def follow(self, root: int) -> None:
+    def follow(self, root: int, *, withdraws: bool) -> None:
         source = self.after.item_by_root(root)
         if root >= self._before.next_dense or source.kind == "Entity":
             return
@@ -125,7 +126,7 @@ class _Cascade:
             self._end_facts(source, _text(self.after, successors[0]) if successors else "")
         if successors and source.retired:  # It was replaced, not forgotten.
             return
-        if source.retired and source.kind == "Fact" and self._principal.id == CONSOLIDATION_ID:
+        if source.retired and source.kind == "Fact" and withdraws:
             self._withdraw(source.root)
         if source.retired and find_quoted_event(self.after, source):
             self._forgotten_quotations.add(source.root)
@@ -155,8 +156,8 @@ class _Cascade:
         self.after.add_events(list(reopen_facts(self.after, ended, removed, self.after.next_dense, FOLLOWED_SOURCE)))
 
     def _withdraw(self, root: int) -> None:
-        """Let what a fact has ended continue, since consolidation has found that it was never true. It may have ended
-        one that was withdrawn before."""
+        """Let what a fact has ended continue, since it was never true. It may have ended one that was withdrawn
+        before."""
         pending = [root]
         while pending:
             self._forgotten.add(root := pending.pop())

@@ -18,6 +18,7 @@ from engine.model.catalog_commands import (
 from engine.model.commands import (
     CONSOLIDATION_ID,
     REREAD_STATEMENT,
+    UNDO_CHANGE_STATEMENT,
     AcceptGrant,
     AcceptProposal,
     BlockSharer,
@@ -60,6 +61,7 @@ from engine.write.decide import (
     grants,
     indexes,
     items,
+    pins,
     proposals,
     relations,
     statements,
@@ -95,7 +97,10 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         if (sources or request.removals) and (principal.id != CONSOLIDATION_ID or is_rereading):
             removed, memories, kept = remove_statements(view, decision.events, request.removals, principal)
             events = (*decision.events, *removed)
-            changes = dependents.follow_sources(view, events, [*sources, *memories], principal, kept)
+            is_undoing = isinstance(command, Curate) and command.statement == UNDO_CHANGE_STATEMENT
+            changes = dependents.follow_sources(
+                view, events, [*sources, *memories], principal, kept, withdraws=is_rereading or is_undoing
+            )
             decision = replace(decision, events=(*events, *changes))
         check_restored_keys(view, decision.events, "valid_to")
         answers.complete_answers(view, decision.events, principal)
@@ -148,7 +153,9 @@ def _decide_command(
             decision = items.revise_item(view, command, principal)
             proposals.check_revision(view, command, decision, principal)
             facts.check_revision(view, decision)
-            return fact_corrections.complete_correction(view, command, decision, principal)
+            decision = fact_corrections.complete_correction(view, command, decision, principal)
+            # With a new text, the facts of the old one have to follow it instead.
+            return decision if "text" in command.set else pins.unpin_derived(view, command, decision, principal)
         case RetireItem(sentence=str()):
             return check_sentence(view, command, principal)
         case RetireItem() if went_with_statement(view, command, principal):

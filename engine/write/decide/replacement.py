@@ -12,6 +12,7 @@ from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide.cycles import check_cycle
 from engine.write.decide.decision import Decision, DecisionView, create_version, neighbours
+from memql.catalog.catalog import PINNED
 from memql.errors import conflict, invalid
 from memql.types.values import Value, properties_to_json
 
@@ -30,6 +31,8 @@ def replace_item(
     if new.domain != old.domain:
         message = f"`{old.id}` has this external key in the domain `{old.domain}`, which cannot be changed"
         raise RefusedError(conflict("EXTERNAL_KEY_TAKEN", message, "domain", "give that domain, or forget it first"))
+    if old.kind == "Memory" and PINNED in old.properties:  # A program that renews a note doesn't know who pinned it.
+        new = replace(new, properties={PINNED: old.properties[PINNED], **new.properties})
     has_same_text = view.catalog.text_of(old.kind, old.properties) == view.catalog.text_of(new.kind, new.properties)
     old_vector = view.vector(old) if has_same_text else None
     has_same_values = (

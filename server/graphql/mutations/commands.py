@@ -10,7 +10,7 @@ from typing import Any, get_origin
 import strawberry
 
 from engine.model.command_parsing import parse_command
-from engine.model.commands import AcceptProposal, Command, CreateGrant, EraseItem, RecordEvents
+from engine.model.commands import AcceptProposal, Command, CreateGrant, EraseItem, RecordEvents, Remember
 from engine.model.pleas import read_erased_ids
 from engine.model.record_format import Receipt as WriteReceipt
 from engine.model.state import ItemState
@@ -23,6 +23,7 @@ from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
 from server.graphql.mutations.field import create_mutation
+from server.graphql.mutations.steering import check_pinned_note
 from server.graphql.types.command_inputs import input_type_for, to_plain_data
 from server.graphql.types.fields import field
 from server.graphql.types.items import find_item_type
@@ -98,6 +99,10 @@ async def _run_command(context: Context, command: type[Command], input_: Any) ->
         )
     if isinstance(parsed_command, Refusal):
         return parsed_command
+    if isinstance(parsed_command, Remember) and parsed_command.pinned:
+        refusal = await check_pinned_note(context, parsed_command)
+        if refusal:
+            return refusal
     if isinstance(parsed_command, AcceptProposal):
         return await _accept_proposal(context, parsed_command, input_.idempotency_key)
     return await context.write(parsed_command, input_.idempotency_key)

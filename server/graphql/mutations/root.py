@@ -14,6 +14,7 @@ from server.graphql.mutations.insights import UPDATE_INSIGHTS
 from server.graphql.mutations.keys import KEY_MUTATIONS
 from server.graphql.mutations.retention import APPLY_RETENTION_RULES
 from server.graphql.mutations.statement import MEMQL_WRITE
+from server.graphql.mutations.steering import STEERING_MUTATIONS
 from server.graphql.mutations.tenants import TENANT_MUTATIONS
 from server.graphql.mutations.time_zone import SET_TIME_ZONE
 from server.graphql.mutations.webhooks import WEBHOOK_MUTATIONS
@@ -24,6 +25,7 @@ Mutation = create_type(
         *COMMAND_MUTATIONS,
         ASK,
         SET_TIME_ZONE,
+        *STEERING_MUTATIONS,
         *DOCUMENT_MUTATIONS,
         ERASE,
         WRITE_BATCH,

@@ -61,6 +61,7 @@ from server.graphql.queries.search.context_types import PromptContext
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import read_prompt_context
+from server.graphql.queries.steering import PinnedItems, TurnChanges, read_pinned_items, read_turn_changes
 from server.graphql.queries.users import UserList, read_users
 from server.graphql.queries.webhooks import WEBHOOKS, Webhook
 from server.graphql.types.answers import AgentAnswer
@@ -330,6 +331,17 @@ class Query:
         description="Your own profile, from your own facts. Null if no entity is known to stand for you: your entity "
         "`the user`, the only person who wrote your events, or one with the name of your principal.",
         directives=[PROFILE_COST],
+    )
+    pinned_items: PinnedItems = strawberry.field(
+        resolver=read_pinned_items,
+        description="Your own items that are in each of your prompts, by your choice or by the server's.",
+        directives=[PROFILE_COST],
+    )
+    turn_changes: TurnChanges = strawberry.field(
+        resolver=read_turn_changes,
+        description="What some messages have added, pinned, changed, finished, ended or forgotten, without what was "
+        "undone or forgotten since. By default it waits until they are consolidated.",
+        directives=[Cost(weight=20, multipliers=["first"], assumed_size=20)],
     )
     users: UserList = strawberry.field(
         resolver=read_users,

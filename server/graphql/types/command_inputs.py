@@ -119,6 +119,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "part_of": "The goal or task that it contributes to.",
     "payload": "Any text, such as a whole message as JSON, at most `limits.payload_characters`. It is returned "
     "unchanged, and never searched, embedded or put into a prompt.",
+    "pinned": "Whether it is in every prompt of its owner. Default: as the memory that it replaces, or else the server "
+    "decides by its words.",
     "predicate": "What is said about the subject, such as `lives_in`.",
     "prefix": "Prefix of the IDs of this kind. Default: derived from the name.",
     "priority": "Priority: higher numbers come first.",

@@ -116,6 +116,7 @@ _SEARCH_COST = Cost(weight=20, multipliers=["first"], assumed_size=20)
 _SIMILAR = "Items of the same kind with the most similar embeddings, best first; empty if it has no embedding."
 
 
+_PINNED = "Whether it is in every prompt of its owner; null if that was never set. `pinnedItems` lists all that are."
 _HAPPENED_FROM = "When what it tells of began to happen; null if it is unknown. `validFrom` is when it was said."
 _HAPPENED_TO = "When what it tells of had happened, exclusive; null if it is unknown."
 
@@ -132,6 +133,7 @@ class Memory(Item):
     happened_from: Timestamp | None = property_field(_HAPPENED_FROM, to_response)
     happened_to: Timestamp | None = property_field(_HAPPENED_TO, to_response)
     payload: str | None = property_field("The payload that it was remembered with; null if it has none.", to_text)
+    pinned: bool | None = property_field(_PINNED, _to_boolean)
     stream: Stream | None = strawberry.field(
         resolver=resolve_loaded,
         description="The stream of the event that the memory quotes; null if it quotes none.",
@@ -176,6 +178,7 @@ class Fact(Item):
     confidence: float | None = property_field("Confidence that it is true, from 0 to 1; null if not set.")
     happened_from: Timestamp | None = property_field(_HAPPENED_FROM, to_response)
     happened_to: Timestamp | None = property_field(_HAPPENED_TO, to_response)
+    pinned: bool | None = property_field(_PINNED, _to_boolean)
     possibly_outdated_by: list[LaterSentence] = strawberry.field(
         resolver=resolve_loaded,
         description="The later sentences that may have outdated the fact, the newest first; usually none. Only those "
@@ -255,6 +258,7 @@ class Insight(Item):
         "For a thread, its present state as a language model has written it; null if there is none.", to_text
     )
     speaker: str | None = property_field(_SPEAKER, to_text)
+    pinned: bool | None = property_field(_PINNED, _to_boolean)
     is_derived: bool = _is_derived_field()
     sentences: list[ItemSentence] = _sentences_field()
     similar: list[ScoredItem] = strawberry.field(resolver=resolve_list, description=_SIMILAR, directives=[_SEARCH_COST])

@@ -235,6 +235,17 @@ MUTATIONS: Sequence[MutationEntry] = (
         {"labels": "The new labels, which replace the current ones.", **_NEW_VALIDITY},
     ),
     MutationEntry(
+        "pinItem", None,
+        "Puts a memory, fact or insight of yours into each of your prompts, up to `limits.pinned_lines`, or takes it "
+        "out. Unpinning a memory also unpins the facts and statements that come from it.",
+        cost=Cost(weight=50),
+    ),
+    MutationEntry(
+        "undoChange", None,
+        "Takes back one of the `turnChanges`. The message stays in the transcript, and doesn't cause the change again.",
+        cost=Cost(weight=50),
+    ),
+    MutationEntry(
         "supersedeItem", SupersedeItem,
         "Ends the validity of an item when that of its replacement begins. The replacement takes over its `MENTIONS` "
         "and `ABOUT` relations if it has none. An entity that replaces another one takes over its names and everything "

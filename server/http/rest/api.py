@@ -6,7 +6,8 @@ from memql.client.core.protocol import Document
 from memql.client.core.runtime import raise_problems
 from memql.client.documents import DocumentChange
 from memql.client.messages import read_recent_turns
-from memql.client.tracked_items import UNFINISHED
+from memql.client.results import Item
+from memql.client.tracked_items import STATEMENT_FILTER, UNFINISHED
 from memql.client.variables import to_filter, without_none
 from server.http.rest import api_types as types
 from server.http.rest.call import Call
@@ -24,6 +25,7 @@ _CONTEXT = Document(
 }""",
 )
 """The client's also reads the hits with their sources, which this route doesn't return."""
+_LISTS = {"memory": operations.MEMORIES, "fact": operations.FACTS, "statement": operations.STATEMENTS}
 
 
 @routes.add("POST /api/messages", events="messages", stream="conversation")
@@ -88,6 +90,61 @@ async def remember(call: Call, request: types.NewMemory) -> types.Item:
     """Store a text as a memory, unchanged."""
     fields = request.model_dump(exclude={"user"})
     return types.Item.model_validate(await call.user(request.user, "user").remember(**fields))
+
+
+@routes.add("GET /api/memories", first="limit")
+async def list_memories(call: Call, request: types.ListRequest) -> types.ItemPage:
+    """List the user's own current memories, facts or statements, the last written first."""
+    connection = call.connect(request.user, "user")
+    where = {"owner": {"eq": connection.principal}, **(STATEMENT_FILTER if request.kind == "statement" else {})}
+    order = [{"field": "RECORDED_AT", "direction": "DESC"}]
+    variables = without_none(where=where, orderBy=order, first=request.limit, after=request.after)
+    call.set_waiting(request.after is None)
+    page = await connection.read(_LISTS[request.kind], variables)
+    cursor = page["pageInfo"]["endCursor"] if page["pageInfo"]["hasNextPage"] else None
+    items = list(map(Item.parse, page["nodes"]))
+    return types.ItemPage.model_validate({"items": items, "next": cursor, "notices": call.list_notices()})
+
+
+@routes.add("POST /api/update", validTo="expires")
+async def update(call: Call, request: types.Correction) -> types.Item:
+    """Correct a memory, fact or statement. The earlier version stays in its history."""
+    if request.text is None and request.metadata is None and request.expires is None:
+        raise refuse("MISSING", "text", "pass `text`, `metadata` or `expires`")
+    fields = request.model_dump(exclude={"user"})
+    return types.Item.model_validate(await call.user(request.user, "user").update(**fields))
+
+
+@routes.add("POST /api/pin")
+async def pin(call: Call, request: types.ItemRequest) -> types.Item:
+    """Put a memory, fact or statement into every context of the user."""
+    return types.Item.model_validate(await call.user(request.user, "user").pin(request.id, reason=request.reason))
+
+
+@routes.add("POST /api/unpin")
+async def unpin(call: Call, request: types.ItemRequest) -> types.Item:
+    """Keep an item, but only for the contexts that need it."""
+    return types.Item.model_validate(await call.user(request.user, "user").unpin(request.id, reason=request.reason))
+
+
+@routes.add("GET /api/pinned")
+async def list_pinned(call: Call, request: types.ForUser) -> types.Items:
+    """List what every context of the user has."""
+    items = await call.user(request.user, "user").pinned()
+    return types.Items.model_validate({"items": items, "notices": call.list_notices()})
+
+
+@routes.add("POST /api/changes", events="ids", first="limit")
+async def list_changes(call: Call, request: types.ChangesRequest) -> types.Changes:
+    """List what some messages have added, pinned, changed, finished, ended or forgotten. It waits for them."""
+    changes = await call.user(request.user, "user").changes(request.ids, limit=request.limit)
+    return types.Changes.model_validate({"changes": changes, "has_more": changes.total_count > len(changes)})
+
+
+@routes.add("POST /api/undo", deletes=True)
+async def undo(call: Call, request: types.UndoRequest) -> types.Undone:
+    """Take back one thing that a message has changed."""
+    return types.Undone(undone=await call.user(request.user, "user").undo(request.id))
 
 
 @routes.add("GET /api/profile")

@@ -104,6 +104,7 @@ class Item(Output):
     metadata: Object
     valid_from: datetime = Field(description="When it was said, or since when it is true.")
     valid_to: datetime | None = Field(description="When it ended or ends.")
+    pinned: bool | None = Field(description="Whether it is in every prompt; null if that was never set.")
 
 
 class Hit(Output):
@@ -126,6 +127,59 @@ class NewMemory(ForUser):
     tags: list[str] | None = None
     importance: float | None = Field(None, ge=0, le=1)
     expires: AwareDatetime | None = Field(None, description=_EXPIRES)
+    pinned: bool | None = Field(None, description="Whether it is in every prompt. Default: its words decide.")
+
+
+class ListRequest(ForUser):
+    kind: Literal["memory", "fact", "statement"] = "memory"
+    limit: int = Field(100, ge=1, le=100)
+    after: str | None = Field(None, description="`next` of the page before.")
+
+
+class Items(Output):
+    items: list[Item]
+    notices: Notices
+
+
+class ItemPage(Items):
+    next: str | None = Field(description="Pass it as `after` for the next page; null on the last one.")
+
+
+class ItemRequest(ForUser):
+    id: str = Field(description="The ID of a memory, fact or statement.")
+    reason: str | None = Field(None, description=_REASON)
+
+
+class Correction(ItemRequest):
+    text: str | None = Field(None, description="The new text.")
+    metadata: Object | None = Field(None, description="Replaces its metadata.")
+    expires: AwareDatetime | None = Field(None, description=_EXPIRES)
+
+
+class ChangesRequest(ForUser):
+    ids: list[str] = Field(description="The IDs that you got when you added the messages.")
+    limit: int = Field(100, ge=1, le=500)
+
+
+class Change(Output):
+    id: str = Field(description="Pass it on to undo the change.")
+    action: Literal["added", "pinned", "changed", "finished", "ended", "forgotten"]
+    text: str = Field(description="The item's text, or the forgotten words, shortened.")
+    item: Item
+    event_id: str = Field(description="The ID of the message.")
+
+
+class Changes(Output):
+    changes: list[Change]
+    has_more: bool = Field(description="Whether `limit` has left some out.")
+
+
+class UndoRequest(ForUser):
+    id: str = Field(description="The ID of a change.")
+
+
+class Undone(Output):
+    undone: bool = Field(description="False if it was undone or overwritten before.")
 
 
 class Profile(Output):

@@ -413,6 +413,12 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "position": ["{ position }"],
     "timeZone": ["{ timeZone }"],
     "agenda": ["{ agenda { totalCount entries { id title status due speaker } } }"],
+    "pinnedItems": ["{ pinnedItems { limit nodes { id properties } } }"],
+    "turnChanges": [
+        """{ turnChanges(events: ["%said", "%private-said"], waitForMemories: false) {
+            totalCount nodes { action text eventId item { id properties } }
+        } }"""
+    ],
     "users": [
         f'{{ users(search: "{text}") {{ totalCount nodes {{ id name eventCount factCount }} }} }}' for text in ("", "a")
     ],
@@ -490,6 +496,8 @@ MUTATIONS: Mapping[str, Inputs] = {
         {"key": "k1", "kind": "Memory", "owner": "bob", "set": {"importance": 0.1}},
         {"key": "Zanzibar", "kind": "Entity", "set": {"category": "place"}},
     ],
+    "pinItem": [{"id": id_, "pinned": it} for id_ in ("%private-recipe", "%office", "%tea") for it in (True, False)],
+    "undoChange": [{"id": "%private-said.added.%private-recipe"}, {"id": "%said.added.%private-recipe"}],
     "supersedeItem": [
         {"id": "%private-recipe", "by": {"id": "%tea"}},
         {"id": "%team", "by": {"id": "%private-recipe"}},
@@ -622,6 +630,8 @@ PAYLOADS = {
             "moveTenant",
             "rebuildStores",
             "setTimeZone",
+            "pinItem",
+            "undoChange",
             "updateInsights",
             "applyRetentionRules",
             "consolidate",
@@ -740,8 +750,9 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
         if clients[0].normalize(responses[0]) == clients[1].normalize(responses[1]):
             equal_fields.append(field)
     assert set(equal_fields) == {
-        "timeZone",  # These two have only what is the caller's own.
+        "timeZone",  # These three have only what is the caller's own.
         "agenda",
+        "pinnedItems",
         "undoPreview",
         "memqlCheck",
         "memqlComplete",

@@ -89,6 +89,13 @@ def test_attachments_and_groups(application):
 
 @needs_model
 @needs_parser
+def test_steering(application):
+    shutil.copy(PACKAGE / "test" / "steering.test.mjs", application)
+    run(application, "node", "--test", "steering.test.mjs", **DEFAULTS)
+
+
+@needs_model
+@needs_parser
 def test_edits_and_pleas(application):
     shutil.copy(PACKAGE / "test" / "edits.test.mjs", application)
     assert "# pass 12\n" in run(application, "node", "--test-reporter=tap", "edits.test.mjs", **DEFAULTS)

@@ -15,6 +15,7 @@ READERS = {
     "documents": (("guides/documents.md",), 2),
     "own graph": (("guides/own-graph.md",), 2),
     "sharing": (("guides/sharing.md",), 1),
+    "steering": (("guides/steering.md",), 5),
     "state": (("guides/state.md",), 2),
     "forgetting": (("guides/forgetting.md",), 1),
     "analytics": (("guides/analytics.md",), 2),

@@ -1,0 +1,32 @@
+// Pinning, and what a turn changed. Run by tests/system/clients/test_typescript_package.py.
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+
+import { open } from "memql-client";
+
+const db = await open();
+after(() => db.close());
+const texts = (items) => items.map(({ text }) => text);
+
+test("a note is pinned and unpinned", async () => {
+  const ann = db.user("ann");
+  const { id } = await ann.remember("Desk 9", { pinned: true });
+  assert.deepEqual(texts(await ann.pinned()), ["Desk 9"]);
+  assert.equal((await ann.unpin(id)).pinned, false);
+  assert.equal((await ann.pin(id)).pinned, true);
+  assert.match(await ann.tools().call("pin", { id }), /^Error/);
+  await ann.tools({ names: ["pin"] }).call("pin", { id, pinned: false });
+  assert.deepEqual(await ann.pinned(), []);
+  assert.deepEqual(await ann.statements(), []);
+});
+
+test("a change is listed and undone", async () => {
+  const bob = db.user("bob", { name: "Bob" });
+  await bob.changes(await bob.add("I live in Porto."));
+  const changes = await bob.changes((await bob.add("I moved to Lisbon.")).ids);
+  const ended = changes.find(({ action }) => action === "ended");
+  assert.equal(changes.totalCount, changes.length);
+  assert.deepEqual([await bob.undo(ended), await bob.undo(ended.id)], [true, false]);
+  assert.deepEqual(texts(await bob.facts()), [ended.item.text]);
+});
