@@ -1,38 +1,36 @@
 """Write the context for a request: the user's own words, found and dated, for the agent's model to judge.
 
 hits of the search
-  → candidates         sentences with their scores                     history, candidates, standing
+  → candidates         sentences with their scores                     history, candidates
+  → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/
-  → portrait           work, home, household and present tastes        portrait, circumstances, tastes
+  → portrait           work, home, household and present tastes        portrait, session_start
   → later statements   what the owner said later about the same        later_statements, doubted_statements
   → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
   → text               numbered lines under their days                 text, notes
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from engine.context.candidates import Candidate, find_candidates
 from engine.context.corpus import Corpus
 from engine.context.doubted_statements import DoubtedStatements
 from engine.context.draft import Cause, Draft, Reason
-from engine.context.history import Histories, LabelQuery
+from engine.context.history import Histories
 from engine.context.later_statements import LaterStatements
-from engine.context.messages import Sentence, name_labels
+from engine.context.messages import name_labels
 from engine.context.omissions import Omission
-from engine.context.portrait import Portrait, list_labels
+from engine.context.pinned_lines import PinnedLine, describe_fact, find_pinned_lines
+from engine.context.portrait import Portrait
+from engine.context.profile_facts import find_profile_statements
 from engine.context.request import Request
 from engine.context.selection import Selection
-from engine.context.standing import (
-    STANDING,
-    ProfileStatement,
-    find_decisions,
-    find_profile_statements,
-    find_standing_lines,
-)
+from engine.context.session_start import add_decisions, add_last_session
 from engine.context.state.answers import add_sums_and_tasks, add_thread_and_goals, asks_for_tasks
 from engine.context.state.own_items import OwnItems
 from engine.context.state_lines import StateLine
+from engine.context.statements.own_statements import OwnStatements
 from engine.context.text import NOT_THE_USERS
 from engine.context.tokens import BYTES_PER_TOKEN, measure_size
 from engine.model.state import ItemState
@@ -41,7 +39,7 @@ from engine.projections.columns.visibility import Mask
 from engine.read.read_view import ReadView
 from engine.search.ranking import Ranking
 from engine.search.weights import SECTION_WEIGHTS, SELECTION_WEIGHTS, SENTENCE_WEIGHTS
-from engine.text.labels.labels import Act, Ask, Subject
+from engine.text.labels.labels import Ask, Subject
 
 _STANDING_SHARE, _PROFILE_SHARE = 0.75, 0.5
 """Shares of the budget that what always holds, and a profile as a whole, may take before the sentences that match. Both
@@ -64,6 +62,8 @@ class Line:
     labels: Mapping[str, float] = field(default_factory=dict)
     computed: StateLine | None = None
     heading: str = ""
+    statements: Sequence[ItemState] = ()
+    """Those that its sentences make."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +81,7 @@ class WrittenContext:
     noted_items: Sequence[ItemState]
     omissions: Mapping[int, Omission]
     quotes_match: bool
+    omitted_pin_count: int = 0
 
     @property
     def all_lines(self) -> list[Line]:
@@ -93,18 +94,20 @@ def write_context(
     """Return the context from the items of the mask `keep`, of which `ranking` has all candidates of the search.
     `is_own_profile`: the principal wants its own, even if there is none yet. That of another entity is shown whole."""
     corpus = Corpus(view, keep, ranking.passage_query, request.zone)
-    labels: list[LabelQuery] = [
-        *(STANDING if is_own_profile else ()),
-        *request.labels.select(Subject),
-        *list_labels(request),
-    ]
-    histories = Histories(corpus, [*labels, Act.DECISION] if request.is_overview else labels, ranking.dense_ids)
+    histories = Histories(corpus, [*request.labels.select(Subject)], ranking.dense_ids)
     history = histories.read(view.scope.principal.id)
     candidates = [] if request.is_overview else find_candidates(corpus, request, ranking, history)
     is_whole = not is_own_profile or request.asks_about_user
-    statements = find_profile_statements(corpus, None if is_whole else request, profile) if profile else []
-    standing = [each for each in statements if each.is_always]
-    always = find_standing_lines(history, profile, standing) if is_own_profile else standing
+    statements = (
+        find_profile_statements(corpus, None if is_whole else request, profile, request.scope) if profile else []
+    )
+    own = general = OwnStatements(corpus, profile if is_own_profile else None)
+    if is_own_profile and request.unscoped_mask is not None:
+        general = OwnStatements(corpus.with_mask(request.unscoped_mask), profile)
+    if is_own_profile:
+        pinned = find_pinned_lines(general, statements, request.scope)
+    else:
+        pinned = [describe_fact(view, each) for each in statements if each.is_always]
 
     messages = list(dict.fromkeys(each.sentence.message for each in candidates if each.is_relevant))
     corpus.load_neighbours([message.item.dense for message in messages])
@@ -117,28 +120,36 @@ def write_context(
     own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request))
     budget, wants_tasks = max_bytes - measure_size(remarks), asks_for_tasks(own_items, request)
     share = _PROFILE_SHARE if wants_tasks or Ask.AMOUNT in request.labels else _STANDING_SHARE
-    left, waiting = _add_standing(selection, draft, _sort_by_relevance(always, candidates), share)
+    left, waiting = _add_pinned(
+        selection, draft, _sort_by_relevance(pinned[: view.limits.pinned_lines], candidates), share
+    )
     has_state = not request.is_overview and add_sums_and_tasks(draft, own_items, request, budget, wants_tasks)
-    left = [line for line in left if not selection.add_statement(line, 1 if draft.state else _STANDING_SHARE)]
+    left = [line for line in left if not selection.add_pinned(line, 1 if draft.state else _STANDING_SHARE)]
     _add_waiting(selection, waiting, () if has_state else candidates)
-    portrait = Portrait(history, profile if is_own_profile else None, request)
+    portrait, facts = Portrait(own, history, request), [each for each in statements if not each.is_always]
     portrait.add_circumstances(selection)
-    for line in (each for each in statements if not each.is_always and portrait.keeps(each, draft)):
-        if not (is_whole or line.sentence.terms <= line.terms) or not selection.add_statement(line, _PROFILE_SHARE):
-            left.append(line)
-    has_state |= not request.is_overview and add_thread_and_goals(draft, own_items, request, budget)
-    for decision in find_decisions(history, profile) if request.is_overview else ():
-        selection.add_sentence(decision, Cause(Reason.MATCH))
+    facts = [
+        line
+        for line in (portrait.select_facts(facts, draft) if is_own_profile else facts)
+        if not (is_whole or line.sentence.terms <= line.terms) or not selection.add_statement(line, _PROFILE_SHARE)
+    ]
+    if request.is_overview:
+        add_decisions(selection, general, request.scope)
+        add_last_session(draft, corpus, own, budget)
+    else:
+        has_state |= add_thread_and_goals(draft, own_items, request, budget)
     is_answered = portrait.add_tastes(selection, draft, candidates) or has_state
     wanted = _select_supplement(request, candidates) if is_answered else candidates
     for message in {each.sentence.message for each in candidates} - {each.sentence.message for each in wanted}:
         selection.omissions.setdefault(message, Omission.IRRELEVANT)
     selection.add_candidates(wanted)
     portrait.add_praise(selection)
-    for line in left:
-        if line.sentence not in draft.sentences:
-            selection.add_statement(line)
-    return _describe(draft, selection, candidates, remarks)
+    for line in (each for each in left if each.sentences[0] not in draft.sentences):
+        selection.add_pinned(line)
+    for fact in (each for each in facts if each.sentence not in draft.sentences):
+        selection.add_statement(fact)
+    omitted = [line for line in pinned if line.fact not in draft.statements and not selection.says(line.sentences[0])]
+    return replace(_describe(draft, selection, candidates, remarks), omitted_pin_count=len(omitted))
 
 
 def _select_supplement(request: Request, candidates: Sequence[Candidate]) -> Sequence[Candidate]:
@@ -158,31 +169,28 @@ def _find_present(view: ReadView, request: Request) -> int:
     return next(time for time in (request.now, view.scope.valid_at, view.now) if time is not None)
 
 
-def _add_standing(
-    selection: Selection, draft: Draft, lines: Sequence[ProfileStatement | Sentence], share: float
-) -> tuple[list[ProfileStatement], list[Sentence]]:
-    """Add what always holds, with this share of the budget for facts. Return the facts and quotations that are left."""
-    facts = (line for line in lines if isinstance(line, ProfileStatement))
-    left = [line for line in facts if not selection.add_statement(line, share if draft.size else 1)]
-    quotations, cause = (line for line in lines if isinstance(line, Sentence)), Cause(Reason.ALWAYS)
-    return left, [it for it in quotations if not selection.add_sentence(it, cause, _QUOTED_SHARE if draft.size else 1)]
+def _add_pinned(
+    selection: Selection, draft: Draft, lines: Sequence[PinnedLine], share: float
+) -> tuple[list[PinnedLine], list[PinnedLine]]:
+    """Add facts and what a person has pinned with this share of the budget, and then the quotations. Return the lines
+    of both groups that are left."""
+    certain = [line for line in lines if line.fact or line.is_chosen]
+    left = [line for line in certain if not selection.add_pinned(line, share if draft.size else 1)]
+    quotations = (line for line in lines if line not in certain)
+    return left, [line for line in quotations if not selection.add_pinned(line, _QUOTED_SHARE if draft.size else 1)]
 
 
-def _add_waiting(selection: Selection, quotations: Sequence[Sentence], candidates: Sequence[Candidate]) -> None:
-    """Add the quotations that always hold and didn't fit their share, after the clear matches."""
+def _add_waiting(selection: Selection, quotations: Sequence[PinnedLine], candidates: Sequence[Candidate]) -> None:
+    """Add the pinned quotations that didn't fit their share, after the clear matches."""
     if quotations:
         selection.add_candidates([each for each in candidates if each.score >= SELECTION_WEIGHTS["clear match"]])
     for quotation in quotations:
-        selection.add_sentence(quotation, Cause(Reason.ALWAYS))
+        selection.add_pinned(quotation)
 
 
-def _sort_by_relevance(
-    lines: Sequence[ProfileStatement | Sentence], candidates: Sequence[Candidate]
-) -> list[ProfileStatement | Sentence]:
+def _sort_by_relevance(lines: Sequence[PinnedLine], candidates: Sequence[Candidate]) -> list[PinnedLine]:
     ranks = {each.sentence: rank for rank, each in enumerate(candidates) if each.is_relevant}
-    return sorted(
-        lines, key=lambda line: ranks.get(line if isinstance(line, Sentence) else line.sentence, len(candidates))
-    )
+    return sorted(lines, key=lambda line: ranks.get(line.sentences[0], len(candidates)))
 
 
 def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate], remarks: str) -> WrittenContext:
@@ -214,8 +222,10 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
             f"{entry.heading}{NOT_THE_USERS}: {entry.body}" if message.is_section else entry.body
         )  # Adapters show lines alone.
         heading = "" if message.is_section else entry.heading + entry.weekday
-        cause = draft.sentences[sentences[0]]
-        lines.append(Line(str(number), message.item, body, cause, shares, name_labels(sentences), heading=heading))
+        cause, statements = draft.sentences[sentences[0]], draft.changes.find_statements(sentences)
+        lines.append(
+            Line(str(number), message.item, body, cause, shares, name_labels(sentences), None, heading, statements)
+        )
         noted_items += [note.item for note in draft.find_notes(sentences) if note.item is not message.item]
     omissions = {
         message.item.dense: selection.omissions.get(message, Omission.NO_SPACE)

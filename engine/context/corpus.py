@@ -1,6 +1,7 @@
 """What the steps of one context read: the items that it may quote, their words, vectors and neighbours."""
 
 from collections.abc import Sequence
+from copy import copy
 from datetime import UTC, tzinfo
 
 import numpy as np
@@ -32,6 +33,12 @@ class Corpus:
         """For a section, those of other documents that say the same, and aren't quoted."""
         self._vectors: dict[Sentence, Vector] = {}
         self._neighbours: dict[int, tuple[int, int]] = {}
+
+    def with_mask(self, keep: Mask) -> "Corpus":
+        """Return a corpus of other items that shares the messages of this one."""
+        corpus = copy(self)
+        corpus.keep, corpus._neighbours = self.view.scope.columns.remove_erased(keep), {}
+        return corpus
 
     def select(self, dense_ids: Numbers) -> Numbers:
         """Return those of the versions that a context may quote, in their order."""

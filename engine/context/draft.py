@@ -9,7 +9,7 @@ from engine.context.corpus import Corpus
 from engine.context.doubted_statements import DoubtedStatements
 from engine.context.messages import Message, Sentence
 from engine.context.notes import Note, read_notes
-from engine.context.standing import ProfileStatement
+from engine.context.profile_facts import ProfileStatement
 from engine.context.state_lines import StateLine, format_state
 from engine.context.text import Entry, create_entry, describe_copies, format_entries, format_title
 from engine.context.tokens import measure_size

@@ -6,7 +6,6 @@ the newest memories, and of older ones those that the stores find for the labels
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache, cached_property
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -27,15 +26,12 @@ _OLDER_MEMORIES = 150
 _LABEL_WORDS = 40
 _NO_HITS: Numbers = np.empty(0, np.int64)
 
-LabelQuery: TypeAlias = Label | tuple[Label, ...]
-"""A label, or several that a sentence has together."""
-
 
 class Histories:
-    """The histories of one context. Older memories are searched for each entry of `labels`, and taken from the
+    """The histories of one context. Older memories are searched for each of `labels`, and taken from the
     search's `hits`."""
 
-    def __init__(self, corpus: Corpus, labels: Sequence[LabelQuery] = (), hits: Numbers = _NO_HITS) -> None:
+    def __init__(self, corpus: Corpus, labels: Sequence[Label] = (), hits: Numbers = _NO_HITS) -> None:
         self._corpus, self._labels, self._hits = corpus, labels, hits
         self._histories: dict[str, History] = {}
 
@@ -52,14 +48,13 @@ class Histories:
             self._histories[owner] = History(corpus, owner, corpus.select(dense_ids))
         return self._histories[owner]
 
-    def _search(self, entry: LabelQuery, mask: Mask) -> Iterator[Numbers]:
-        """Yield the memories that are likeliest to have a label, or several together. The classifier is linear, so its
-        weights are a query for each store."""
-        labels = entry if isinstance(entry, tuple) else (entry,)
+    def _search(self, label: Label, mask: Mask) -> Iterator[Numbers]:
+        """Yield the memories that are likeliest to have a label. The classifier is linear, so its weights are a
+        query for each store."""
         view, reader = self._corpus.view, self._corpus.messages
-        yield view.word_query(" ".join(map(_find_words, labels))).search(mask=mask, limit=_OLDER_MEMORIES)[0]
+        yield view.word_query(_find_words(label)).search(mask=mask, limit=_OLDER_MEMORIES)[0]
         if reader.classifier:
-            direction = np.sum([reader.classifier.find_direction(label) for label in labels], axis=0)
+            direction = reader.classifier.find_direction(label)
             for model in (reader.model, reader.model + SENTENCES):
                 yield unwrap(
                     view.stores.vectors.search(

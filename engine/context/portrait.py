@@ -1,21 +1,33 @@
 """Add to a context who the user is and what they like now, if the request depends on that."""
 
+from collections import Counter
 from collections.abc import Sequence
 from functools import cached_property
 
-from engine.context import circumstances
+import numpy as np
+
 from engine.context.candidates import Candidate
 from engine.context.draft import Cause, Draft, Reason
-from engine.context.history import History, LabelQuery
-from engine.context.profile_filter import describes_user
+from engine.context.history import History
+from engine.context.messages import Sentence
+from engine.context.pinned_lines import quote_statement
+from engine.context.profile_facts import ProfileStatement
+from engine.context.quoted_profile import select_describing
 from engine.context.request import Request
 from engine.context.selection import Selection
-from engine.context.standing import ProfileStatement
-from engine.context.tastes import SUBJECTS, Taste, find_praise, find_tastes, select_tastes
-from engine.profiles.profile import Profile
-from engine.text.labels.labels import Act, Ask
+from engine.context.statements import tastes
+from engine.context.statements.own_statements import OwnStatement, OwnStatements
+from engine.context.statements.reading import CIRCUMSTANCES, is_stated
+from engine.context.statements.statement import OTHER_TOPIC
+from engine.context.statements.tastes import SUBJECTS
+from engine.model.state import ItemState
+from engine.read.tracked_items import read_tags
+from engine.text.english.circumstances import PRAISE
+from engine.text.gazetteer import ORGANIZATION
+from engine.text.labels.labels import Act, Ask, to_signal
 
 _CIRCUMSTANCES_SHARE, _TASTES_SHARE = 0.6, 0.92
+_TOPIC_STATEMENTS = 3
 _LEADING_MATCHES = 2
 """Matches that go before the tastes: the one constraint that matters most need not be a taste."""
 _MIN_TASTES = 4
@@ -23,63 +35,108 @@ _MIN_TASTES = 4
 _ENOUGH_TASTES = 12
 """With fewer clear tastes, sentences that only praise something fill up to this number."""
 _PROFILE_TASTES = 8
-
-
-def list_labels(request: Request) -> list[LabelQuery]:
-    """Return the labels for which the older memories of a history have to be searched."""
-    if Ask.PROFILE in request.labels:
-        return [*circumstances.LABELS, Act.TASTE]
-    return [(Act.TASTE, subject) for subject in request.labels.select(SUBJECTS) if _asks_for_tastes(request)]
-
-
-def _asks_for_tastes(request: Request) -> bool:
-    return Ask.ADVICE in request.labels and bool(request.labels.select(SUBJECTS))
+_MAX_UNPLACED = 5
+"""Tastes of no known subject that come with those of a request."""
+_MAX_PRAISE_READ, _PRAISED, _MIN_PRAISE = 60, 0.4, 0.08
 
 
 class Portrait:
-    """`profile` is the user's own."""
-
-    def __init__(self, history: History, profile: Profile | None, request: Request) -> None:
-        self._history, self._profile, self._request = history, profile, request
+    def __init__(self, own: OwnStatements, history: History, request: Request) -> None:
+        self._own, self._history, self._request = own, history, request
         self._is_whole = Ask.PROFILE in request.labels and not request.is_overview
+        asks_for_advice = Ask.ADVICE in request.labels and not request.is_overview
+        self._subjects = request.labels.select(SUBJECTS) if asks_for_advice else {}
 
     def add_circumstances(self, selection: Selection) -> None:
-        for _, sentence in circumstances.find_circumstances(self._history, self._profile) if self._is_whole else ():
-            selection.add_sentence(sentence, Cause(Reason.MATCH), _CIRCUMSTANCES_SHARE)
+        counts = Counter[str]()
+        for each in self._own.read([Act.ABOUT], _is_circumstance) if self._is_whole else ():
+            counts[each.topic] += 1
+            if each.topic in CIRCUMSTANCES and counts[each.topic] <= _TOPIC_STATEMENTS:
+                selection.add_sentence(self._quote(each), Cause(Reason.MATCH), _CIRCUMSTANCES_SHARE)
 
-    def keeps(self, statement: ProfileStatement, draft: Draft) -> bool:
-        """Return whether a line of the profile belongs into the context. Another entity's profile is shown whole."""
-        return self._profile is None or describes_user(statement, self._tastes, draft.changes)
+    def select_facts(self, facts: Sequence[ProfileStatement], draft: Draft) -> list[ProfileStatement]:
+        """Return those lines of the user's own profile that belong into the context."""
+        return select_describing(self._own, facts, self._tastes, draft.changes) if facts else []
 
     def add_tastes(self, selection: Selection, draft: Draft, candidates: Sequence[Candidate]) -> bool:
         """Add the last word on each taste that matters. Return whether that answers the request."""
-        if self._is_whole:
-            present = (each for each in self._tastes if each.is_present and each.subject and not each.is_outdated)
-            tastes = list(present)[:_PROFILE_TASTES]
-        else:
-            tastes = self._requested_tastes
-        draft.outdated.update(each.sentence for each in self._tastes if each.is_outdated and (self._is_whole or tastes))
-        if tastes:
+        present = [each for each in self._tastes if each.topic != OTHER_TOPIC and not each.is_given_up]
+        chosen = present[:_PROFILE_TASTES] if self._is_whole else self._requested_tastes
+        if self._is_whole or chosen:
+            draft.outdated.update(self._find_outdated([each.sentence for each in candidates if each.is_relevant]))
+        if chosen:
             selection.add_candidates(candidates[:_LEADING_MATCHES])
-        added = [each for each in tastes if selection.add_last_word(each.sentence, _TASTES_SHARE)]
-        return sum(each.subject is not None for each in added) >= _MIN_TASTES
+        added = [each for each in chosen if selection.add_last_word(self._quote(each), _TASTES_SHARE)]
+        return sum(each.topic != OTHER_TOPIC for each in added) >= _MIN_TASTES
 
     def add_praise(self, selection: Selection) -> None:
         """Add what may tell a taste in passing, if the request is for advice and few tastes are clear."""
-        if not _asks_for_tastes(self._request) or self._request.is_overview:
-            return
-        clear = self._requested_tastes
-        if len(clear) < _ENOUGH_TASTES:
-            known = {each.sentence for each in self._tastes if each.is_outdated or each in clear}
-            praise = find_praise(self._history, self._profile, self._request.labels)
+        if self._subjects and len(clear := self._requested_tastes) < _ENOUGH_TASTES:
+            praise = self._find_praise()
+            known = {each.sentence for each in clear} | self._find_outdated(praise)
             for sentence in [each for each in praise if each not in known][: _ENOUGH_TASTES - len(clear)]:
                 selection.add_sentence(sentence, Cause(Reason.MATCH), _TASTES_SHARE)
 
-    @cached_property
-    def _requested_tastes(self) -> list[Taste]:
-        return select_tastes(self._tastes, self._request.labels)
+    def _quote(self, statement: OwnStatement) -> Sentence:
+        return quote_statement(self._own.corpus, statement)[0]
+
+    def _find_outdated(self, sentences: Sequence[Sentence]) -> set[Sentence]:
+        current = {each.sentence for each in self._tastes}
+        return (self._own.find_replaced(sentences, Act.TASTE) | {each.sentence for each in self._liked_facts}) - current
 
     @cached_property
-    def _tastes(self) -> list[Taste]:
-        is_wanted = self._is_whole or (_asks_for_tastes(self._request) and not self._request.is_overview)
-        return find_tastes(self._history, self._profile) if is_wanted else []
+    def _requested_tastes(self) -> list[OwnStatement]:
+        """First the present ones, and of those first what has a name: "I prefer something mellow" fits many answers."""
+        selected = [each for each in self._tastes if not self._subjects.keys().isdisjoint(each.tags)]
+        unplaced = [each for each in self._tastes if each.topic == OTHER_TOPIC and each not in selected]
+        unplaced = [each for each in unplaced if not each.is_given_up and tastes.is_emphatic(each.sentence)]
+        unplaced.sort(key=lambda each: -each.sentence.labels[Act.TASTE])
+        selected.sort(key=lambda each: (each.is_given_up, not each.sentence.names))
+        return [*selected, *unplaced[:_MAX_UNPLACED]]
+
+    @cached_property
+    def _tastes(self) -> list[OwnStatement]:
+        """A fact only ends when its taste is given up, so a later word on it is looked for here."""
+        if not (self._is_whole or self._subjects):
+            return []
+        both = [*self._own.read([Act.TASTE], self._may_need), *self._liked_facts]
+        both = sorted({each.sentence: each for each in both[::-1]}.values(), key=lambda each: each.order, reverse=True)
+        return [
+            each
+            for number, each in enumerate(both)
+            if each.item.kind != "Fact"
+            or not any(tastes.has_last_word(it.sentence, each.sentence) for it in both[:number])
+        ]
+
+    @cached_property
+    def _liked_facts(self) -> list[OwnStatement]:
+        return self._own.read_facts(Act.TASTE)
+
+    def _may_need(self, taste: ItemState) -> bool:
+        is_unplaced = taste.properties.get("title") == OTHER_TOPIC
+        return self._is_whole or is_unplaced or not self._subjects.keys().isdisjoint(read_tags(taste))
+
+    def _find_praise(self) -> list[Sentence]:
+        """Return the user's sentences on the request's subjects that praise something, the likeliest first."""
+        history, wanted = self._history, np.array([self._subjects.get(each, 0) for each in SUBJECTS], np.float32)
+        liking = to_signal(history.read_probabilities(Act.TASTE))
+        for _, rows, _ in history.find_terms(sorted(tastes.TASTE_TERMS)):
+            liking[rows] += _PRAISED
+        ranks = liking + to_signal(history.read_probabilities(*self._subjects))
+        ranks[history.rows["question"]] = 0
+        sentences = [
+            each
+            for each in history.read_sentences(history.sort_rows(ranks)[:_MAX_PRAISE_READ])
+            if each and each.message.item.domain != ORGANIZATION and self._own.is_own(each.message.item)
+            if is_stated(each, None)
+        ]
+        history.corpus.load_neighbours([each.message.item.dense for each in sentences])
+        scores = {}
+        for each in sentences:
+            match = to_signal(float((tastes.read_subjects(each, self._own.find_neighbour) * wanted).max()))
+            scores[each] = match * (to_signal(each.labels[Act.TASTE]) + _PRAISED * each.has(PRAISE))
+        return sorted((each for each in scores if scores[each] >= _MIN_PRAISE), key=lambda each: -scores[each])
+
+
+def _is_circumstance(statement: ItemState) -> bool:
+    return statement.properties.get("title") in CIRCUMSTANCES

@@ -1,91 +1,123 @@
-"""Complete a user's profile with their own words: much of what describes a person becomes no fact."""
+"""Complete a user's profile with their statements: much of what describes a person becomes no fact."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
-from itertools import islice
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
-from engine.context import circumstances
 from engine.context.corpus import Corpus
-from engine.context.history import Histories, History, LabelQuery
-from engine.context.messages import Sentence
-from engine.context.omissions import is_turn_between_people
-from engine.context.profile_filter import describes_user
-from engine.context.standing import STANDING, ProfileStatement, find_profile_statements, find_standing_lines
-from engine.context.tastes import SUBJECTS, Taste, find_tastes
+from engine.context.messages import find_terms
+from engine.context.pinned_lines import find_pinned_lines
+from engine.context.profile_facts import ProfileStatement, find_profile_statements
+from engine.context.statements.own_statements import OwnStatement, OwnStatements
+from engine.context.statements.reading import CIRCUMSTANCES
+from engine.context.statements.statement import KINDS, OTHER_TOPIC
+from engine.context.statements.tastes import SUBJECTS, read_things
 from engine.context.tracked_changes import TrackedChanges
 from engine.profiles.profile import Profile, Quotation
 from engine.profiles.sections import Section
 from engine.read.read_view import ReadView
 from engine.search.passages import NO_PASSAGE_QUERY
-from engine.text.labels.labels import Act
+from engine.text.labels.labels import LASTING, MIN_PROBABILITY, TASKS, Act, Ask
+from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.predicates import PREDICATES
 
-_OTHER_STATEMENTS = 4
-_TOPIC_SECTIONS = {"work": Section.ABOUT, "home": Section.ABOUT, "household": Section.PEOPLE}
-
-
-@dataclass(frozen=True, slots=True)
-class _Finding:
-    section: Section | None
-    subject: str
-    sentence: Sentence
+_MIN_LASTING = 0.1
+_REPEATED_SHARE = 0.8
+"""The share of a statement's words that another line must have to say the same."""
+_SECTIONS = {
+    Act.HEALTH: Section.CONSTRAINTS, Act.INSTRUCTION: Section.INSTRUCTIONS, Act.TASTE: Section.PREFERENCES,
+    Act.ABOUT: Section.ABOUT, Act.GOAL: Section.PLANS, Act.DECISION: Section.PLANS,
+}  # fmt: skip
+_TOPIC_ORDER = {topic: rank for rank, topic in enumerate([*CIRCUMSTANCES, *(it.name.lower() for it in SUBJECTS)])}
 
 
 def add_quotations(view: ReadView, profile: Profile) -> Profile:
     """Return the principal's own profile with quotations, and without the facts that don't describe them. The
     view needs the texts and the vectors."""
     corpus = Corpus(view, view.scope.visible_of_kinds("Memory"), NO_PASSAGE_QUERY)
-    labels: list[LabelQuery] = [*STANDING, *circumstances.LABELS, Act.TASTE, (Act.TASTE, Act.CHANGE)]
-    history = Histories(corpus, labels).read(view.scope.principal.id)
-    tastes = find_tastes(history, profile)
-    statements = find_profile_statements(corpus, None, profile)
-    changes = TrackedChanges(corpus)
-    statements = [each for each in statements if describes_user(each, tastes, changes)]
-    standing = find_standing_lines(history, profile, [each for each in statements if each.is_always])
+    own, changes = OwnStatements(corpus, profile), TrackedChanges(corpus)
+    facts, statements = find_profile_statements(corpus, None, profile), own.read(KINDS)
+    pinned = find_pinned_lines(own, facts, {})
+    pinned_roots = {each.item.root for each in pinned}
     # An instruction that a later one has replaced stays only with a mark.
-    statements = [each for each in statements if not each.is_always or each in standing or each.line.doubts]
-    quotations, sentences = [], set[Sentence]()
-    for finding in _find_sentences(history, profile, standing, tastes):
-        sentence, message = finding.sentence, finding.sentence.message
-        if all(sentence.text != each.text for each in sentences) and not _is_told(
-            finding, [each for each in statements if each.sentence is sentence]
-        ):
-            sentences.add(sentence)
-            quotations.append(Quotation(finding.section, finding.subject, sentence.text, message.item))
-    told = sentences | {each.sentence for each in statements}
-    others = (each for each in circumstances.find_other_statements(history, profile) if each not in told)
-    others = (each for each in others if not any(changes.find_items(each)))  # A tracked goal may have ended since.
+    facts = [each for each in facts if not each.is_always or each.line.fact.root in pinned_roots or each.line.doubts]
+    facts = select_describing(own, facts, statements, changes)
+    statements = [each for each in statements if not each.is_pinned or each.item.root in pinned_roots]
+    quotations = [
+        Quotation(_find_section(each), each.topic, each.text, each.sentence.message.item, each.item)
+        for each in select_distinct(view, statements, facts, changes)
+    ]
+    quoted = {each.item.root for each in quotations}
     quotations += (
-        Quotation(Section.ABOUT, "other", it.text, it.message.item) for it in islice(others, _OTHER_STATEMENTS)
+        Quotation(Section.ABOUT, OTHER_TOPIC, " ".join(each.text for each in line.sentences), line.item, line.item)
+        for line in pinned
+        if line.item.kind == "Memory" and line.is_chosen and line.item.root not in quoted
     )
-    return replace(profile, lines=[each.line for each in statements], quotations=quotations)
+    quotations.sort(key=lambda each: _TOPIC_ORDER.get(each.subject, len(_TOPIC_ORDER)))
+    return replace(profile, lines=[each.line for each in facts], quotations=quotations)
 
 
-def _find_sentences(
-    history: History, profile: Profile, standing: Sequence[ProfileStatement | Sentence], tastes: Sequence[Taste]
-) -> Iterator[_Finding]:
-    quoted = (line for line in standing if isinstance(line, Sentence))
-    for sentence in sorted(quoted, key=lambda each: each.message.order, reverse=True):
-        is_instruction = sentence.annotation[Act.INSTRUCTION] > sentence.annotation[Act.HEALTH]
-        if not is_instruction:
-            yield _Finding(Section.CONSTRAINTS, "health", sentence)
-        elif not is_turn_between_people(history.corpus, sentence.message):
-            yield _Finding(Section.INSTRUCTIONS, "answers", sentence)
-    for topic, sentence in circumstances.find_circumstances(history, profile):
-        yield _Finding(_TOPIC_SECTIONS[topic.name], topic.name, sentence)
-    counts, max_count = Counter[tuple[bool, object]](), history.corpus.view.limits.profile_section_lines
-    order = {subject: number for number, subject in enumerate((*SUBJECTS, None))}
-    for taste in sorted((each for each in tastes if not each.is_outdated), key=lambda each: order[each.subject]):
-        counts[taste.is_present, taste.subject] += 1
-        if counts[taste.is_present, taste.subject] <= max_count:
-            subject = taste.subject.name.lower() if taste.subject else "other"
-            yield _Finding(Section.PREFERENCES if taste.is_present else None, subject, taste.sentence)
+def _find_section(statement: OwnStatement) -> Section | None:
+    if statement.is_given_up:
+        return None
+    return Section.PEOPLE if statement.topic == "household" else _SECTIONS[statement.kind]
 
 
-def _is_told(finding: _Finding, statements: Sequence[ProfileStatement]) -> bool:
-    """Return whether the facts of a sentence make it needless. One that describes a person often says more than they
-    do, such as the town beside the job."""
-    if finding.section is Section.PREFERENCES:
-        return any(each.line.section is Section.PREFERENCES for each in statements)
-    terms = finding.sentence.terms
-    return 5 * len(terms & {term for each in statements for term in each.terms}) >= 4 * len(terms)
+def select_distinct(
+    view: ReadView, statements: Iterable[OwnStatement], facts: Sequence[ProfileStatement], changes: TrackedChanges
+) -> Iterator[OwnStatement]:
+    """Yield the first statements on each topic that say more than another line."""
+    counts, shown = Counter[tuple[Section | None, str]](), [each.terms for each in facts]
+    liked = {each.sentence for each in facts if each.line.section is Section.PREFERENCES}
+    for each in statements:
+        place, terms = (_find_section(each), each.topic), find_terms(each.text)
+        is_essential = each.kind in (Act.HEALTH, Act.INSTRUCTION)
+        limit = view.limits.profile_essential_lines if is_essential else view.limits.profile_section_lines
+        is_repeat = not is_essential and any(len(terms & it) >= _REPEATED_SHARE * len(terms) for it in shown)
+        is_repeat |= each.kind is Act.TASTE and each.sentence in liked
+        goals = changes.find_items(each.sentence) if each.kind is Act.GOAL else ()
+        has_changed = any(later or goal.properties.get("status") in FINISHED_STATUSES for goal, later in goals)
+        if each.is_pinned or each.is_corrected or not (is_repeat or has_changed or counts[place] >= limit):
+            counts[place] += 1
+            shown.append(terms)
+            yield each
+
+
+def select_describing(
+    own: OwnStatements, facts: Sequence[ProfileStatement], statements: Sequence[OwnStatement], changes: TrackedChanges
+) -> list[ProfileStatement]:
+    """Leave out the facts that are true to their sentence, but say nothing about the user today, or only half of what
+    its statement does. One that a person has written or corrected always stays."""
+    replaced = own.find_replaced((each.sentence for each in facts), Act.TASTE)
+    by_sentence = {each.sentence: each for each in statements}
+
+    def is_needless(fact: ProfileStatement) -> bool:
+        sentence, statement = fact.sentence, by_sentence.get(fact.sentence)
+        if statement and statement.kind is Act.TASTE and fact.line.section is Section.PREFERENCES:
+            return bool(read_things(sentence).given_up)
+        is_quoted = statement is not None and find_terms(str(fact.line.fact.properties.get("object"))) & find_terms(
+            statement.text
+        )
+        return bool(is_quoted) or sentence in replaced
+
+    return [
+        each
+        for each in facts
+        if each.is_always or each.line.has_own_words or each.sentence.message.item is each.line.fact
+        or ((each.line.is_essential or not is_needless(each)) and _is_lasting(each, changes))
+    ]  # fmt: skip
+
+
+def _is_lasting(fact: ProfileStatement, changes: TrackedChanges) -> bool:
+    line, sentence = fact.line, fact.sentence
+    if line.section in (Section.RECENT, Section.PLANS):
+        items = (item for item, _ in changes.find_items(sentence))
+        is_elsewhere = any(item.kind == "Insight" or item.properties.get("status") == "abandoned" for item in items)
+        # Most of what people want is that the assistant does something now.
+        is_wish = line.fact.properties.get("category") == "plan" and "happened_from" not in line.fact.properties
+        is_request = is_wish and sentence.annotation.find_max((*LASTING, *TASKS)) < MIN_PROBABILITY
+        return not (is_elsewhere or Ask.DRAFT in sentence.labels or (is_request and sentence.message.annotation))
+    acts = *LASTING, Act.INSTRUCTION
+    is_passing = sentence.annotation.find_max(acts) < _MIN_LASTING
+    is_certain = line.is_essential and line.fact.properties.get("predicate") in PREDICATES
+    return not (line.section is Section.ABOUT and is_passing and not is_certain)

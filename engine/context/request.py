@@ -1,11 +1,13 @@
 """A request for a context, and what its words ask for."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from functools import cached_property
 
 from engine.context.messages import find_terms
+from engine.model.instruction_scope import RequestedScope
+from engine.projections.columns.visibility import Mask
 from engine.search.passages import PassageQuery
 from engine.search.question_parser import Question
 from engine.text.english import cues
@@ -35,6 +37,9 @@ class Request:
     """The present time in microseconds, if the caller has named it."""
     zone: tzinfo = UTC
     """Where the user's days begin."""
+    scope: RequestedScope = field(default_factory=dict)
+    unscoped_mask: Mask | None = None
+    """With a `scope`, the items that pass the rest of the filter."""
 
     @cached_property
     def terms(self) -> frozenset[str]:

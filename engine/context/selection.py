@@ -16,8 +16,9 @@ from engine.context.draft import Cause, Draft, Reason, Unit
 from engine.context.later_statements import LaterStatements
 from engine.context.messages import Message, Sentence, find_terms
 from engine.context.omissions import Omission, find_omission, is_turn_between_people, select_likely
+from engine.context.pinned_lines import PinnedLine, may_reverse
+from engine.context.profile_facts import ProfileStatement
 from engine.context.request import Request
-from engine.context.standing import ProfileStatement, may_reverse
 from engine.context.surroundings import find_continuation, find_later_correction, find_needed
 from engine.context.text import MAX_SHOWN_DOUBTS
 from engine.read.doubts import Doubt
@@ -57,6 +58,20 @@ class Selection:
             unit.later += [] if correction.message in unit.later else [correction.message]
         self._add_doubts(unit, statement.line.doubts[:MAX_SHOWN_DOUBTS], statement.line.fact.root)
         return self._draft.add(unit, int(share * self._max_bytes))
+
+    def add_pinned(self, line: PinnedLine, share: float = 1) -> bool:
+        """Add a pinned line, with no other sentence than those that it can't be understood without."""
+        if line.fact:
+            return self.add_statement(line.fact, share)
+        if len(line.sentences) == 1 and self._is_repeat(line.sentences[0]):
+            return True
+        needed = [each for sentence in line.sentences for each in find_needed(self._corpus, sentence, is_pinned=True)]
+        unit = self._create_unit(list(dict.fromkeys(needed)), Cause(Reason.ALWAYS))
+        return self._draft.add(unit, int(share * self._max_bytes))
+
+    def says(self, sentence: Sentence) -> bool:
+        """Return whether the text has a sentence, or one with the same words."""
+        return sentence in self._draft.sentences or self._is_repeat(sentence)
 
     def add_last_word(self, sentence: Sentence, share: float) -> bool:
         """Add a sentence that is clear alone, and known to be the latest on its matter."""
@@ -233,7 +248,7 @@ class Selection:
     def _add_reversal(self, unit: Unit, earlier: Sentence, origin: int) -> None:
         """Add the likeliest later statement that may end what every prompt has, however uncertain it is."""
         for later in islice((each for each, _ in self._later.find(earlier) if may_reverse(each, earlier)), 1):
-            for sentence in find_needed(self._corpus, later):
+            for sentence in find_needed(self._corpus, later, is_pinned=True):
                 unit.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
             unit.later += [] if later.message in unit.later else [later.message]
 

@@ -21,18 +21,18 @@ _MAX_REFERENCES, _MAX_CORRECTION_DISTANCE = 2, 6
 _CLEAR_CORRECTION = 0.7
 
 
-def find_needed(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
-    """Return a sentence and those without which it isn't shown."""
+def find_needed(corpus: Corpus, sentence: Sentence, *, is_pinned: bool = False) -> list[Sentence]:
+    """Return a sentence and those without which it isn't shown. A match brings the rest of a short message."""
     message = sentence.message
     needed = [sentence]
-    if message.is_short:
+    if message.is_short and not is_pinned:
         needed += (each for each in message.sentences if not each.is_small_talk or is_yes_or_no(each.text))
     needed += [*_find_frames(sentence), *_find_corrections(corpus, sentence)]
     if (reply := _find_reply(corpus, sentence)) and is_yes_or_no(reply.text):
         needed.append(reply.sentences[0])
     first = (
         min((each for each in needed if each.message is message), key=lambda each: each.number)
-        if message.is_short
+        if message.is_short and not is_pinned
         else sentence
     )
     for _ in range(_MAX_REFERENCES):

@@ -12,6 +12,7 @@ from engine.context.notes import Note
 from engine.context.text import CORRECTED, NO_LONGER_TRUE
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
+from engine.read.set_by_others import find_set_by_others
 from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.text.time_expressions import has_time_phrase
 from memql.catalog.catalog import FINISHED_STATUSES
@@ -62,7 +63,29 @@ class TrackedChanges:
             elif is_only_source and item.properties.get("value") != first.properties.get("value"):
                 value, unit = map(item.properties.get, ("value", "unit"))
                 notes.append(Note(item, f"{CORRECTED}: {value} {unit}", sentences))
+        for item in self.find_statements(sentences, is_changed=True):
+            if "text" in find_set_by_others(self._corpus.view, item):
+                notes.append(Note(item, f"{CORRECTED}: {item.properties.get('text')}", sentences))
         return notes
+
+    def find_statements(self, sentences: Sequence[Sentence], *, is_changed: bool = False) -> list[ItemState]:
+        """Return the statements that some sentences of one message make; with `is_changed`, only later versions."""
+        view, message = self._corpus.view, sentences[0].message
+        derived = view.items(versions) if (versions := self._list_derived(message)) else []
+        items = [item for item in derived if read_sort(item) == "statement" and (item.version > 1 or not is_changed)]
+        links = read_sentence_links(view, items) if items else {}
+        return [
+            item
+            for item in items
+            for link in select_sources(links.get(item.root, ()))
+            if link.memory == message.item.root
+            and not set(sentences).isdisjoint(message.select((link.start, link.end)))
+        ]
+
+    def _list_derived(self, message: Message) -> list[int]:
+        if _may_be_source(message) and message.item.root not in self._derived:
+            self._derived |= self._find_derived([message])
+        return self._derived.get(message.item.root, [])
 
     def _find_links(self, message: Message, item: ItemState) -> Sequence[SentenceLink]:
         return next(links for each, links in self._items[message] if each is item)
@@ -79,11 +102,10 @@ class TrackedChanges:
         return derived
 
     def _read_items(self, message: Message) -> Iterator[tuple[ItemState, Sequence[SentenceLink]]]:
-        view, root = self._corpus.view, message.item.root
-        if not _may_be_source(message):
+        view = self._corpus.view
+        if not (versions := self._list_derived(message)):
             return
-        versions = (self._derived if root in self._derived else self._find_derived([message]))[root]
-        items = [item for item in view.items(versions) if read_sort(item) not in (None, "thread")] if versions else []
+        items = [item for item in view.items(versions) if read_sort(item) in ("task", "goal", "amount")]
         links = read_sentence_links(view, items) if items else {}
         yield from ((item, links.get(item.root, ())) for item in items)
 

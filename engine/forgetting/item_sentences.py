@@ -21,6 +21,8 @@ from engine.forgetting.chat_reader import ChatReader
 from engine.forgetting.echoes import find_echoes
 from engine.model.documents import is_section
 from engine.model.state import ItemState
+from engine.model.tracked_items import read_first_memory, read_sort
+from engine.read.derived_items import read_cited_sentences
 from engine.read.read_view import ReadView
 from engine.read.restatements import find_restatements
 from engine.refusals import unwrap
@@ -35,7 +37,7 @@ _SECRET = 0.4
 
 
 class ItemSentences:
-    """Finds those of a message, its memory or a fact from it, which may be forgotten. Each result is a current memory
+    """Finds those of a message, its memory, or a fact or statement from it. Each result is a current memory
     with some of its sentences. Raises `RefusedError` if a local embedder fails."""
 
     def __init__(self, view: ReadView) -> None:
@@ -81,6 +83,12 @@ class ItemSentences:
                 yield note, split_sentences(str(note.properties["text"]))
 
     def _find_told(self, item: ItemState) -> Iterator[tuple[ChatReader, Sentences]]:
+        is_statement = read_sort(item) == "statement"
+        for cited in read_cited_sentences(self._view, [item]).get(item.root, ()) if is_statement else ():
+            # A source from before its own sentence only explains it.
+            is_own = not cited.is_doubt and cited.memory.root >= self._view.root_of(read_first_memory(item))
+            for reader, whole in self._find_told(cited.memory) if is_own else ():
+                yield reader, {message: message.select(split_sentences(cited.text)[-1:]) for message in whole}
         for event, span in _find_sources(self._view, item):
             key = event.owner, event.domain
             reader = self._readers.setdefault(key, ChatReader(self._view, *key, self._model))

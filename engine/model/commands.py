@@ -281,6 +281,10 @@ class ItemCommand(ItemReference, Command):
         return self
 
 
+NO_END = datetime.max.replace(tzinfo=UTC)
+"""The `valid_to` with which consolidation lets an item continue that it has ended."""
+
+
 class ReviseItem(ItemCommand):
     """Create a new version of an item. A property set to null is removed; properties not given are kept."""
 

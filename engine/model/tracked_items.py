@@ -1,11 +1,11 @@
-"""The tasks, goals, amounts and threads that consolidation tracks in a person's messages, as stored items."""
+"""The tasks, goals, amounts, threads and statements that consolidation tracks in a person's messages, as items."""
 
 from typing import Literal, TypeAlias
 
 from engine.model.state import ItemState
 from memql.catalog.catalog import TRACKED_CATEGORIES, WORK_KINDS
 
-Sort: TypeAlias = Literal["task", "goal", "amount", "thread"]
+Sort: TypeAlias = Literal["task", "goal", "amount", "thread", "statement"]
 TRACKED_KINDS = (*WORK_KINDS, "Insight")
 METHOD = "extractive"
 """The property `method` of a tracked item, by which queries tell it from what a person or a program wrote."""
@@ -22,8 +22,18 @@ def read_sort(item: ItemState) -> str | None:
     return prefix if prefix in TRACKED_CATEGORIES else None
 
 
+def read_first_memory(item: ItemState) -> str:
+    """Return the ID of the memory in which a tracked item begins."""
+    return str(item.properties.get("external_key")).partition(":")[2].partition("/")[0]
+
+
 def is_tracked(item: ItemState) -> bool:
     return read_sort(item) is not None
+
+
+def quotes_event(memory: ItemState) -> bool:
+    """Return whether consolidation made the memory. A program's note on an event would count its amounts twice."""
+    return str(memory.properties.get("external_key")).startswith("evt_")
 
 
 def is_key_of_tracked_work(external_key: object) -> bool:

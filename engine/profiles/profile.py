@@ -32,6 +32,8 @@ class ProfileLine:
     fact: ItemState
     source: RelationState | None
     doubts: Sequence[Doubt]
+    has_own_words: bool
+    """Whether a person or a program has written or corrected it, so that no message says the same."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +45,8 @@ class Quotation:
     subject: str
     text: str
     memory: ItemState
+    item: ItemState
+    """The statement, or else the memory."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,7 +153,11 @@ def _create_line(
     if choice.section in (Section.RECENT, Section.PLANS):
         offset = utc_offset(view.last_known_items([source.target])[0]) if source else 0
         when = _describe_time(candidate, offset)
-    return ProfileLine(choice.section, choice.is_essential, text, when, candidate.fact, source, doubts)
+    fact = candidate.fact
+    is_corrected = fact.version > 1 and view.items([fact.root])[0].properties.get("text") != fact.properties.get("text")
+    return ProfileLine(
+        choice.section, choice.is_essential, text, when, fact, source, doubts, is_corrected or not source
+    )
 
 
 def _describe_time(candidate: Candidate, offset: int) -> str:

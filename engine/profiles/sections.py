@@ -6,10 +6,10 @@ displace them.
 """
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum, IntEnum
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 from engine.limits import Limits
 from engine.model.item_names import normalize_name
@@ -18,6 +18,11 @@ from engine.text.english.circumstances import UNCLEAR_OBJECT
 from engine.text.facts.vocabulary import is_trait
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act
+from memql.catalog.catalog import PINNED
+from memql.types.values import Value
+
+Claim: TypeAlias = Mapping[str, Value]
+"""The properties of a fact."""
 
 
 class Section(Enum):
@@ -93,7 +98,7 @@ class Choice(NamedTuple):
 def choose_facts(candidates: Iterable[Candidate], limits: Limits) -> list[Choice]:
     """Return the facts of a profile, most important first: the essential ones, and then the others, each in turns
     between the sections. Any beginning of the list is therefore a shorter profile."""
-    classified = [(candidate, *_classify(candidate)) for candidate in candidates]
+    classified = [(candidate, *_place(candidate)) for candidate in candidates]
     classified = [
         each for each in classified if each[1] in (Section.CONSTRAINTS, Section.INSTRUCTIONS) or _is_clear(each[0])
     ]
@@ -114,43 +119,54 @@ def choose_facts(candidates: Iterable[Candidate], limits: Limits) -> list[Choice
 
 
 def _is_clear(candidate: Candidate) -> bool:
-    """Return whether a fact can be understood without its conversation. One that a person wrote counts as such."""
+    """A fact that a person wrote or pinned counts as clear."""
     is_extracted = candidate.source_count > 0 and candidate.fact.version == 1
-    return not (is_extracted and UNCLEAR_OBJECT.search(candidate.text_of("object")))
+    return not is_extracted or has_clear_object(candidate.fact)
 
 
-def _classify(candidate: Candidate) -> tuple[Section, _Priority]:
-    predicate, category = candidate.text_of("predicate"), candidate.text_of("category")
+def has_clear_object(fact: ItemState) -> bool:
+    """Return whether a fact can be understood without its conversation."""
+    return not UNCLEAR_OBJECT.search(str(fact.properties.get("object") or ""))
+
+
+def read_section(fact: Claim) -> Section:
+    """Return the section of a fact in the profile of its subject."""
+    return _classify(fact, is_subject=True)[0]
+
+
+def _place(candidate: Candidate) -> tuple[Section, _Priority]:
+    section, priority = _classify(candidate.fact.properties, is_subject=candidate.is_subject)
+    return section, _Priority.BY_PREDICATE if candidate.fact.properties.get(PINNED) is True else priority
+
+
+def _classify(fact: Claim, *, is_subject: bool) -> tuple[Section, _Priority]:
+    predicate, category, object_text = (str(fact.get(name) or "") for name in ("predicate", "category", "object"))
     section = _SECTIONS_OF_CATEGORIES.get(category, Section.ABOUT)
     essential_section = _ESSENTIAL_PREDICATES.get(predicate)
-    if not candidate.is_subject and section is not Section.PEOPLE:
+    if not is_subject and section is not Section.PEOPLE:
         return Section.RECENT if section is Section.RECENT else Section.CONNECTIONS, _Priority.OPTIONAL
     if essential_section:
         return essential_section, _Priority.BY_PREDICATE
     if predicate.startswith(_BACKGROUND_PREDICATES):
         return Section.ABOUT, _Priority.OPTIONAL
-    if (section is Section.ABOUT or predicate in _DIET_PREDICATES) and _is_constraint(candidate):
+    if (section is Section.ABOUT or predicate in _DIET_PREDICATES) and (predicate == "avoids" or is_health_claim(fact)):
         return Section.CONSTRAINTS, _Priority.BY_WORDS
     if section is Section.ABOUT and predicate.startswith(_WORK_PREDICATES):
         return Section.ABOUT, _Priority.BY_WORDS
-    if predicate == "is" and any(is_trait(word, word) for word in candidate.text_of("object").casefold().split()):
+    if predicate == "is" and any(is_trait(word, word) for word in object_text.casefold().split()):
         return Section.ABOUT, _Priority.BY_WORDS
     return section, _Priority.OPTIONAL
 
 
-def has_health_predicate(fact: ItemState) -> bool:
-    predicate = fact.properties.get("predicate")
-    return predicate in _HEALTH_PREDICATES or (predicate in _DIET_PREDICATES and bool(fact.properties.get("negated")))
+def has_health_predicate(fact: Claim) -> bool:
+    predicate = fact.get("predicate")
+    return predicate in _HEALTH_PREDICATES or (predicate in _DIET_PREDICATES and bool(fact.get("negated")))
 
 
-def is_health_fact(fact: ItemState) -> bool:
+def is_health_claim(fact: Claim) -> bool:
     """Return whether a fact tells of health or diet. Facts have no vectors, so only their words can show that."""
-    text = str(fact.properties.get("text"))
+    text = str(fact.get("text"))
     return has_health_predicate(fact) or load_word_classifier().classify(text)[Act.HEALTH] >= _MIN_HEALTH_PROBABILITY
-
-
-def _is_constraint(candidate: Candidate) -> bool:
-    return candidate.text_of("predicate") == "avoids" or is_health_fact(candidate.fact)
 
 
 def _rank(candidate: Candidate, section: Section, priority: _Priority) -> tuple[int, ...]:

@@ -59,14 +59,18 @@ def find_change(before: ItemState, after: ItemState) -> SourceChange | None:
         return "superseded" if is_section(after) else "forgotten"
     if is_section(after) and read_body(before) == read_body(after) and after.valid_to == before.valid_to:
         return None  # Only the title or the place has changed.
-    # The server rewords its insights whenever their memories grow, but an amount only if it was corrected.
-    is_derived = after.kind == "Insight" and "method" in after.properties and read_sort(after) != "amount"
+    # The server rewords its insights whenever their memories grow, but these two only after a correction.
+    is_derived = (
+        after.kind == "Insight" and "method" in after.properties and read_sort(after) not in ("amount", "statement")
+    )
     if not is_derived and _statement(before) != _statement(after):
         return "corrected"
     return "superseded" if after.valid_to < before.valid_to else None
 
 
 def _statement(item: ItemState) -> Mapping[str, object]:
+    if read_sort(item) == "statement":
+        return {"text": item.properties.get("text")}
     return {name: value for name, value in item.properties.items() if name not in _BOOKKEEPING}
 
 

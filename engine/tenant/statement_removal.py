@@ -90,8 +90,8 @@ def _takes_sentences(command: Command) -> bool:
         return False
     if command.sentence is not None:
         return True
-    is_fact = str(command.id).startswith("fact_") or command.kind == "Fact"
-    return is_fact and not command.keep_derived if command.echoes is None else command.echoes
+    is_derived = str(command.id).startswith(("fact_", "ins_")) or command.kind in ("Fact", "Insight")
+    return is_derived and not command.keep_derived if command.echoes is None else command.echoes
 
 
 def _list_steps(command: Command) -> Sequence[Command]:

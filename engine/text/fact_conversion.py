@@ -8,10 +8,11 @@ from engine.model.local_time import known_from, local_time
 from engine.model.state import NEVER, ItemState
 from engine.text.announcements import can_instruct, is_announced
 from engine.text.control_characters import blank_control_characters
+from engine.text.english.predicates import EXCLUDED_STATES, SINGLE
 from engine.text.event_text import clean_content, read_content
 from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.facts import Fact, Mention, Speech
-from engine.text.facts.changes import find_exclusivity
+from engine.text.facts.changes import find_exclusivity, tells_of_change
 from engine.text.speakers import find_author_name, find_speaker
 from engine.text.time_expressions import DAY
 from memql.types.values import instant
@@ -92,11 +93,22 @@ def _find_change(event: ItemState, fact: Fact) -> int | None:
     return min(fact.time.time_span.end, event.valid_from)
 
 
+def _find_excluded_states(event: ItemState, fact: Fact) -> Sequence[str]:
+    if fact.is_negated or fact.tense != "present":
+        return ()
+    name = fact.predicate.name
+    state = f"{name} {fact.object.text.lower().rpartition(' ')[2]}" if name == "is" and fact.object else name
+    excluded = EXCLUDED_STATES.get(state, ())
+    # Who has been divorced for years may have a partner again.
+    is_alone = state == SINGLE or tells_of_change(clean_content(event).text[fact.start : fact.end])
+    return [each for each in excluded if each != "partner" or is_alone]
+
+
 def _find_ended_facts(event: ItemState, fact: Fact) -> tuple[EndedFact, ...]:
     """Return what an event ends. "I left Acme at five" ends nothing but a working day."""
     if fact.is_hedged or (fact.time and fact.time.time_span.end - fact.time.time_span.start < DAY):
         return ()
     change = _find_change(event, fact)
     at = instant(known_from(event) if change is None or change == event.valid_from else change)
-    ended_facts = (ended.partition(" ") for ended in dict.fromkeys(fact.ends))
+    ended_facts = (ended.partition(" ") for ended in dict.fromkeys((*fact.ends, *_find_excluded_states(event, fact))))
     return tuple(EndedFact(predicate=name, object=ending or None, at=at) for name, _, ending in ended_facts)

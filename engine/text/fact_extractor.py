@@ -58,6 +58,7 @@ class ExtractedFact:
     exclusivity: Exclusivity | None = None
     subject_entity: EntityDescription | None = None
     object_entity: EntityDescription | None = None
+    is_pinned: bool = False
 
 
 @dataclass(frozen=True, slots=True)

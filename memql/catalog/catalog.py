@@ -509,6 +509,7 @@ ADDED_STATE = MappingProxyType(
         "tracked_position": "integer",
         "off_record_since": "integer",
         "reread_through": "integer",
+        "statements_since": "integer",
     }
 )
 """State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""
@@ -538,8 +539,9 @@ STATE = MappingProxyType(
 `noise` is the reason why no memory is derived from an event, 0 if one can be. `consolidated` is the position up to
 which the events of a stream have been consolidated, `facts_read` that up to which a language model has found their
 facts. The highest `tracked_position` among the streams of an owner and domain is the position up to which their tasks,
-amounts, goals and threads are up to date. The highest `reread_through` is the last version of a memory from before the
-reader that was read again. Those that begin with `run_` count the results of a run of consolidation.
+amounts, goals and threads are up to date, and the lowest `statements_since` is that from which their statements are
+stored. The highest `reread_through` is the last version of a memory from before the reader that was read again.
+Those that begin with `run_` count the results of a run of consolidation.
 """
 
 

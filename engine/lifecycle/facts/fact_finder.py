@@ -2,12 +2,12 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import filterfalse, islice
 
 from engine.lifecycle.batch import WORKER, Batch, EventPlan, RecordedFact, StepContext
 from engine.lifecycle.facts.fact_background import read_background
-from engine.lifecycle.facts.meant_facts import is_meant
+from engine.lifecycle.facts.meant_facts import is_meant, is_pinned_fact
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.stream_events import read_backwards
@@ -62,14 +62,17 @@ def find_facts(context: StepContext, batch: Batch) -> None:
         extraction = unwrap(segment.extractor.extract(segment.events, new_events, names, predicates))
         batch.usage += extraction.usage
         batch.rejections.update(REJECTED_FACT_CODES.get(problem.code, "unread") for problem in extraction.rejections)
+        events = {plan.event.id: plan.event for plan in plans}
         if isinstance(extraction, ModelExtraction):
             batch.findings.extend(extraction.findings)
             told = [*extraction.facts, *extraction.findings.doubtful_facts]
         else:
-            events = {plan.event.id: plan.event for plan in plans}
             told = [it for it in extraction.facts if _is_meant(it, events[it.event], batch)]
         for fact in told:
-            facts[fact.event].append(fact)
+            is_pinned = is_pinned_fact(
+                fact, events[fact.event], batch.annotations.get(fact.event), context.tenant.catalog
+            )
+            facts[fact.event].append(replace(fact, is_pinned=True) if is_pinned else fact)
     batch.fact_counts.update({event: len(recorded) for event, recorded in batch.recorded_facts.items()})
     max_facts = context.tenant.limits.facts_per_event
     batch.rejections["limit"] += sum(max(0, len(each) - max_facts) for each in facts.values())

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.lifecycle.proposals.outdated_links import link_possibly_outdated
+from engine.model.instruction_scope import holds_elsewhere
 from engine.model.state import ItemState
 from engine.projections.texts.terms import tokenize
 from engine.read.read_options import ReadOptions
@@ -183,10 +184,10 @@ def _read_sources(view: ReadView, fact: ItemState) -> list[ItemState]:
 
 
 def _is_earlier(view: ReadView, fact: ItemState, event: ItemState) -> bool:
-    """Return whether a fact was only told before an event."""
-    return all(
-        (each.valid_from, each.root) < (event.valid_from, event.root) for each in _read_sources(view, fact) or [fact]
-    )
+    """Return whether a fact was only told before an event, and in its scope."""
+    sources = _read_sources(view, fact) or [fact]
+    is_earlier = all((each.valid_from, each.root) < (event.valid_from, event.root) for each in sources)
+    return is_earlier and not holds_elsewhere(fact.properties.get("predicate"), sources, [event])
 
 
 def _was_just_told(view: ReadView, fact: ItemState, event: ItemState) -> bool:

@@ -6,10 +6,10 @@ quotes and its evidence change together. What a person corrected or forgot stays
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import count, pairwise
+from itertools import count
 from typing import Any, Literal
 
-from engine.journal.provenance import read_creations, read_endings
+from engine.journal.provenance import read_endings
 from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.lifecycle.insights.insight import SUCCESSOR_MARK, ActorLookup, Category, DerivedInsight
 from engine.model.commands import (
@@ -29,7 +29,7 @@ from engine.model.key_scopes import item_scope
 from engine.model.pins import is_pin_change
 from engine.model.state import ItemState, RelationState
 from engine.read.read_view import ReadView
-from memql.types.values import Value, instant
+from memql.types.values import instant
 
 METHOD = "extractive"
 STATEMENT = "updateInsights"
@@ -195,21 +195,6 @@ def find_retired_by_server(view: ReadView, insights: Sequence[ItemState]) -> lis
         for item in insights
         if endings[item.dense].actor == CONSOLIDATION_ID or endings[item.dense].reason == FOLLOWED_SOURCE
     ]
-
-
-def find_set_by_others(view: ReadView, item: ItemState) -> set[str]:
-    """Return the properties whose values differ from the last ones that consolidation wrote."""
-    versions = view.history(item.id) if item.version > 1 else [item]
-    creations = read_creations(view.index.db, versions[1:]) if item.version > 1 else {}
-    written: dict[str, Value] = dict(versions[0].properties)
-    for before, after in pairwise(versions):
-        if creations[after.dense].actor == CONSOLIDATION_ID:
-            written |= {name: after.properties.get(name) for name in _compare(before.properties, after.properties)}
-    return _compare(written, item.properties)
-
-
-def _compare(one: Mapping[str, Value], other: Mapping[str, Value]) -> set[str]:
-    return {name for name in one.keys() | other.keys() if one.get(name) != other.get(name)}
 
 
 def _read_key(insight: ItemState) -> str:

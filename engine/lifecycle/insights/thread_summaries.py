@@ -7,10 +7,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.insights.reconciliation import STATEMENT, InsightChange, find_set_by_others
+from engine.lifecycle.insights.reconciliation import STATEMENT, InsightChange
 from engine.model.commands import Curate, ReviseItem
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
+from engine.read.set_by_others import find_set_by_others
 from engine.read.tracked_items import read_sentence_links, read_tags, read_tracked_items, select_sources
 from memql.text.cleaning import clean_message
 

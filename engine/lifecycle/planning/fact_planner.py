@@ -21,6 +21,7 @@ from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.gazetteer import EntityRef
 from engine.text.speakers import find_speaker, is_unnamed_speaker
 from engine.write.decide.fact_text import describe_fact
+from memql.catalog.catalog import PINNED
 from memql.catalog.predicates import OPPOSITES, PREDICATES
 from memql.types.values import Value, instant
 
@@ -177,7 +178,12 @@ def _create_command(event: ItemState, resolved: _ResolvedFact) -> RememberFact:
         properties={"start": fact.start, "end": fact.end, "asserted_at": asserted_at}
         | ({"essential": True} if other_sources else {}),
     )
-    details: Mapping[str, Value] = {"category": fact.category, "tense": fact.tense, "exclusivity": fact.exclusivity}
+    details: Mapping[str, Value] = {
+        "category": fact.category,
+        "tense": fact.tense,
+        "exclusivity": fact.exclusivity,
+        PINNED: fact.is_pinned,
+    }
     # The object is the entity's name whichever of its names the text has, so that facts about it can be compared.
     is_name = object_entity is not None and (fact.object_entity is None or fact.object_entity.name == fact.object)
     command = RememberFact(

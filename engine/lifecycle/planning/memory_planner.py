@@ -12,10 +12,14 @@ from engine.model.inherited_metadata import inherit_metadata
 from engine.model.local_time import known_from, known_until, local_time, utc_offset
 from engine.model.references import ItemReference
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, format_annotation
+from engine.text.annotation.annotation import LIKELY
 from engine.text.control_characters import remove_control_characters
 from engine.text.event_attachments import create_tags
 from engine.text.event_text import read_content, read_memory_text
+from engine.text.fact_extractor import EntityDescription
 from engine.text.gazetteer import EntityRef
+from engine.text.labels.labels import LASTING
+from engine.text.speakers import find_speaker
 from engine.text.time_expressions import TimeSpan, find_time_expressions
 from memql.types.values import instant
 
@@ -42,6 +46,8 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
         entities = {each.identity: each for each in (*linker.link_mentions(batch.mentions[event.id]), *of_facts)}
         memory = None
         if event.id in pending:
+            if _has_statement(batch.annotations.get(event.id)) and (speaker := find_speaker(event)):
+                linker.resolve(EntityDescription(speaker, "person"))  # A profile needs an entity, even without facts.
             mentioned = [*entities.values()][: limits.mentions_per_memory]
             links = _create_links(pending[event.id], last_memories.get(event.stream), mentioned)
             memory = _remember_command(pending[event.id], links, batch.annotations.get(event.id), limits)
@@ -51,6 +57,11 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
         plans.append(EventPlan(event, (), None, linker.names) if is_committed else plan)
     batch.plans = plans
     batch.rejections += rejections
+
+
+def _has_statement(annotation: Annotation | None) -> bool:
+    sentences = annotation.sentences if annotation else ()
+    return any(it.is_lasting_instruction or (it.is_personal and it.find_max(LASTING) >= LIKELY) for it in sentences)
 
 
 def _create_links(pending: PendingEvent, previous_memory: str | None, entities: list[EntityRef]) -> tuple[Link, ...]:

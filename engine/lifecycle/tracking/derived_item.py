@@ -49,6 +49,8 @@ class DerivedItem:
     sources: Sequence[Source]
     doubts: Sequence[Source] = ()
     occurrence: int = 0
+    valid_to: int | None = None
+    """The end of its validity, for a sort that later messages can replace."""
 
     @property
     def key(self) -> str:

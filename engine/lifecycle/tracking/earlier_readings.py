@@ -55,7 +55,7 @@ def list_item_links(view: ReadView, memory: ItemState) -> list[ItemLink]:
         item, start, end = items.get(relation.source), *map(relation.properties.get, ("start", "end"))
         if item and item.erased and item.kind != "Fact":
             links.append(ItemLink(item, relation, 0, 0))
-        elif item and read_sort(item) not in (None, "thread") and isinstance(start, int) and isinstance(end, int):
+        elif item and read_sort(item) in ("task", "goal", "amount") and isinstance(start, int) and isinstance(end, int):
             links.append(ItemLink(item, relation, start, end))
     return links
 

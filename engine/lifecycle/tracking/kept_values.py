@@ -6,7 +6,6 @@ from collections.abc import Sequence
 import numpy as np
 
 from engine.journal.provenance import read_creations, read_endings
-from engine.lifecycle.insights.reconciliation import find_set_by_others
 from engine.lifecycle.tracking.derived_item import DerivedItem
 from engine.lifecycle.tracking.predecessors import Predecessor
 from engine.model.commands import RETENTION_ID
@@ -14,6 +13,7 @@ from engine.model.events import SAME_STATEMENT
 from engine.model.state import ItemState
 from engine.read.edited_messages import sort_memories
 from engine.read.read_view import ReadView
+from engine.read.set_by_others import find_set_by_others
 from engine.text.speakers import is_from_person
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import Value

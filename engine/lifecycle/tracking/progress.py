@@ -4,6 +4,7 @@ A group is up to date to the highest `tracked_position` of its streams. All else
 is lost in a crash, and the data of earlier releases simply begins at 0.
 """
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 import numpy as np
@@ -12,11 +13,13 @@ from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.tracking.stored_readings import find_read_memories
 from engine.model.commands import StateInput
 from engine.model.references import DOMAINS
-from engine.model.tracked_items import TRACKED_KINDS, is_tracked
+from engine.model.state import ItemState
+from engine.model.tracked_items import TRACKED_KINDS, is_tracked, read_sort
 from engine.projections.columns.visibility import Numbers
 from engine.read.edited_messages import sort_memories
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import find_linked_memories
+from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.types.values import FOREVER
 
 POSITION_STATE = "tracked_position"
@@ -111,6 +114,13 @@ def _list_all_versions(view: ReadView, key: GroupKey, *kinds: str) -> Numbers:
     return included
 
 
+def select_unreplaced(view: ReadView, items: Iterable[ItemState]) -> list[ItemState]:
+    """Return the statements that have ended, although the message that replaced them is gone."""
+    ended = [item for item in items if item.valid_to != FOREVER and read_sort(item) == "statement"]
+    replaced = set(view.expand([item.root for item in ended], "out", [POSSIBLY_OUTDATED_BY]).origins.tolist())
+    return [item for item in ended if item.root not in replaced]
+
+
 def _find_affected_items(view: ReadView, versions: Numbers, positions: Numbers, memories: Numbers) -> Numbers:
     """Return those versions of tracked items that ended at these positions, or are linked to a memory that isn't among
     the current `memories`."""
@@ -118,4 +128,5 @@ def _find_affected_items(view: ReadView, versions: Numbers, positions: Numbers, 
     items = list(filter(is_tracked, view.items(versions[column("died")[versions] > view.position].tolist())))
     links, roots = find_linked_memories(view, items), set(column("root")[memories].tolist())
     stale = [item.dense for item in items if not roots.issuperset(links.get(item.root, ()))]
+    stale += (item.dense for item in select_unreplaced(view, items))
     return np.concatenate([versions[np.isin(column("died")[versions], positions)], np.array(stale, np.int64)])

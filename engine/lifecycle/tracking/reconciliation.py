@@ -13,6 +13,7 @@ from engine.lifecycle.tracking.kept_values import find_expired_report, find_kept
 from engine.lifecycle.tracking.predecessors import Predecessor, find_predecessors, has_words
 from engine.lifecycle.tracking.progress import find_erased_sources
 from engine.model.commands import (
+    NO_END,
     AddTask,
     Command,
     Curate,
@@ -30,14 +31,16 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import METHOD
 from engine.read.edited_messages import find_replaced_memories
 from engine.read.read_view import ReadView
+from engine.read.set_by_others import has_end_by_others
 from engine.read.tracked_items import SentenceLink, read_sentence_links
 from engine.tracking.turns import Source
 from memql.catalog.catalog import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
+from memql.types.values import FOREVER, instant
 
 STATEMENT = "updateTrackedItems"
 """The command that the audit log shows."""
 _COMMANDS: Mapping[str, type[NewItem]] = {
-    "task": AddTask, "goal": SetGoal, "amount": DeriveInsight, "thread": DeriveInsight,
+    "task": AddTask, "goal": SetGoal, "amount": DeriveInsight, "thread": DeriveInsight, "statement": DeriveInsight,
 }  # fmt: skip
 _VERSION_MARK = "@"
 _MAX_SOURCES, _MAX_DOUBTS = 200, 3
@@ -117,6 +120,7 @@ class Reconciler:
                 {
                     **fields, "owner": self.key.owner, "domain": self.key.domain, "external_key": external_key,
                     "valid_from": item.sources[0].turn.time, "links": tuple(self._create_links(item).values()),
+                    "valid_to": None if item.valid_to in (None, FOREVER) else instant(item.valid_to or 0),
                     "properties": {name: value for name, value in values.items() if value is not None},
                 },
                 strict=False,
@@ -140,8 +144,11 @@ class Reconciler:
             # What is done can't be abandoned in one step, nor the reverse.
             yield ReviseItem(id=old.id, set={"status": "open"}, if_version=version)
             version += 1
-        if changes:
-            steps.append(ReviseItem(id=old.id, set=changes, if_version=version))
+        end = None
+        if item.valid_to is not None and item.valid_to != old.valid_to and not has_end_by_others(self.view, old):
+            end = NO_END if item.valid_to == FOREVER else instant(item.valid_to)
+        if changes or end:
+            steps.append(ReviseItem(id=old.id, set=changes, valid_to=end, if_version=version))
         if steps:
             yield self._combine(item, steps)
 

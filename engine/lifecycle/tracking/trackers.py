@@ -4,7 +4,7 @@ A tracker is a function of messages. It gets the new ones and the sources of the
 update costs the same after a year as after a week, and gives what reading everything would.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import takewhile
 
@@ -17,15 +17,16 @@ from engine.lifecycle.tracking.derived_item import (
     read_origin,
 )
 from engine.lifecycle.tracking.kept_values import find_expired_report, find_kept_names
-from engine.lifecycle.tracking.turn_reader import TurnReader
+from engine.lifecycle.tracking.statements import derive_statements, may_concern_statements, select_statements
+from engine.lifecycle.tracking.update import Update
+from engine.model.commands import Command
 from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
 from engine.read.amounts import read_amounts
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_sentence_links, read_tags
-from engine.text.time_expressions import DAY
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
-from engine.tracking.amounts.tracker import WINDOW, may_concern_amounts, track_amounts
+from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
 from engine.tracking.tasks.tracker import Ending, may_concern_tasks, track_tasks
 from engine.tracking.threads.thread import TrackedThread
 from engine.tracking.threads.tracker import extend_threads, find_related, may_concern_threads
@@ -33,54 +34,19 @@ from engine.tracking.turns import PhraseModel, Source, Turn
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import instant
 
-_RECENT = WINDOW.days * DAY
-"""How long an amount may be repeated or corrected, and how long a finished task may be mentioned again."""
 _MAX_UNFINISHED = 100
 """The newest unfinished tasks, and goals, that a message can finish."""
 
 
 @dataclass(frozen=True, slots=True)
-class Update:
-    """What one speaker's items of one sort are derived from. `turns` are those of the window that may concern them,
-    `start` is the time at which the window begins, and `earlier` has the roots of the memories before it. `memories`
-    has what each stored item is linked to."""
-
-    view: ReadView
-    reader: TurnReader
-    start: int
-    earlier: Set[int]
-    turns: Sequence[Turn]
-    stored: Sequence[ItemState]
-    memories: Mapping[int, Sequence[int]]
-
-    def select_recent(self) -> list[ItemState]:
-        times = self.view.scope.columns.column("valid_from")
-        first = self.start - _RECENT
-        return [item for item in self.stored if times[[*self.memories.get(item.root, ())]].max(initial=0) >= first]
-
-    def add_siblings(self, items: Sequence[ItemState]) -> list[ItemState]:
-        """Return these items with all that share a message with them: reading it derives those too."""
-        roots, count = {item.root for item in items}, -1
-        while len(roots) > count:
-            count, memories = len(roots), {memory for root in roots for memory in self.memories.get(root, ())}
-            roots.update(root for root, own in self.memories.items() if not memories.isdisjoint(own))
-        return [item for item in self.stored if item.root in roots]
-
-    def read_all(self, items: Sequence[ItemState]) -> list[Turn]:
-        """Return the turns together with those that the items are linked to, in order."""
-        sources = self.reader.read_roots({memory for item in items for memory in self.memories.get(item.root, ())})
-        return sorted({turn.id: turn for turn in (*sources, *self.turns)}.values(), key=lambda turn: turn.order)
-
-
-@dataclass(frozen=True, slots=True)
 class Tracker:
     """`concerns` is a quick test of each message. `select` returns the stored items that the new turns may change.
-    `derive` returns what replaces some stored items."""
+    `derive` returns what replaces some stored items, and the commands for other items that follow from that."""
 
     sort: Sort
     concerns: Callable[[Turn, PhraseModel], bool]
     select: Callable[[Update], Sequence[ItemState]]
-    derive: Callable[[Update, Sequence[ItemState]], Iterator[DerivedItem]]
+    derive: Callable[[Update, Sequence[ItemState]], Iterator[DerivedItem | Command]]
 
 
 def _select_work(update: Update) -> list[ItemState]:
@@ -153,9 +119,11 @@ def _derive_threads(update: Update, items: Sequence[ItemState]) -> Iterator[Deri
     return map(describe_thread, extend_threads(known, update.turns, update.reader, update.reader.model))
 
 
+STATEMENTS = Tracker("statement", may_concern_statements, select_statements, derive_statements)
 TRACKERS = (
     Tracker("task", may_concern_tasks, _select_work, _derive_tasks),
     Tracker("goal", may_concern_goals, _select_work, _derive_goals),
     Tracker("amount", may_concern_amounts, Update.select_recent, _derive_amounts),
     Tracker("thread", may_concern_threads, _select_threads, _derive_threads),
+    STATEMENTS,
 )

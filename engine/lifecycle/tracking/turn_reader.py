@@ -22,6 +22,7 @@ from engine.model.local_time import local_time
 from engine.model.pleas import create_plea_key
 from engine.model.state import ItemState
 from engine.model.time_zones import prefer_zone
+from engine.model.tracked_items import quotes_event
 from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
 from engine.read.edited_messages import sort_memories
@@ -77,7 +78,7 @@ class TurnReader:
     def read(self, versions: Numbers) -> list[Turn]:
         """Return the turns of those versions in which a person speaks and that are still tracked, in this order."""
         items = self._view.items(versions[isin_sorted(versions, self._memories)].tolist())
-        return self._create_turns([item for item in items if is_from_person(item) and _quotes_event(item)])
+        return self._create_turns([item for item in items if is_from_person(item) and quotes_event(item)])
 
     def read_roots(self, roots: Iterable[int]) -> list[Turn]:
         return self.read(self._view.scope.visible_versions(np.fromiter(roots, np.int64)))
@@ -213,11 +214,6 @@ class TurnReader:
             vectors.update(zip(missing, rows, strict=True))
             self._phrases.update(zip(missing, rows, strict=True))
         return np.array([vectors[phrase] for phrase in phrases], np.float32).reshape(-1, self._embedder.width)
-
-
-def _quotes_event(memory: ItemState) -> bool:
-    """Return whether consolidation made the memory. A program's note on an event would count its amounts twice."""
-    return str(memory.properties.get("external_key")).startswith("evt_")
 
 
 def _measure_turn(turn: Turn) -> int:

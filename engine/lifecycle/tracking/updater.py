@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import TypeAlias
 
@@ -12,14 +12,17 @@ import structlog
 from engine.lifecycle.batch import WORKER, StepContext, is_temporary
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.store_reads import read_when_ready
-from engine.lifecycle.tracking.progress import Window, find_window, list_lasting_memories
+from engine.lifecycle.tracking.derived_item import DerivedItem
+from engine.lifecycle.tracking.progress import Window, find_window, list_lasting_memories, select_unreplaced
 from engine.lifecycle.tracking.reconciliation import Reconciler
-from engine.lifecycle.tracking.trackers import TRACKERS, Update
+from engine.lifecycle.tracking.trackers import STATEMENTS, TRACKERS, Tracker
 from engine.lifecycle.tracking.turn_reader import TurnReader
+from engine.lifecycle.tracking.update import Update
 from engine.model.commands import Command, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
+from engine.read.profile_items import STATEMENTS_STATE, find_statements_start
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import find_linked_memories, read_tracked_items
@@ -47,6 +50,7 @@ class GroupUpdater:
     context: StepContext
     reader: TurnReader
     key: GroupKey
+    trackers: Sequence[Tracker] = TRACKERS
 
     def update(self, *, has_backlog: bool = False, reads_all: bool = False) -> InTurns[tuple[StateInput, ...]]:
         """Write the changes, and return the progress to record. With `has_backlog`, reading many older messages again
@@ -62,8 +66,22 @@ class GroupUpdater:
             position = self.context.state.memory_position
             if (yield from self._apply(window)):
                 is_idle = not len(window.versions) and position == self.context.state.memory_position
-                return () if is_idle else window.progress  # Most of what is forgotten was no source.
+                if is_idle:  # Most of what is forgotten was no source.
+                    return ()
+                return (yield from self._add_earlier_statements(window))
         return ()
+
+    def _add_earlier_statements(self, window: Window) -> InTurns[tuple[StateInput, ...]]:
+        """Derive once the statements of the messages that an earlier release has tracked. Return the progress."""
+        if find_statements_start(self.context.tenant.columns, self.key.owner, self.key.domain) is not None:
+            return window.progress
+        with self.context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            whole = find_window(view, self.key, reads_all=True)
+        has_earlier = len(whole.versions) > len(window.versions)
+        if has_earlier and not (yield from replace(self, trackers=[STATEMENTS])._apply(whole)):
+            return window.progress
+        start = {STATEMENTS_STATE: max(1, self.context.state.memory_position)}
+        return tuple(StateInput(id=each.id, set={**each.set, **start}) for each in window.progress)
 
     def _apply(self, window: Window) -> InTurns[bool]:
         """Return False if somebody else has written meanwhile."""
@@ -102,7 +120,7 @@ class GroupUpdater:
     def _sort_turns(self, versions: Numbers, concerned: _Concerned, view: ReadView) -> None:
         with self.reader.use(view, self.key):
             for turn in self.reader.read(versions):
-                for tracker in TRACKERS:
+                for tracker in self.trackers:
                     if tracker.concerns(turn, self.reader.model):
                         concerned[tracker.sort].append(self.reader.read_memory(turn).dense)
 
@@ -114,19 +132,22 @@ class GroupUpdater:
         column, stored = view.scope.columns.column, read_tracked_items(view, self.key.owner)
         start = int(column("valid_from")[window.versions[0]]) if len(window.versions) else view.now
         unchanged = set(column("root")[np.setdiff1d(list_lasting_memories(view, self.key), window.versions)].tolist())
-        for tracker in (each for each in TRACKERS if each.sort in concerned or window.has_changes):
+        for tracker in (each for each in self.trackers if each.sort in concerned or window.has_changes):
             turns = self._group_turns(self.reader.read(np.array(concerned.get(tracker.sort, ()), np.int64)))
             items = _group_items([item for item in stored.get(tracker.sort, ()) if item.domain == self.key.domain])
             for speaker in sorted(turns.keys() | items.keys()):
                 own = items.get(speaker, ())
                 memories = find_linked_memories(view, own)
-                update = Update(view, self.reader, start, unchanged, turns.get(speaker, ()), own, memories)
+                update = Update(view, self.reader, speaker, start, unchanged, turns.get(speaker, ()), own, memories)
                 affected = [item for item in own if not unchanged.issuperset(memories.get(item.root, ()))]
                 affected += (item for item in own if item.root in window.changed_series)
+                affected += select_unreplaced(view, own) if window.has_changes else ()
                 if affected or update.turns:
                     selected = update.add_siblings([*affected, *tracker.select(update)])
-                    derived = list(tracker.derive(update, selected))
+                    results = list(tracker.derive(update, selected))
+                    derived = [each for each in results if isinstance(each, DerivedItem)]
                     yield from Reconciler(view, self.key, speaker).plan_changes(derived, selected)
+                    yield from (each for each in results if isinstance(each, Command))
 
     def _group_turns(self, turns: Sequence[Turn]) -> Mapping[str, Sequence[Turn]]:
         groups: defaultdict[str, list[Turn]] = defaultdict(list)

@@ -144,6 +144,14 @@ RULE = compile_lazily(
     r"(?:please |and |so )?(?:(always|remember to|make sure to|be sure to|don['’]t forget to)|(never)) ", re.IGNORECASE
 )
 """The start of a standing instruction."""
+SINGLE = "is single"
+_PARTNERED, _ALONE = ("is married", "is engaged"), (SINGLE, "is divorced", "is separated", "is widowed")
+EXCLUDED_STATES = {
+    **dict.fromkeys(_ALONE, ("partner", *_PARTNERED)),
+    "is married": (*_ALONE, "is engaged"),
+    **dict.fromkeys(("is engaged", "partner"), (SINGLE,)),
+}
+"""Somebody has one marital status at a time, although facts tell it by two predicates."""
 OTHER_CONTINUATIONS = {
     "engaged": frozenset(["in", "on", "with"]),
     "blind": frozenset(["to"]),

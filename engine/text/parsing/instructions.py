@@ -1,5 +1,7 @@
 """Read standing instructions: "Always answer in British English", "From now on, never suggest meat"."""
 
+from dataclasses import replace
+
 from engine.text.english import read_words
 from engine.text.english.instructions import CALL_ME, OPENING, REPLACED
 from engine.text.entity_patterns import can_be_name
@@ -49,6 +51,7 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
     is_manner |= opening["style"] is not None
     if steps[1].lower in _VAGUE_OBJECTS and not is_manner:
         return None
+    wording = replace(wording, keeps_demonstratives=True)
     words, is_negated = wording.write(steps, subject=speaker), bool(opening["never"] or opening["not"])
     text = f"{describe_subject(author)}'s standing instruction: {'never' if is_negated else 'always'} {words}"
     value = Mention(words, steps[0].start, steps[-1].end)

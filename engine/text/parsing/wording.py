@@ -27,6 +27,8 @@ class Wording:
     referents: Mapping[int, str]
     times: Sequence[TimeExpression]
     moment: datetime
+    keeps_demonstratives: bool = False
+    """An instruction is shown where it was given, so "this repo" stays right."""
 
     def write(self, tokens: Sequence[Token], *, subject: str = "", singular_verb: Token | None = None) -> str:
         """Return tokens as text. Pronouns for `subject` stay pronouns, and `singular_verb` gets the third person."""
@@ -68,7 +70,12 @@ class Wording:
         return f"{first.lower} {words}" if is_target else words
 
     def _write_word(self, token: Token, following: Token | None, *, is_singular: bool, is_they: bool) -> str:
-        if token.dep == "det" and token.text in ("this", "these", "that") and following:
+        if (
+            token.dep == "det"
+            and token.text in ("this", "these", "that")
+            and following
+            and not self.keeps_demonstratives
+        ):
             return {"these": "some", "that": "the"}.get(token.text, "an" if following.lower[0] in "aeiou" else "a")
         word = token.lower if token.index == 0 and token.pos not in ("PROPN", "NOUN") else token.text
         if not token.is_verb:

@@ -10,6 +10,7 @@ from datetime import datetime
 
 from engine.model.commands import EndedFact
 from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
+from engine.model.instruction_scope import SCOPED_PREDICATES, holds_elsewhere
 from engine.model.item_names import fact_endings, fact_topic, normalize_name
 from engine.model.local_time import known_from
 from engine.model.state import ItemState, RelationState
@@ -39,6 +40,8 @@ def find_assertions(view: DecisionView, fact: ItemState) -> list[int]:
 def end_fact(view: StagedView, fact: ItemState, moment: int, successor: ItemState, resume_at: int = FOREVER) -> None:
     """End a fact at `moment` because of `successor`. It continues at `resume_at` or when it is next asserted, as
     another item."""
+    if is_of_other_scope(view, fact, successor):
+        return
     assertions = find_assertions(view, fact)
     next_assertion = next((time for time in assertions if time > moment), FOREVER)
     if next_assertion == assertions[0]:  # Only its beginning was dated too early.
@@ -51,6 +54,14 @@ def end_fact(view: StagedView, fact: ItemState, moment: int, successor: ItemStat
     _relate(view, successor.root, "SUPERSEDES", fact.root)
     if (start := min(resume_at, next_assertion)) < fact.valid_to:
         _continue_fact(view, fact, start, has_earlier_sources=start != next_assertion)
+
+
+def is_of_other_scope(view: DecisionView, fact: ItemState, rival: ItemState) -> bool:
+    """Return whether a fact holds in a project, or for an agent, that its rival isn't about."""
+    if fact.properties.get("predicate") not in SCOPED_PREDICATES:
+        return False
+    told, later = ([view.item_by_root(it.target) for it in read_sources(view, each)] for each in (fact, rival))
+    return holds_elsewhere(fact.properties.get("predicate"), told, later)
 
 
 def _continue_fact(view: StagedView, fact: ItemState, start: int, *, has_earlier_sources: bool) -> None:

@@ -25,6 +25,7 @@ from engine.write.decide.fact_validity import (
     find_assertions,
     find_ending_events,
     format_ending,
+    is_of_other_scope,
     read_assertion,
     read_sources,
 )
@@ -291,5 +292,8 @@ def check_contradictions(view: DecisionView, fact: ItemRecorded) -> None:
         # Earlier releases let opposites be valid together.
         is_other = rival.root != fact.root and rival.properties.get("predicate") == fact.properties.get("predicate")
         if is_other and rival.valid_from < fact.valid_to and fact.valid_from < rival.valid_to:
+            stored = view.item_by_root(fact.root)
+            if is_of_other_scope(view, stored, rival) or is_of_other_scope(view, rival, stored):
+                continue
             message = f"`{rival.id}` says something else for the same time"
             raise RefusedError(conflict("CONTRADICTS", message, "valid_from", "end the validity of that fact first"))

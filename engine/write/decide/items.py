@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from engine.model.commands import (
     CONSOLIDATION_ID,
+    NO_END,
     AddItem,
     AddTask,
     ItemCommand,
@@ -49,7 +50,7 @@ from memql.catalog.catalog import (
 )
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
 from memql.types.plain_nodes import PLAIN_KIND
-from memql.types.values import Value, check_printable, check_text, is_identical
+from memql.types.values import FOREVER, Value, check_printable, check_text, is_identical
 
 ENTITY_RELATIONS = ("MENTIONS", "ABOUT")
 """Relations that lead from an item to the entities that it concerns."""
@@ -398,6 +399,8 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
     span = validator.resolve_valid_time(
         command.valid_from, command.valid_to, view.recorded_at, "", (item.valid_from, item.valid_to)
     )
+    if principal.id == CONSOLIDATION_ID and command.valid_to == NO_END:
+        span = span[0], FOREVER
     _check_values(validator, item.kind, kind.text if kind else "", properties)
     if item.kind == RULE_KIND:
         check_rule(validator, properties, item.owner, principal)

@@ -56,15 +56,17 @@ def build_profile(builder: ResponseBuilder, profile: profiles.Profile, fields: S
 def _build_quotations(
     builder: ResponseBuilder, quotations: Sequence[profiles.Quotation], fields: Sequence[RequestedField]
 ) -> list[ProfileQuotation]:
-    memories = (
-        builder.items([each.memory for each in quotations], nested_fields(fields, "memory")) if quotations else []
-    )
+    if not quotations:
+        return []
+    memories = builder.items([each.memory for each in quotations], nested_fields(fields, "memory"))
+    items = builder.items([each.item for each in quotations], nested_fields(fields, "item"))
     return [
         ProfileQuotation(
-            text=each.text, said_at=Timestamp(each.memory.valid_from), subject=each.subject, memory=cast(Memory, memory)
+            text=each.text, said_at=Timestamp(each.memory.valid_from), subject=each.subject,
+            memory=cast(Memory, memory), item=item,
         )
-        for each, memory in zip(quotations, memories, strict=True)
-    ]
+        for each, memory, item in zip(quotations, memories, items, strict=True)
+    ]  # fmt: skip
 
 
 def _build_lines(

@@ -51,8 +51,9 @@ class ProfileQuotation:
     text: str = field("The sentence, without secrets.")
     said_at: Timestamp = field("When it was said.")
     subject: str = field("What it is about, such as `work`, `home`, `household`, `health` or `music`.")
-    memory: Annotated["Memory", strawberry.lazy("server.graphql.types.items")] = field(
-        "The memory that has it. Correct or forget that to change the quotation."
+    memory: Annotated["Memory", strawberry.lazy("server.graphql.types.items")] = field("The memory that has it.")
+    item: Item = field(
+        "What to correct, pin or forget: the statement, which is an `Insight`, or the memory if it has none."
     )
 
 

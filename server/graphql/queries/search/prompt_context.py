@@ -29,6 +29,7 @@ from memql.errors import invalid, not_found, over_limit
 from server.graphql.connections.pages import query_checksum
 from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.connections.where import apply_filter
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
 from server.graphql.queries.search.arbitration import Hit, arbitrate_hits
@@ -47,16 +48,19 @@ from server.graphql.queries.search.expected_hits import AbsenceReason, SearchLoo
 from server.graphql.queries.search.hits import (
     build_edges,
     check_min_relevance,
+    find_searched_items,
     prepare_read,
     query_key_of,
     run_search,
 )
-from server.graphql.queries.search.inputs import Search, SearchInput
+from server.graphql.queries.search.inputs import DEFAULT_KINDS, Search, SearchInput
+from server.graphql.queries.search.requested_scope import split_scope
 from server.graphql.types.references import ItemReferenceInput, read_reference
 from server.graphql.types.scalars import LocalTimestamp, Position, Timestamp
 
 DEFAULT_TOKENS = 2_000
 _PENDING_REMARK = "The latest messages are still being processed, and may be missing here."
+_OMITTED_PINS_NOTICE = "pinned lines left out: {}; unpin some, or raise `maxTokens` or `limits.pinned_lines`"
 NO_PROFILE_NOTICE = "there is no profile, since no entity is known to stand for you; name the entity that does"
 
 
@@ -65,8 +69,9 @@ MaxTokens = Annotated[int, strawberry.argument(description="Maximum number of to
 HasProfile = Annotated[
     bool,
     strawberry.argument(
-        description="Whether the text has what holds for any request: your name, health and diet, and standing "
-        "instructions. The filter doesn't apply to the lines of the profile. They count towards `maxTokens`."
+        description="Whether the text has your pinned lines: by default your name, health and diet, and standing "
+        "instructions. The filter doesn't apply to the lines of the profile, but leaves out the instructions of other "
+        "projects and agents than it names. They count towards `maxTokens`."
     ),
 ]
 ProfileOf = Annotated[
@@ -149,6 +154,7 @@ async def create_prompt_context(
             completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview,
             options.now, zone,
         )  # fmt: skip
+        request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
         profile = _find_profile(view, options.profile_of) if options.profile or options.profile_of else None
         is_own_profile = options.profile and not options.profile_of
         written = write_context(view, request, search.mask, search.ranking, profile, is_own_profile=is_own_profile)
@@ -172,6 +178,15 @@ async def create_prompt_context(
         has_match = written.quotes_match or any(line.reason is ContextLineReason.MATCH for line in result.lines)
         await context.count_search(is_empty=not (has_match or result.omitted_count))
     return result
+
+
+def _add_scope(builder: ResponseBuilder, input_: SearchInput, request: Request) -> Request:
+    scope, rest = split_scope(input_.where) if input_.where else ({}, None)
+    if not scope:
+        return request
+    kinds = builder.check_kinds(input_.kinds) or DEFAULT_KINDS
+    mask = apply_filter(builder, kinds, rest, find_searched_items(builder.view, input_, kinds))
+    return replace(request, scope=scope, unscoped_mask=mask)
 
 
 def _find_profile(view: ReadView, reference: ItemReferenceInput | None) -> profiles.Profile | None:
@@ -212,6 +227,7 @@ def _build_context(
         early_read_notice(builder.view),
         future_events_notice(builder.view),
         IRRELEVANT_NOTICE if is_irrelevant else "",
+        _OMITTED_PINS_NOTICE.format(written.omitted_pin_count) if written.omitted_pin_count else "",
     )
     return PromptContext(
         text=written.text,
@@ -233,6 +249,8 @@ def _build_context(
 def _list_items(written: WrittenContext, max_computed: int) -> list[ContextItem]:
     """An answer gets a relation to each item, so only `max_computed` of those in sums and lists are among them."""
     labelled = [(line.item, line.label) for line in (*written.profile_lines, *written.lines)]
+    labelled += ((item, line.label) for line in written.lines for item in line.statements)
+    labelled = list({item.root: (item, label) for item, label in labelled}.values())
     quoted = {item.root for item, _ in labelled}
     computed = {
         item.root: (item, line.label)
@@ -265,7 +283,10 @@ def _list_lines(lines: Sequence[Line]) -> list[ContextLine]:
                 for name, share in sorted(line.shares.items(), key=lambda each: -each[1])
             ],
             query=line.computed.query if line.computed else None,
-            item_ids=[strawberry.ID(item.id) for item in (line.computed.items if line.computed else [line.item])],
+            item_ids=[
+                strawberry.ID(item.id)
+                for item in (line.computed.items if line.computed else [line.item, *line.statements])
+            ],
             sentence_labels=[SentenceLabel(name=name, probability=each) for name, each in line.labels.items()],
         )
         for line in lines

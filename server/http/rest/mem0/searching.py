@@ -65,7 +65,7 @@ async def _read_items(connection: AsyncConnection, lines: list[Node], item_filte
     keep agents and runs apart by filters."""
     nodes: dict[str, Node] = {}
     for is_profile in (False, True):
-        ids = [line["id"] for line in lines if line["label"].startswith("P") == is_profile]
+        ids = [line["id"] for line in lines if (line["label"][0] == "P" or line["reason"] != "MATCH") == is_profile]
         where = {"and": [{"id": {"in": ids}}, item_filter if is_profile else {}]}
         if ids:
             nodes |= {node["id"]: node for node in await read_all(connection, ITEMS, where)}

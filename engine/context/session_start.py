@@ -1,0 +1,71 @@
+"""What a context has beside the pinned lines if nothing is asked: lasting decisions, and where the last session of a
+project ended."""
+
+from collections.abc import Sequence
+from itertools import accumulate, takewhile
+
+from engine.context.corpus import Corpus
+from engine.context.draft import Cause, Draft, Reason
+from engine.context.messages import Message
+from engine.context.pinned_lines import quote_statement
+from engine.context.selection import Selection
+from engine.context.state_lines import StateLine
+from engine.context.statements.own_statements import OwnStatements
+from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
+from engine.model.time_zones import to_zone
+from engine.read.edited_messages import sort_memories
+from engine.read.profile_items import Trait
+from engine.text.labels.labels import Act
+from engine.text.roles import read_role
+from memql.syntax.quoting import quote_string
+
+_REQUEST_CHARACTERS, _REPLY_CHARACTERS = 200, 400
+_MIN_REQUEST_TERMS, _MIN_REPLY_TERMS = 4, 10
+"""Words with a meaning below which a message says nothing without its session, such as "fix 4" and "Done"."""
+
+
+def add_decisions(selection: Selection, own: OwnStatements, scope: RequestedScope) -> None:
+    for each in sorted(
+        [*own.read([Act.DECISION]), *own.read_facts(Act.DECISION)], key=lambda it: it.order, reverse=True
+    ):
+        if is_in_scope(each.sentence.message.item, scope):
+            selection.add_sentence(quote_statement(own.corpus, each)[0], Cause(Reason.MATCH))
+
+
+def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements, max_bytes: int) -> None:
+    """Add the agent's last report in a project, with the request for it."""
+    messages = _read_last_messages(corpus, own)
+    if not messages or read_role(messages[-1].role) != "assistant" or "project" not in read_scope(messages[-1].item):
+        return
+    reply, requests = messages[-1], [each for each in messages[-2:] if each.is_by_person]
+    requests = [each for each in requests if len(each.terms) >= _MIN_REQUEST_TERMS]
+    if len(reply.terms.union(*(each.terms for each in requests))) < _MIN_REPLY_TERMS:
+        return
+    rows = [f"The user's last request: “{_shorten(each, _REQUEST_CHARACTERS)}”" for each in requests]
+    rows.append(f"The agent's last reply: “{_shorten(reply, _REPLY_CHARACTERS)}”")
+    items = [each.item for each in (reply, *requests)]
+    query = f"MATCH (m:Memory) WHERE m.id IN [{', '.join(quote_string(each.id) for each in items)}] RETURN m.text"
+    heading = (
+        f"Where the last session ended, on {to_zone(reply.item.valid_from, corpus.zone).date()} (not a task for now)"
+    )
+    draft.add_state([StateLine(rows, items, query, heading)], max_bytes)
+
+
+def _read_last_messages(corpus: Corpus, own: OwnStatements) -> Sequence[Message]:
+    """Return the end of the conversation in which the user has spoken last."""
+    view, spoken = corpus.view, corpus.select(own.items.select(Trait.MESSAGE))
+    if not len(spoken):
+        return ()
+    streams = view.scope.columns.column("stream")
+    versions = own.items.versions[streams[own.items.versions] == streams[sort_memories(view, spoken)[-1]]]
+    memories = corpus.select(corpus.select_memories(versions, view.scope.principal.id))
+    return corpus.messages.read(sort_memories(view, memories)[-2:].tolist())
+
+
+def _shorten(message: Message, max_characters: int) -> str:
+    """Return the first whole sentences, without code."""
+    prose = [each.text for each in message.sentences if each.is_prose]
+    count = len(list(takewhile(lambda length: length <= max_characters, accumulate(map(len, prose)))))
+    while count > 1 and prose[count - 1].rstrip("*").endswith(":"):
+        count -= 1
+    return " ".join(prose[: max(count, 1)])[: max_characters + count] + " …" * (count < len(prose))

@@ -1,0 +1,119 @@
+"""Compare statements with the facts of their sentences, so that a profile says each thing once."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import pairwise
+
+import numpy as np
+
+from engine.context.messages import Message, Sentence, find_terms
+from engine.model.state import ItemState
+from engine.profiles.sections import Section, has_clear_object, is_health_claim, read_section
+from engine.read.read_view import ReadView
+from engine.text.english import cues
+from engine.text.english.grammar import BEFORE_SUBJECT, FIRST_PERSON
+from engine.text.labels.classifier import load_word_classifier
+from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
+
+_TOLD_SHARE, _TOLD_SHARE_OF_TASTE = 0.6, 0.8
+"""The share of a clause's words that its facts must have to make it needless."""
+_PASSING_CATEGORIES = ("event", "plan")
+
+
+@dataclass(frozen=True)
+class SentenceFact:
+    """A fact as it was `first` derived from a sentence, and its `last` version, which may be retired."""
+
+    first: ItemState
+    last: ItemState
+
+    @cached_property
+    def terms(self) -> frozenset[str]:
+        return find_terms(str(self.first.properties.get("text") or ""))
+
+    def is_withdrawn(self, time: int) -> bool:
+        """Return whether it has ended by a time, or was corrected or forgotten."""
+        is_corrected = self.first.properties.get("text") != self.last.properties.get("text")
+        return self.last.retired or self.last.valid_to <= time or is_corrected
+
+    def can_tell(self, kind: Act) -> bool:
+        """Return whether a profile or context shows it where it would show a statement of this kind."""
+        predicate, category = map(self.first.properties.get, ("predicate", "category"))
+        if kind is Act.HEALTH:
+            return is_health_claim(self.first.properties) and read_section(self.first.properties) is Section.CONSTRAINTS
+        if kind is Act.INSTRUCTION:
+            return predicate in ("rule", "named")
+        if kind is Act.DECISION:
+            return category == "decision"
+        if kind is Act.TASTE:
+            return category == "preference" and has_clear_object(self.first)
+        return has_clear_object(self.first)
+
+
+class SentenceFacts:
+    """The facts of some messages, each at the sentence that has most of its words."""
+
+    def __init__(self, view: ReadView, messages: Iterable[Message]) -> None:
+        columns, by_root = view.scope.columns, {each.item.root: each for each in messages}
+        events = view.expand(list(by_root), "out", ["DERIVED_FROM"])
+        # The facts of a transcription come from its memory.
+        by_source = defaultdict(list, {root: [message] for root, message in by_root.items()})
+        for root, event in zip(events.origins.tolist(), events.ends.tolist(), strict=True):
+            by_source[event].append(by_root[root])
+        steps = view.expand(list(by_source), "in", ["DERIVED_FROM"], include_retired_sources=True)
+        rows = np.flatnonzero(columns.column("kind")[steps.ends] == columns.codes.get("Fact", -1))
+        last = {each.root: each for each in view.last_known_items(np.unique(steps.ends[rows]).tolist())}
+        self._facts: defaultdict[Sentence, list[SentenceFact]] = defaultdict(list)
+        for source, first in zip(steps.origins[rows].tolist(), view.items(steps.ends[rows].tolist()), strict=True):
+            for message in by_source[source] if first.root in last else ():
+                self._add(view, message, SentenceFact(first, last[first.root]))
+
+    def _add(self, view: ReadView, message: Message, fact: SentenceFact) -> None:
+        item = message.item
+        if fact.last.retired and item.version > 1 and fact.last.died in {it.born for it in view.history(item.id)[1:]}:
+            return  # The correction of the memory has ended the facts of its earlier words.
+        sentence = max(message.sentences, key=lambda each: len(each.terms & fact.terms), default=None)
+        if sentence and sentence.terms & fact.terms and fact.first.owner == item.owner:
+            self._facts[sentence].append(fact)
+
+    def find(self, sentence: Sentence, kind: Act) -> list[SentenceFact]:
+        facts = [each for each in self._facts.get(sentence, ()) if each.can_tell(kind)]
+        # A profile soon loses an event, such as the adoption of a dog.
+        is_passing = all(each.first.properties.get("category") in _PASSING_CATEGORIES for each in facts)
+        return [] if kind is Act.ABOUT and is_passing else facts
+
+
+def find_untold(text: str, kind: Act, facts: Sequence[SentenceFact]) -> str:
+    """Return the clauses of a statement that its facts don't tell, without a request before or after them."""
+    terms = frozenset(term for each in facts for term in each.terms)
+    if kind is Act.TASTE:
+        return "" if _is_told(text, terms, _TOLD_SHARE_OF_TASTE) else text
+    edges = [0, *(edge for match in BEFORE_SUBJECT.finditer(text) for edge in match.span()), len(text)]
+    clauses = list(pairwise(edges))[::2]
+    if kind in (Act.HEALTH, Act.INSTRUCTION):  # A part of these could lose a condition or an exception.
+        others = [text[start:end] for start, end in clauses if terms.isdisjoint(find_terms(text[start:end]))]
+        has_more = len(others) == len(clauses) or any(kind in load_word_classifier().classify(it) for it in others)
+        return text if has_more else ""
+    untold = [each for each in clauses if not _is_told(text[slice(*each)], terms, _TOLD_SHARE)]
+    if len(untold) < len(clauses):
+        untold = [each for each in untold if _stands_alone(text[slice(*each)], kind)]
+    else:
+        untold = [each for each in untold if not _asks(text[slice(*each)], kind)] or untold
+    return text[untold[0][0] : untold[-1][1]].strip(" ,") if untold else ""
+
+
+def _is_told(text: str, terms: frozenset[str], share: float) -> bool:
+    own = find_terms(text)
+    return bool(own & terms) and len(own & terms) >= min(share * len(own), len(own) - 1)
+
+
+def _stands_alone(clause: str, kind: Act) -> bool:
+    is_own = FIRST_PERSON.search(clause) is not None and not cues.REFERENCE.search(clause.lower())
+    return is_own and kind in load_word_classifier().classify(clause)
+
+
+def _asks(clause: str, kind: Act) -> bool:
+    labels = load_word_classifier().classify(clause)
+    return clause.endswith("?") or labels.find_max(Ask) >= max(MIN_PROBABILITY, labels[kind])
