@@ -12,7 +12,6 @@ from typing import Literal, TypeAlias, get_args
 import numpy as np
 
 from engine.lifecycle.forgetting.commands import find_proposals
-from engine.lifecycle.insights.reconciliation import find_set_by_others
 from engine.model.commands import UNDO_CHANGE_STATEMENT, Command, Curate, RetireItem, ReviseItem, Undo
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import read_erased_ids
@@ -21,6 +20,7 @@ from engine.model.tracked_items import read_sort
 from engine.projections.columns.adjacency import Direction
 from engine.read.lookup import find_last_items
 from engine.read.read_view import ReadView
+from engine.read.set_by_others import find_set_by_others
 from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.text.sentences import find_sentences
 from engine.text.speakers import is_from_person
