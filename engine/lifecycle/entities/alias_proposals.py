@@ -12,13 +12,14 @@ import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.proposals.proposal_writer import write_proposal
-from engine.model.commands import Link, Propose, SupersedeItem
+from engine.model.commands import Link, NameEntity, Propose, SupersedeItem
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
+from engine.projections.columns.visibility import Numbers
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.text.gazetteer import BLOCKED, EntityRef, Gazetteer, fold_for_lookup, is_extracted
-from engine.text.nicknames import addresses, is_other_name, short_forms
+from engine.text.nicknames import addresses, find_first_name, is_other_name, short_forms
 
 _CATEGORY = "alias"
 _MAX_EVIDENCE = 200
@@ -42,7 +43,10 @@ def propose_aliases(context: StepContext, batch: Batch) -> None:
         return
     with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
         context.state.update_entities(view)
-        aliases = list(_find_aliases(view, context.state.gazetteer, batch))
+        aliases = [
+            *_find_aliases(view, context.state.gazetteer, batch),
+            *_find_first_names(view, context.state.gazetteer, batch),
+        ]
     for alias in aliases:
         write_proposal(context, _create_proposal(alias), accept=alias.is_certain)
 
@@ -81,6 +85,34 @@ def _find_aliases(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> Iterato
                     continue
                 if alias := _check_alias(view, entity, person, participants, stream):
                     yield alias
+
+
+def _find_first_names(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> Iterator[_Alias]:
+    """Yield the new people who have the first name of just one known person, if a third one was named with both. The
+    name alone isn't enough: a friend called Taylor is not Taylor Swift."""
+    for event, new in ((plan.event, each) for plan in batch.plans for each in plan.entities):
+        if not isinstance(new, NameEntity) or new.category != "person":
+            continue
+        names, _ = gazetteer.lexicons(event.owner, event.domain)
+        short, longer = names.get(new.name), list(names.get_by_part(new.name))
+        if short is None or len(longer) != 1 or find_first_name(longer[0].name) != new.name:
+            continue
+        entity, person = (view.item(ref.id or "") for ref in (short, longer[0]))
+        if not (entity and person and is_extracted(entity)) or entity.properties.get("aliases"):
+            continue
+        (memories, company), (other_memories, other_company) = (_read_company(view, it) for it in (entity, person))
+        authors = _participants(view, event.stream)
+        shared = (each.properties for each in view.last_known_items(np.intersect1d(company, other_company)))
+        is_linked = any(each.get("category") == "person" and each.get("name") not in authors for each in shared)
+        is_other = {new.name, longer[0].name} & set(authors) or np.intersect1d(memories, other_memories).size
+        if is_linked and not is_other and longer[0].category == "person":
+            yield _Alias(entity, person, (event.id,), is_certain=True)
+
+
+def _read_company(view: ReadView, entity: ItemState) -> tuple[Numbers, Numbers]:
+    """Return the last memories that mention an entity, and all that these mention."""
+    memories = view.expand([entity.root], "in", ["MENTIONS"]).ends[-_MAX_EVIDENCE:]
+    return memories, view.expand(memories, "out", ["MENTIONS"]).ends
 
 
 def _participants(view: ReadView, stream: int) -> list[str]:

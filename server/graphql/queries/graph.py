@@ -299,7 +299,11 @@ def build_graph(
                 relation_id=strawberry.ID(relations[row].id if relations else ""),
                 kind=names[kind],
                 fact_id=strawberry.ID(facts[row].id) if facts and facts[row].kind == "Fact" else None,
-                label=_fact_label(facts[row]) if facts else names[kind] if nodes[source].kind == PLAIN_KIND else None,
+                label=_fact_label(facts[row], nodes[target].label)
+                if facts
+                else names[kind]
+                if nodes[source].kind == PLAIN_KIND
+                else None,
                 source=source,
                 target=target,
                 weight=weight,
@@ -327,19 +331,26 @@ def _category(item: ItemState) -> str | None:
 
 def item_label(view: ReadView, item: ItemState) -> str:
     """Return the beginning of the text of an item, or its name or the title of an insight, in one line."""
-    title = item.properties.get("title") if item.kind == "Insight" and _category(item) != "amount" else None
+    title = (
+        item.properties.get("title")
+        if item.kind == "Insight" and _category(item) not in ("amount", "statement")
+        else None
+    )
     title = find_caption(item.properties) if item.kind == PLAIN_KIND else title
     text = str(title or view.catalog.text_of(item.kind, item.properties) or item.properties.get("name") or "")
     line = " ".join(text[: 4 * _MAX_LABEL_LENGTH].split())
     return line if len(line) <= _MAX_LABEL_LENGTH else f"{line[: _MAX_LABEL_LENGTH - 1].rstrip()}…"
 
 
-def _fact_label(fact: ItemState) -> str:
+def _fact_label(fact: ItemState, target: str) -> str:
     """Return the predicate of a fact in words. The qualifier of a relationship says more than its predicate. For
     a task, goal or thread, return what it is."""
     if fact.kind != "Fact":
         return (_category(fact) or fact.kind.lower()).replace("todo", "to do")[:_MAX_LABEL_LENGTH]
     predicate, qualifier = (str(fact.properties.get(name) or "") for name in ("predicate", "qualifier"))
+    if predicate == "plans":  # Nobody plans a person or a town, but to visit one.
+        action = str(fact.properties.get("object") or "").removesuffix(target).strip()
+        predicate = f"plans: {action}" if action else predicate
     is_role = qualifier and (fact.properties.get("category") == "relationship" or predicate == "attribute")
     words = "not" if fact.properties.get("negated") else "", "" if is_role else predicate.replace("_", " "), qualifier
     return " ".join(" ".join(words).split())[:_MAX_LABEL_LENGTH]
