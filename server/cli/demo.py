@@ -11,37 +11,50 @@ import shutil
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from itertools import chain
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 import orjson
 
+from engine.clock import SystemClock
 from memql.errors import Refusal
+from memql.types.values import instant
 from server.auth.startup import requires_local_key
-from server.cli.connection import connect_to_url, read_key
+from server.cli.connection import Client, connect_to_url, read_key
+from server.cli.demo_dates import move_to_present
 from server.cli.output import abbreviate_home
 from server.config import log_format
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.http.serving import RunningCheck
+from server.http.session import LOADING_EXAMPLES
 from server.http.welcome import key_header_option
 from server.importers.jsonl import read_jsonl
 from server.importers.lines import Line, RefusedLine
 from server.importers.recorder import ImportAbortedError, LineRecorder, wait_for_memories
 from server.installation import PROGRAM, program_name
 
+T = TypeVar("T")
+
 TENANT = "demo"
 """The tenant with the records of a cliff railway, which the manuals use."""
 CHATS_TENANT = "demo-chats"
 """The tenant with an assistant's chats. It sorts after `demo`, since the console opens the first tenant with data."""
+RECENT_USER = "tess"
+"""The user whose month ends in the last week. The manual quotes the dates of the other examples."""
 COMMAND_SECONDS = 120.0
 """Timeout for each command: many times what it takes on a slow machine."""
 INDENT = "    "
 SEARCH_QUERY = (
     "query ($text: String!) { search(input: {text: $text}, first: 1) { edges { score sources { content } } } }"
 )
+FIRST_HOME_QUERY = """{
+    facts(where: {owner: {eq: "nora"}, text: {startsWith: "Nora lives in Leeds"}}, validAt: "2026-03-01T10:00:00Z") {
+        nodes { id }
+    }
+}"""
 PROFILE_ARGUMENTS = ("context", "Draft my weekly update", "--profile", "--as", "ravi")
 SUM_ARGUMENTS = ("context", "How much have I spent on coffee?", "--profile", "--as", "tess")
 
@@ -52,16 +65,20 @@ class DemoError(Exception):
 
 def start_demo(settings: Settings, url: str, is_running: RunningCheck) -> None:
     """Run the demonstration on a thread beside the server. Its errors don't affect the server, and it ends with it."""
+    LOADING_EXAMPLES.set()
     threading.Thread(target=_run_demo, args=(settings, url, is_running), name="demo", daemon=True).start()
 
 
 def _run_demo(settings: Settings, url: str, is_running: RunningCheck) -> None:
     # Without dozens of log lines about its own requests.
     with log_format.suppress_request_logs(TENANT), log_format.suppress_request_logs(CHATS_TENANT):
-        for text in run_demo(settings, url):
-            if is_running():
-                sys.stdout.write(f"{text}\n")
-                sys.stdout.flush()
+        try:
+            for text in run_demo(settings, url):
+                if is_running():
+                    sys.stdout.write(f"{text}\n")
+                    sys.stdout.flush()
+        finally:
+            LOADING_EXAMPLES.clear()
 
 
 def find_examples() -> Path | None:
@@ -82,10 +99,13 @@ def run_demo(settings: Settings, url: str) -> Iterator[str]:
         return
     try:
         tasks = {task["as"]: task for task in orjson.loads((examples / "questions.json").read_bytes())["try"]}
+        asyncio.run(_create_tenant(CHATS_TENANT, url, key))  # A link to it works while the others are imported.
         yield from asyncio.run(import_examples(examples, url, key))
+        asyncio.run(_record_answer(TENANT, _describe_reopening, url, key))
         yield from _run_tasks(tasks, _location_options(settings), url, key)
         # Only now, so that the first things to try don't wait for it.
         yield from asyncio.run(import_chats(examples, url, key))
+        asyncio.run(_record_answer(CHATS_TENANT, _describe_outing, url, key))
         profile_command = _format_command(PROFILE_ARGUMENTS, CHATS_TENANT, _location_options(settings))
         yield f"\nWhat an assistant knows about a user after months of chats:\n\n  {profile_command}\n"
         sum_command = _format_command(SUM_ARGUMENTS, CHATS_TENANT, _location_options(settings))
@@ -123,11 +143,10 @@ async def _import_files(
     """Import files of `folder` into a tenant, which is created if necessary. The owner None is the caller."""
     refused_lines: list[RefusedLine] = []
     recorded_count = position = 0
+    await _create_tenant(tenant, url, key)
     async with connect_to_url(url, tenant, key) as client:
         if isinstance(client, Refusal):
             raise DemoError(client)
-        if isinstance(response := await client.mutate("createTenant", "", {"name": tenant}), Refusal):
-            raise DemoError(response)
         for owner, files in files_by_owner.items():
             recorder = LineRecorder(client, refused_lines.append, owner)
             try:
@@ -150,6 +169,17 @@ async def _import_files(
     return messages
 
 
+async def _create_tenant(tenant: str, url: str, key: str) -> None:
+    async with connect_to_url(url, tenant, key) as client:
+        _require(await _require(client).mutate("createTenant", "", {"name": tenant}))
+
+
+def _require(result: T | Refusal) -> T:
+    if isinstance(result, Refusal):
+        raise DemoError(result)
+    return result
+
+
 def _example_files(folder: Path) -> list[Path]:
     """Return the files to import. Entities come first, so that they exist when the events that mention them are
     consolidated."""
@@ -159,7 +189,45 @@ def _example_files(folder: Path) -> list[Path]:
 
 def _read_lines(file: Path) -> Iterator[Line]:
     with file.open("rb") as source:
-        yield from read_jsonl(source, file.name, file.stem)
+        lines = read_jsonl(source, file.name, file.stem)
+        yield from move_to_present([*lines], instant(SystemClock().now())) if file.stem == RECENT_USER else lines
+
+
+# An outdated answer in each tenant
+
+
+async def _record_answer(
+    tenant: str, describe: Callable[[Client], Awaitable[dict[str, Any] | None]], url: str, key: str
+) -> None:
+    """Record the answer whose input `describe` returns, unless the tenant has answers."""
+    async with connect_to_url(url, tenant, key) as connection:
+        client = _require(connection)
+        count = _require(await client.execute("{ answers(first: 0) { totalCount } }"))["answers"]["totalCount"]
+        if not count and (answer := await describe(client)):
+            _require(await client.mutate("recordAnswer", "", answer))
+
+
+async def _describe_reopening(client: Client) -> dict[str, Any]:
+    """Store a note and its correction, and return an answer from the first version."""
+    for day in ("26 September", "10 October"):
+        note = {"text": f"For visitors: rides begin on {day}.", "externalKey": "visitors", "onExistingKey": "REPLACE"}
+        (id_,) = _require(await client.mutate("remember", "... on RememberPayload { ids }", note))["ids"]
+    return {
+        "question": "When can we ride the lift again?", "content": "From 26 September [1].", "author": "Docket",
+        "givenItems": [{"id": id_, "version": 1, "label": "1"}],
+    }  # fmt: skip
+
+
+async def _describe_outing(client: Client) -> dict[str, Any] | None:
+    """Return an answer from before Nora moved; None if no fact has her first home."""
+    facts = _require(await client.execute(FIRST_HOME_QUERY))["facts"]["nodes"]
+    if not facts:
+        return None
+    return {
+        "question": "Where can we take Isla on a rainy day?", "owner": "nora", "author": "Assistant",
+        "content": "You live in Leeds [P1], so try the City Museum.", "answeredAt": "2026-03-01T10:00:00Z",
+        "givenItems": [{"id": facts[0]["id"], "version": 1, "label": "P1"}],
+    }  # fmt: skip
 
 
 # Three things to try

@@ -20,6 +20,7 @@ WebSocket is closed with 4403.
 """
 
 import asyncio
+import threading
 from typing import Any
 
 import structlog
@@ -39,6 +40,9 @@ from server.config.auth_settings import OPENID_PATH, Auth
 from server.http.responses import json_response, refusal_response
 
 log = structlog.get_logger("memql")
+
+LOADING_EXAMPLES = threading.Event()
+"""Set while this process imports the examples of `memql serve --demo`."""
 
 
 class SessionEndpoint:
@@ -143,6 +147,7 @@ class SessionEndpoint:
                 "authorization": session.authorization if session else None,
                 "version": __version__,
                 "inCluster": self._in_cluster,
+                "isLoadingExamples": LOADING_EXAMPLES.is_set(),
                 "account": identity.account if identity else None,
                 "signIn": await self._describe_methods(identity),
             }

@@ -8,6 +8,7 @@ import signal
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -16,8 +17,10 @@ import pytest
 
 from server.cli import demo
 from server.cli.demo import quote_word
+from server.cli.demo_dates import move_to_present
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
+from server.importers.lines import EventLine, Location
 from tests.harness.repository import ROOT
 from tests.harness.servers.forked_process import shared_fork_server
 from tests.harness.servers.serve_command import run_server
@@ -58,7 +61,9 @@ def run_query(url: str, query: str, tenant: str, key: str = "") -> Any:
 
 
 @pytest.mark.slow
-def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dict[str, str]) -> None:
+def test_printed_commands_return_the_printed_output(
+    tmp_path: Path, environ: dict[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     """A second start prints the same commands, and records only a tenant that is missing. If requests from this machine
     need a key too, the printed request sends one."""
     with run_demo(tmp_path / "data", environ) as lines:
@@ -94,6 +99,11 @@ def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dic
         assert "\n[S1] is computed: MATCH (a:Insight {category: 'amount', unit: 'GBP'})" in prompt
         streams = run_query(url, "{ streams(first: 100) { nodes { owner } } }", "demo-chats")["data"]["streams"]
         assert {stream["owner"] for stream in streams["nodes"]} == {"nora", "ravi", "tess"}
+        for tenant in ("demo", "demo-chats"):
+            answers = run_query(url, "{ answers { nodes { outdated } } }", tenant)["data"]["answers"]
+            assert answers["nodes"] == [{"outdated": True}]
+        next_month = datetime.now(UTC) + timedelta(days=30)
+        monkeypatch.setattr(demo, "instant", lambda _: next_month)
         assert asyncio.run(demo.import_chats(ROOT / "examples", url, "")) == []
         words = ["tenants", "delete", "demo-chats", "--yes", "--url", url]
         assert shared_fork_server().start("server.cli", *words, env=environ, stdout=subprocess.DEVNULL).wait() == 0
@@ -125,6 +135,15 @@ def test_examples_of_an_earlier_version_stay(tmp_path: Path) -> None:
             file.write_text("\n".join(map(json.dumps, lines)), "utf-8")
             (message,) = asyncio.run(demo.import_examples(tmp_path / "examples", url.removesuffix("/graphql"), ""))
             assert expected_message in message
+
+
+def test_chat_moves_to_the_present_with_the_dates_in_its_texts() -> None:
+    event = {"occurredAt": "2026-09-01T08:00:00Z", "content": "It is due on 18 September, and I go in November."}
+    (line,) = move_to_present([EventLine(Location("a"), "house", event, 0)], datetime(2027, 1, 1, tzinfo=UTC))
+    assert line.event == {
+        "occurredAt": "2026-12-29T08:00:00+00:00",
+        "content": "It is due on 15 January, and I go in March.",
+    }
 
 
 def test_demo_reports_missing_examples(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
