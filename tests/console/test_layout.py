@@ -31,7 +31,7 @@ ANSWER = (
 PAGES: Mapping[str, tuple[str, ...]] = {
     "/?": ("Account", "Point in time"),
     "/users?": (),
-    "/users?user={user}&q=dinner": ("Export", "Erase…", "Add a fact…"),
+    "/users?user={user}&q=dinner": ("Export", "Erase…", "Add a fact…", "Add an instruction or note…"),
     "/sharing?": ("Share", "Revoke"),
     "/answers?": (),
     "/consequences/{fact}?": (),

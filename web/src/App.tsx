@@ -14,6 +14,7 @@ import { callerAs } from "./shell/UserView";
 import { ErrorPanel } from "./ui/States";
 
 const SESSION_KEY = ["session"];
+const EXAMPLES_POLL_MS = 2000;
 
 /** The console: the sign-in form until the caller is known, then the pages. */
 export function App() {
@@ -22,6 +23,7 @@ export function App() {
     queryKey: SESSION_KEY,
     queryFn: loadSession,
     staleTime: Infinity,
+    refetchInterval: ({ state }) => (state.data?.isLoadingExamples ? EXAMPLES_POLL_MS : false),
   });
   const invitation = useInvitation();
   const [changedAccount, setChangedAccount] = useState<AccountName>();

@@ -24,6 +24,8 @@ export interface Session {
   version: string;
   /** Whether the server belongs to a cluster. */
   inCluster: boolean;
+  /** Whether `memql serve --demo` is still importing its examples. */
+  isLoadingExamples: boolean;
   /** The name with which the caller signed in, if that was with a password. */
   account: string | null;
   signIn: SignInMethods;

@@ -35,6 +35,7 @@ const SECONDARY: Readonly<Record<string, readonly string[]>> = {
   Goal: ["tags"],
   Task: ["category"],
   amount: ["text", "category"],
+  statement: ["title", "category", "tags"],
   thread: ["text", "category", "tags"],
 };
 
@@ -71,7 +72,9 @@ function CorrectForm({ item, kind, onClose }: ItemDialogProps & { kind: Kind }) 
     item.kind === "Insight" ? String(before.category) : item.kind,
   );
   const isPrimary = ({ name }: Property) =>
-    !secondary?.includes(name) && (name === kind.text || (before[name] ?? null) !== null);
+    name !== "pinned" &&
+    !secondary?.includes(name) &&
+    (name === kind.text || (before[name] ?? null) !== null);
   const further = properties.filter((property) => !isPrimary(property));
   return (
     <WriteDialog

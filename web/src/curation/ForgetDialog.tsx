@@ -1,6 +1,7 @@
 import { useState } from "react";
 import { useRead } from "../api/hooks";
 import { Restatements } from "../api/operations";
+import { isStatement } from "../domain/kinds";
 import { Checkbox } from "../ui/Field";
 import { ItemLink } from "../ui/Item";
 import styles from "./curation.module.css";
@@ -14,8 +15,8 @@ export function ForgetDialog({ item, onClose }: ItemDialogProps) {
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
   const [takesSentences, setTakesSentences] = useState(true);
   const { restatements = [], echoes = [] } = useRead(Restatements, { id: item.id }).data?.item ?? {};
-  const isFact = item.kind === "Fact";
-  const hasSentences = isFact || echoes.length > 0;
+  const isTold = item.kind === "Fact" || isStatement(item);
+  const hasSentences = isTold || echoes.length > 0;
   // What is derived from an event, and the facts of a memory, are forgotten with it, as the preview shows.
   const offered =
     hasSentences || item.kind === "Event" ? [] : restatements.filter(({ kind }) => kind !== "Fact");
@@ -36,7 +37,7 @@ export function ForgetDialog({ item, onClose }: ItemDialogProps) {
       <p className={styles.hint}>{text.forgetHint}</p>
       {hasSentences && (
         <Checkbox isSelected={takesSentences} onChange={setTakesSentences}>
-          {isFact ? text.forgetSentences : text.forgetEchoes}
+          {isTold ? text.forgetSentences : text.forgetEchoes}
         </Checkbox>
       )}
       {offered.length > 0 && (

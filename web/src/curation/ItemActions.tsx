@@ -9,11 +9,12 @@ import { Button } from "../ui/Button";
 import controls from "../ui/controls.module.css";
 import { Dialog } from "../ui/Overlay";
 import { ErrorPanel } from "../ui/States";
-import { availableActions, type Action } from "./actions";
+import { availableActions, canPin, type Action } from "./actions";
 import { CorrectDialog } from "./CorrectDialog";
 import { EraseDialog } from "./EraseDialog";
 import { ForgetDialog } from "./ForgetDialog";
 import { LinkDialog } from "./LinkDialog";
+import { PinButton } from "./PinButton";
 import { ReplaceDialog } from "./ReplaceDialog";
 import { SplitDialog } from "./SplitDialog";
 import { text } from "./text";
@@ -54,6 +55,9 @@ export function ItemActions({ id }: { id: string }) {
   const ItemDialog = opened && DIALOGS[opened.action];
   return (
     <>
+      {item && actions.length > 0 && canPin(item, caller) && (
+        <PinButton id={id} owner={item.owner} title={item.kind} emphasis="normal" />
+      )}
       {item && actions.length > 0 && (
         <MenuTrigger>
           <Button>

@@ -14,6 +14,24 @@ export type Action =
   | "undoRun"
   | "erase";
 
+/** Return whether a caller may pin or unpin an item for its owner. */
+export function canPin(item: CuratedItemFragment, caller: Caller): boolean {
+  const actsFor =
+    caller.scopes.includes("ADMIN") || [caller.principal, ...caller.owners].includes(item.owner);
+  return (
+    actsFor &&
+    ["Memory", "Fact", "Insight"].includes(item.kind) &&
+    item.domain !== "ORGANIZATION" &&
+    !item.owner.startsWith("memql:") &&
+    !hasEnded(item) &&
+    availableActions(item, caller).includes("correct")
+  );
+}
+
+export function hasEnded({ validTo }: { validTo: string | null }): boolean {
+  return validTo !== null && Date.parse(validTo) <= Date.now();
+}
+
 /** Return what a caller may do with an item, in the order of the menu. */
 export function availableActions(item: CuratedItemFragment, caller: Caller): Action[] {
   if (!caller.scopes.includes("WRITE") || item.erased || item.sharedBy) return [];

@@ -1,5 +1,6 @@
 import type { ItemFilter, ItemOrder, ItemOrderField, Lifecycle, Status } from "../api/operations";
 import { startOfDay } from "./dates";
+import { SENTENCE_CATEGORIES } from "./kinds";
 
 /** Which items a list shows, as search parameters of its address. */
 export interface ItemSearch {
@@ -58,8 +59,8 @@ export function toLifecycle(search: ItemSearch): Lifecycle[] {
   return LIFECYCLES[search.show ?? ""] ?? ["CURRENT"];
 }
 
-/** Return whether a list leaves out amounts. They would bury the other insights, and are shown if they are asked for. */
-export function hidesAmounts({ kind, category, text }: ItemSearch): boolean {
+/** Return whether a list leaves out amounts and statements, which would bury the other insights. */
+export function hidesSentences({ kind, category, text }: ItemSearch): boolean {
   return kind === "Insight" && !category && !text;
 }
 
@@ -72,7 +73,9 @@ export function toItemFilter(search: ItemSearch): ItemFilter {
     ...(text && { text: { containsIgnoreCase: text } }),
     ...(author && { author: { eq: author } }),
     ...(category && { category: { eq: category } }),
-    ...(hidesAmounts(search) && { or: [{ category: { isNull: true } }, { category: { ne: "amount" } }] }),
+    ...(hidesSentences(search) && {
+      or: [{ category: { isNull: true } }, { not: { category: { in: SENTENCE_CATEGORIES } } }],
+    }),
     ...(label && { labels: { has: label } }),
     ...(status && { status: { eq: status as Status } }),
     ...(stream && { stream: { id: stream } }),

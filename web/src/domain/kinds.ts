@@ -36,9 +36,19 @@ export function kindStyle(kind: string): KindStyle {
   return KINDS[kind] ?? { plural: kind, letter: kind.charAt(0).toUpperCase(), color: "--kind-other" };
 }
 
+/** The categories of insights that stand for one sentence each. They are many, and their text says more than their title. */
+export const SENTENCE_CATEGORIES: string[] = ["amount", "statement"];
+
+export function isStatement(item: ItemSummaryFragment): boolean {
+  return item.__typename === "Insight" && item.category === "statement";
+}
+
 /** Return what stands for an item in lists: the title of a theme or thread, else its text. */
 export function itemTitle(item: ItemSummaryFragment): string {
-  return (item.__typename === "Insight" && item.category !== "amount" && item.title) || itemText(item);
+  return (
+    (item.__typename === "Insight" && !SENTENCE_CATEGORIES.includes(item.category ?? "") && item.title) ||
+    itemText(item)
+  );
 }
 
 /** Return the text of an item; its id if it has none. */

@@ -4,7 +4,7 @@ import { useRef, useState, type FormEvent, type KeyboardEvent } from "react";
 import { Button } from "../ui/Button";
 import { Select } from "../ui/Field";
 import { Dialog, Popover } from "../ui/Overlay";
-import { useScope, useSession, useSignOut } from "./session";
+import { useIsEndUser, useScope, useSession, useSignOut } from "./session";
 import styles from "./shell.module.css";
 import { ChangePassword } from "./signIn/ChangePassword";
 import { text } from "./text";
@@ -16,6 +16,21 @@ import { focusContent, SEARCH_FIELD } from "./useShortcuts";
 /** The bar above all pages. `tenants` are those that the caller may open. */
 export function Header({ tenant, tenants }: { tenant: string | undefined; tenants: string[] }) {
   const navigate = useNavigate();
+  if (useIsEndUser())
+    return (
+      <header className={styles.header}>
+        <span className={styles.product}>{text.product}</span>
+        <nav aria-label={text.pages} className={styles.search}>
+          <Link to="/users" className={styles.page}>
+            {text.ownPage}
+          </Link>
+          <Link to="/sharing" className={styles.page}>
+            {text.sharing}
+          </Link>
+        </nav>
+        <Account />
+      </header>
+    );
   return (
     <header className={styles.header}>
       <Link to="/" className={styles.product}>

@@ -8,6 +8,7 @@ import { Header } from "./Header";
 import { EntryTabs, Navigation } from "./Navigation";
 import { Overlays, type Overlay } from "./Overlays";
 import { PastBanner } from "./TimeControl";
+import { useIsEndUser, useSession } from "./session";
 import styles from "./shell.module.css";
 import { text } from "./text";
 import { useCurrentTenant } from "./useCurrentTenant";
@@ -19,18 +20,25 @@ export function Shell() {
   const { tenant, tenants } = useCurrentTenant();
   const [overlay, setOverlay] = useState<Overlay>();
   useShortcuts(setOverlay);
+  const isEndUser = useIsEndUser();
+  const { isLoadingExamples } = useSession();
   return (
     <TenantContext value={tenant}>
       <a href={`#${CONTENT}`} className={styles.skip}>
         {text.skip}
       </a>
-      <div className={styles.shell}>
+      <div className={styles.shell} data-plain={isEndUser || undefined}>
         <Header tenant={tenant} tenants={tenants} />
-        <Navigation onOpen={setOverlay} />
+        {!isEndUser && <Navigation onOpen={setOverlay} />}
         <main id={CONTENT} className={styles.content} tabIndex={-1}>
           <UserViewBanner />
           <PastBanner />
-          <EntryTabs />
+          {isLoadingExamples && (
+            <p className={styles.past} role="status">
+              {text.loadingExamples}
+            </p>
+          )}
+          {!isEndUser && <EntryTabs />}
           {tenant && (
             <>
               <Connection key={tenant} />

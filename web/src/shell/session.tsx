@@ -25,6 +25,11 @@ export function useScope(scope: Scope): boolean {
   return useSession().caller.scopes.includes(scope);
 }
 
+/** Return whether the caller has a user's own key or account, and so gets their page in place of the operator's menu. */
+export function useIsEndUser(): boolean {
+  return useSession().caller.role === "USER";
+}
+
 /** Return the pages that the caller may use, in the order of the navigation. */
 export function usePageLinks(): (typeof PAGES)[number][] {
   const { caller, inCluster } = useSession();

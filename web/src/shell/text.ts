@@ -2,6 +2,9 @@
 export const text = {
   dropFile: "Drop the file to see what it would import",
   product: "MemQL",
+  loadingExamples: "The examples are being loaded. They appear here within a minute or two.",
+  ownPage: "Your memory",
+  sharing: "Sharing",
   skip: "Skip to content",
   pages: "Pages",
   search: "Search memories",

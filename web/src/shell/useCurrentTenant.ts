@@ -7,12 +7,13 @@ import { defaultTenant } from "../domain/defaultTenant";
 import { useScope, useSession } from "./session";
 
 const STORAGE_KEY = "memql.tenant";
+const TENANTS_POLL_MS = 1000;
 
 /** Return the tenant of the address, and all that the caller may open.
  *
  * An address without a tenant gets one, so that it shows the same to whoever receives it. */
 export function useCurrentTenant(): { tenant: string | undefined; tenants: string[] } {
-  const { caller } = useSession();
+  const { caller, isLoadingExamples } = useSession();
   const search = useSearch({ from: "__root__" });
   const navigate = useNavigate();
   const isAdministrator = useScope("ADMIN");
@@ -20,10 +21,13 @@ export function useCurrentTenant(): { tenant: string | undefined; tenants: strin
     queryKey: ["tenants"],
     queryFn: () => request(Tenants, {}, undefined),
     enabled: isAdministrator,
+    refetchInterval: isLoadingExamples && TENANTS_POLL_MS,
   });
   const tenants = data?.tenants ?? [];
   const selected = caller.tenant ?? search.tenant;
-  const isListed = data !== undefined || !isAdministrator;
+  // Before the first example has arrived, the empty default tenant would be chosen.
+  const isTooEarly = isLoadingExamples && !tenants.some(({ position }) => position);
+  const isListed = (data !== undefined && !isTooEarly) || !isAdministrator;
   const initial = isListed
     ? (defaultTenant(tenants, localStorage.getItem(STORAGE_KEY)) ?? "default")
     : undefined;

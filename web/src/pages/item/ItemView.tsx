@@ -1,6 +1,6 @@
 import type { ShownItemFragment } from "../../api/operations";
 import { ItemActions } from "../../curation/ItemActions";
-import { itemTitle } from "../../domain/kinds";
+import { itemTitle, isStatement } from "../../domain/kinds";
 import { useScope } from "../../shell/session";
 import { ButtonLink } from "../../ui/Button";
 import { Page } from "../../ui/Page";
@@ -30,7 +30,9 @@ const NAMED_KINDS = new Set(["Entity", "Stream", "Goal", "Task", "CustomItem"]);
 /** An item: its text, where it comes from, what belongs to its kind, its versions and its relations. */
 export function ItemView({ item }: { item: ShownItemFragment }) {
   const title = itemTitle(item);
-  const hasTitle = NAMED_KINDS.has(item.__typename) || (item.__typename === "Insight" && Boolean(item.title));
+  const hasTitle =
+    NAMED_KINDS.has(item.__typename) ||
+    (item.__typename === "Insight" && Boolean(item.title) && !isStatement(item));
   const isAnswer = item.__typename === "AgentAnswer";
   const canAudit = useScope("AUDIT");
   const isShareable =
@@ -38,7 +40,7 @@ export function ItemView({ item }: { item: ShownItemFragment }) {
   const canShare = useScope("WRITE") && isShareable && !item.sharedBy;
   return (
     <Page
-      title={hasTitle ? title : isAnswer ? text.answer : item.kind}
+      title={hasTitle ? title : isAnswer ? text.answer : isStatement(item) ? text.statement : item.kind}
       tabTitle={title.slice(0, 80)}
       actions={
         <>

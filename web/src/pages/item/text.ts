@@ -61,6 +61,7 @@ export const text = {
   derived: "What was derived from it",
   whole: "Show all of it",
   // Answers
+  statement: "Statement",
   answer: "Answer",
   agent: "Agent",
   outdated: "This answer is outdated: something on which it relied has changed since.",

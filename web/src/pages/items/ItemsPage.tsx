@@ -5,13 +5,13 @@ import { ItemFacets, ItemList } from "../../api/operations";
 import { usePages } from "../../api/usePages";
 import {
   FILTERS,
-  hidesAmounts,
+  hidesSentences,
   toItemFilter,
   toItemOrder,
   toLifecycle,
   type ItemSearch,
 } from "../../domain/itemSearch";
-import { kindStyle } from "../../domain/kinds";
+import { kindStyle, SENTENCE_CATEGORIES } from "../../domain/kinds";
 import { useReadTime } from "../../shell/useReadTime";
 import { ButtonLink } from "../../ui/Button";
 import { Page } from "../../ui/Page";
@@ -42,10 +42,10 @@ export function ItemsPage() {
     <Page title={search.kind ? kindStyle(search.kind).plural : text.title}>
       <KindList all={facets.data?.all} selected={search.kind} />
       <Filters search={search} facets={facets.data?.selected.aggregate} onChange={change} />
-      {hidesAmounts(search) &&
-        facets.data?.selected.aggregate.category.nodes.some(({ keys }) => keys[0]?.value === "amount") && (
-          <p>{text.withoutAmounts}</p>
-        )}
+      {hidesSentences(search) &&
+        facets.data?.selected.aggregate.category.nodes.some(({ keys }) =>
+          SENTENCE_CATEGORIES.includes(String(keys[0]?.value)),
+        ) && <p>{text.withoutSentences}</p>}
       <List search={search} onChange={change} />
     </Page>
   );

@@ -1,5 +1,5 @@
 export const text = {
-  withoutAmounts: "Amounts are listed only under their category.",
+  withoutSentences: "Amounts and statements are listed only under their category.",
   title: "Items",
   kinds: "Kinds",
   allKinds: "All kinds",

@@ -6,7 +6,9 @@ import type {
   ToldFactFragment,
   UserFactFragment,
 } from "../../api/operations";
+import { hasEnded } from "../../curation/actions";
 import { LineActions } from "../../curation/ItemActions";
+import { PinButton } from "../../curation/PinButton";
 import { Badge } from "../../ui/Answer";
 import { Time } from "../../ui/Time";
 import { useRights } from "./useRights";
@@ -23,7 +25,6 @@ interface FactLineProps {
 /** A fact in a list, with the later sentences that put it in doubt, and the menu that corrects it. */
 export function FactLine({ fact, when, children }: FactLineProps) {
   const { id, validTo, retiredAt } = fact;
-  const { canChange } = useRights(fact.owner);
   return (
     <li className={styles.fact}>
       <div>
@@ -48,8 +49,24 @@ export function FactLine({ fact, when, children }: FactLineProps) {
           </Link>
         ))}
       </div>
-      {canChange && !retiredAt && <LineActions id={id} title={fact.text ?? id} />}
+      {!retiredAt && <LineButtons item={fact} title={fact.text ?? id} />}
     </li>
+  );
+}
+
+interface LineButtonsProps {
+  item: { id: string; owner: string; validTo: string | null };
+  title: string;
+}
+
+/** The buttons that pin, correct and forget the item of a line. */
+export function LineButtons({ item, title }: LineButtonsProps) {
+  if (!useRights(item.owner).canChange) return null;
+  return (
+    <span className={styles.actions}>
+      {!hasEnded(item) && <PinButton id={item.id} owner={item.owner} title={title} />}
+      <LineActions id={item.id} title={title} />
+    </span>
   );
 }
 

@@ -5,6 +5,7 @@ import { actingFor, request } from "../../api/request";
 import { useTenant } from "../../api/tenant";
 import { EraseDialog } from "../../curation/EraseDialog";
 import { LineDialogs } from "../../curation/ItemActions";
+import { useIsEndUser } from "../../shell/session";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button, ButtonLink } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
@@ -14,6 +15,7 @@ import { Empty, Loaded } from "../../ui/States";
 import { AddFactDialog } from "./AddFactDialog";
 import { ContextPreview } from "./ContextPreview";
 import { FactLine, QuotationLines, Sentence } from "./FactLine";
+import { Notes, PinnedLines } from "./PinnedLines";
 import { UserName } from "./TrackedLine";
 import { useRights } from "./useRights";
 import { UserRecords } from "./UserRecords";
@@ -25,6 +27,7 @@ import styles from "./users.module.css";
 /** What an agent knows about one user, and the ways to correct it. */
 export function UserPage({ user }: { user: string }) {
   const { canRead } = useRights(user);
+  const isEndUser = useIsEndUser();
   const read = useRead(UserProfile, useReadTime(), { user, isEnabled: canRead });
   if (!canRead)
     return (
@@ -34,7 +37,10 @@ export function UserPage({ user }: { user: string }) {
     );
   const name = read.data?.users.nodes[0]?.name;
   return (
-    <Page title={name && name !== user ? `${name} (${user})` : user} actions={<UserActions user={user} />}>
+    <Page
+      title={isEndUser ? text.ownTitle : name && name !== user ? `${name} (${user})` : user}
+      actions={<UserActions user={user} />}
+    >
       <LineDialogs>
         <Loaded read={read} lines={12}>
           {({ users, profile, timeZone }) => (
@@ -43,7 +49,9 @@ export function UserPage({ user }: { user: string }) {
                 <div className={styles.column}>
                   {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
                   {timeZone && <p className={styles.note}>{text.timeZone(timeZone)}</p>}
-                  <ContextPreview user={user} />
+                  <PinnedLines user={user} />
+                  {!isEndUser && <ContextPreview user={user} />}
+                  <Notes user={user} />
                   <Work user={user} kind="Task" />
                   <Threads user={user} />
                   <ProfileSections user={user} profile={profile} />

@@ -2,7 +2,7 @@ import { getRouteApi, Link } from "@tanstack/react-router";
 import { useEffect, useState } from "react";
 import { useRead } from "../../api/hooks";
 import { Users } from "../../api/operations";
-import { useSession } from "../../shell/session";
+import { useIsEndUser, useSession } from "../../shell/session";
 import { useReadTime } from "../../shell/useReadTime";
 import { CodeText } from "../../ui/CodeText";
 import { TextField } from "../../ui/Field";
@@ -21,7 +21,9 @@ const route = getRouteApi("/users");
 
 /** The users for whom the caller acts, or one of them. */
 export function UsersPage() {
-  const { user, tenant } = route.useSearch();
+  const { principal } = useSession().caller;
+  const own = useIsEndUser() ? principal : undefined;
+  const { user = own, tenant } = route.useSearch();
   // The key keeps the data of one user from showing under the name of the next.
   return user ? <UserPage key={`${tenant}/${user}`} user={user} /> : <UserSearch />;
 }

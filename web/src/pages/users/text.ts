@@ -4,6 +4,7 @@ const counted = (count: number, noun: string) => `${count.toLocaleString()} ${no
 
 export const text = {
   title: "Users",
+  ownTitle: "Your memory",
   find: "Find by name or ID",
   count: (shown: number, total: number) =>
     shown < total
@@ -23,6 +24,17 @@ export const text = {
     "The file has the items of this user and those of the organization, with their history, as lines of JSON.",
   erase: "Erase…",
   eraseTitle: (id: string) => `Erase everything of ${id}`,
+
+  pinned: "In every prompt",
+  pinnedHint: "The agent is told this whatever the request. What you unpin is still used when it matters.",
+  nonePinned: "Nothing is pinned. The agent is told only what matters to each request.",
+  pinsFull: (limit: number) =>
+    `A prompt gets at most ${counted(limit, "pinned line")}. Unpin one to add another.`,
+  addNote: "Add an instruction or note…",
+  addNoteTitle: "Add to every prompt",
+  noteText: "Instruction or note",
+  noteHint: "For example: “Answer in German.” or “I need step-free access.”",
+  notes: "Notes",
 
   context: "What the agent gets",
   request: "Request of the user",
