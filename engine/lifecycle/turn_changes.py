@@ -4,24 +4,27 @@ The changes are read from the relations to the messages, since a record of conso
 only what still holds is found: a change that was undone is gone.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import Literal, TypeAlias, get_args
+from typing import Literal, NamedTuple, TypeAlias, get_args
 
 import numpy as np
 
+from engine.context.messages import find_terms
 from engine.lifecycle.forgetting.commands import find_proposals
-from engine.model.commands import UNDO_CHANGE_STATEMENT, Command, Curate, RetireItem, ReviseItem, Undo
+from engine.model.commands import UNDO_CHANGE_STATEMENT, Command, Curate, RetireItem, RetireRelation, ReviseItem, Undo
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import read_erased_ids
 from engine.model.state import ItemState
-from engine.model.tracked_items import read_sort
+from engine.model.tracked_items import read_first_memory, read_sort
 from engine.projections.columns.adjacency import Direction
 from engine.read.lookup import find_last_items
 from engine.read.read_view import ReadView
 from engine.read.set_by_others import find_set_by_others
-from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
+from engine.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
+from engine.text.labels.labels import Act
 from engine.text.sentences import find_sentences
 from engine.text.speakers import is_from_person
 from memql.catalog.catalog import FINISHED_STATUSES, PINNED, POSSIBLY_OUTDATED_BY
@@ -31,6 +34,8 @@ from memql.types.values import FOREVER
 Action: TypeAlias = Literal["added", "pinned", "changed", "ended", "finished", "forgotten"]
 
 TEXT_CHARACTERS = 200
+_TAGS = {"procedure": Act.INSTRUCTION, "decision": Act.DECISION, "preference": Act.TASTE}
+"""The tags of the statements that say what facts of these categories do."""
 _REASON = "a change by a message was undone"
 
 
@@ -61,46 +66,60 @@ def list_changes(view: ReadView, event_ids: Sequence[str]) -> list[TurnChange]:
     return sorted(changes.values(), key=lambda change: (change.event.root, get_args(Action).index(change.action)))
 
 
+class _Ending(NamedTuple):
+    fact: ItemState
+    undo: RetireRelation
+
+
 @dataclass(frozen=True, slots=True)
 class _Message:
     view: ReadView
     event: ItemState
 
     def find_changes(self) -> Iterator[TurnChange]:
-        for fact in self._read_related(self.event, "in", "DERIVED_FROM"):
-            if fact.kind == "Fact" and self._has_created(fact):
-                yield from self._describe_addition(fact, RetireItem(id=fact.id, reason=_REASON))
-                yield from self._describe_endings(fact, RetireItem(id=fact.id, reason=_REASON))
+        facts = (each for each in self._read_related(self.event, "in", "DERIVED_FROM") if each.kind == "Fact")
+        added, endings = [*filter(self._has_created, facts)], list[_Ending]()
         if (memory := self._find_memory(self.event.id)) and not memory.retired:
             related = self._read_related(memory, "in", "DERIVED_FROM", POSSIBLY_OUTDATED_BY)
             tracked = [item for item in related if read_sort(item) not in (None, "thread")]
             links = read_sentence_links(self.view, tracked)
             for item in tracked:
-                yield from self._describe_tracked(item, memory, links.get(item.root, ()))
-            yield from self._describe_endings(memory, RetireItem(id=memory.id, reason=_REASON))
+                if read_first_memory(item) == memory.id:
+                    added.append(item)
+                else:
+                    yield from self._describe_tracked(item, memory, links.get(item.root, ()))
+            endings = self._find_endings(memory)
+        # What the memory as a whole has ended goes with the item that takes its place.
+        replaced: defaultdict[str | None, list[_Ending]] = defaultdict(list)
+        for ending in endings:
+            replaced[_find_replacement(ending.fact, added)].append(ending)
+        for item in added:
+            yield from self._describe_addition(item, replaced[item.id])
+        yield from (self._describe("ended", each.fact, each.undo) for each in replaced[None])
         yield from self._describe_forgetting()
 
-    def _describe_addition(self, item: ItemState, undo: Command) -> Iterator[TurnChange]:
-        yield self._describe("added", item, undo)
-        if (
-            item.properties.get(PINNED) is True
-            and item.valid_to > self.view.now
-            and PINNED not in find_set_by_others(self.view, item)
-        ):
+    def _describe_addition(self, item: ItemState, replaced: Sequence[_Ending]) -> Iterator[TurnChange]:
+        undo = RetireItem(id=item.id, reason=_REASON), *(each.undo for each in replaced)
+        yield self._describe("added", item, *undo)
+        yield from (self._describe("ended", each.fact, *undo) for each in (*self._find_endings(item), *replaced))
+        is_pinned = item.properties.get(PINNED) is True and item.valid_to > self.view.now
+        if is_pinned and PINNED not in find_set_by_others(self.view, item):
             yield self._describe("pinned", item, ReviseItem(id=item.id, set={PINNED: False}, reason=_REASON))
 
-    def _describe_endings(self, successor: ItemState, undo: Command) -> Iterator[TurnChange]:
-        for old in self._read_related(successor, "out", "SUPERSEDES"):
-            if old.kind == "Fact" and old.valid_to != FOREVER:
-                yield self._describe("ended", old, undo)
+    def _find_endings(self, successor: ItemState) -> list[_Ending]:
+        items = {item.root: item for item in self._read_related(successor, "out", "SUPERSEDES")}
+        return [
+            _Ending(old, RetireRelation(id=link.id, reason=_REASON))
+            for link in self.view.relations(self.view.expand([successor.root], "out", ["SUPERSEDES"]).rows)
+            if (old := items.get(link.target)) and old.kind == "Fact" and old.valid_to != FOREVER
+        ]
 
     def _describe_tracked(
         self, item: ItemState, memory: ItemState, links: Sequence[SentenceLink]
     ) -> Iterator[TurnChange]:
+        """Yield what a memory did to a tracked item that another message has added."""
         sources, is_statement = [link.memory for link in select_sources(links)], read_sort(item) == "statement"
-        if memory.root in sources[:1]:
-            yield from self._describe_addition(item, RetireItem(id=item.id, echoes=is_statement, reason=_REASON))
-        elif memory.root in sources and not is_statement:
+        if memory.root in sources[1:] and not is_statement:
             yield from self._describe_revision(item, memory, sources[sources.index(memory.root) + 1 :])
         for link in links if is_statement and item.valid_to != FOREVER else ():
             if link.is_doubt and link.memory == memory.root:
@@ -139,8 +158,8 @@ class _Message:
                     undo = Undo(position=positions[0], reason=_REASON)
                     yield TurnChange("forgotten", self.event, memory, _shorten(" ".join(lost)), undo)
 
-    def _describe(self, action: Action, item: ItemState, step: Command) -> TurnChange:
-        undo = Curate(statement=UNDO_CHANGE_STATEMENT, read_at=self.view.position, read=(item.id,), steps=(step,))
+    def _describe(self, action: Action, item: ItemState, *steps: Command) -> TurnChange:
+        undo = Curate(statement=UNDO_CHANGE_STATEMENT, read_at=self.view.position, read=(item.id,), steps=steps)
         return TurnChange(action, self.event, item, _shorten(_read_text(item)), undo)
 
     def _has_created(self, fact: ItemState) -> bool:
@@ -164,6 +183,13 @@ class _Message:
     def _find_memory(self, event_id: str) -> ItemState | None:
         root = self.view.index.root_by_key(item_scope("Memory", self.event.owner), event_id)
         return next(iter(self.view.last_known_items([root] if root < self.view.scope.count else [])), None)
+
+
+def _find_replacement(old: ItemState, added: Sequence[ItemState]) -> str | None:
+    """Return the ID of the new fact or statement of an ended fact's category that shares most words with it."""
+    category, terms = str(old.properties.get("category")), find_terms(_read_text(old))
+    alike = [it for it in added if it.properties.get("category") == category or _TAGS.get(category) in read_tags(it)]
+    return max(alike, key=lambda item: len(terms & find_terms(_read_text(item)))).id if alike else None
 
 
 def _plan_removal(memory: ItemState, character: int) -> RetireItem:

@@ -71,6 +71,7 @@ from engine.write.decide import (
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.external_keys import check_restored_keys
 from engine.write.decide.own_items import check_own_items
+from engine.write.decide.reopened_facts import reopen_unlinked_facts
 from engine.write.decide.sentence_removals import check_sentence, remove_statements, went_with_statement
 from engine.write.decide.staged_view import StagedView
 from memql.errors import Refusal
@@ -92,16 +93,18 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
             decision = statements.decide_statement(view, command, principal, decide_step, request.budget)
         else:
             decision = decide_step(view, command, principal)
+        is_undoing = isinstance(command, Curate) and command.statement == UNDO_CHANGE_STATEMENT
         # Consolidation revises its insights all the time, which says nothing about what people concluded from them.
         is_rereading = isinstance(command, Curate) and command.statement == REREAD_STATEMENT
         if (sources or request.removals) and (principal.id != CONSOLIDATION_ID or is_rereading):
             removed, memories, kept = remove_statements(view, decision.events, request.removals, principal)
             events = (*decision.events, *removed)
-            is_undoing = isinstance(command, Curate) and command.statement == UNDO_CHANGE_STATEMENT
             changes = dependents.follow_sources(
                 view, events, [*sources, *memories], principal, kept, withdraws=is_rereading or is_undoing
             )
             decision = replace(decision, events=(*events, *changes))
+        if is_undoing:
+            decision = replace(decision, events=(*decision.events, *reopen_unlinked_facts(view, decision.events)))
         check_restored_keys(view, decision.events, "valid_to")
         answers.complete_answers(view, decision.events, principal)
         grants.check_grants(view, decision.events, principal)

@@ -1,13 +1,14 @@
 """Let facts continue that only removed facts have ended. Without "I moved to Lisbon", nothing says that Ada has left
 Porto."""
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import dropwhile
 
-from engine.model.events import ItemRecorded
+from engine.model.events import Event, ItemRecorded, RelationRetired
 from engine.model.state import ItemState
 from engine.write.decide.decision import DecisionView, create_version
 from engine.write.decide.fact_rivals import ends, find_rivals, says_same
+from engine.write.decide.staged_view import StagedView
 
 
 def reopen_facts(
@@ -39,6 +40,16 @@ def reopen_facts(
             changes = {"valid_to": valid_to, "by": successor, "dense": next_dense, "reason": reason}
             yield create_version(view, fact, view.vector(fact), **changes)
             next_dense += 1
+
+
+def reopen_unlinked_facts(view: DecisionView, events: Sequence[Event]) -> list[Event]:
+    """Return new versions of the facts whose SUPERSEDES relations the events retire. `view` is the state before."""
+    after = StagedView(view)
+    after.add_events(events)
+    for event in events:
+        if isinstance(event, RelationRetired) and (link := view.relation(event.id)) and link.kind == "SUPERSEDES":
+            after.add_events([*reopen_facts(after, [link.target], {link.source}, after.next_dense, event.reason)])
+    return after.events[len(events) :]
 
 
 def _start(fact: ItemState) -> int:
