@@ -128,6 +128,13 @@ BLOCKED_SHARERS = _query(
     f"blockedSharers(first: $first, after: $after) {{ nodes {{ blockedOwner }} {_PAGE} }}",
 )
 PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
+QUOTED_PROFILE = _query(
+    "Profile",
+    _WAIT,
+    f"profile(waitForMemories: $waitForMemories) "
+    f"{{ {_PROFILE} sections {{ quotations {{ item {{ {_VERSION} }} }} }} }}",
+)
+"""A server of 0.5.0 accepts only `PROFILE`."""
 PINNED = _query("Pinned", _WAIT, f"pinnedItems(waitForMemories: $waitForMemories) {{ nodes {{ {_VERSION} }} }}")
 CHANGES = _query(
     "Changes",

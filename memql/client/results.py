@@ -167,6 +167,8 @@ class Profile:
     text: str
     sections: Mapping[str, tuple[Item, ...]] = field(repr=False, hash=False)
     """The facts under each heading of the text."""
+    quoted: tuple[Item, ...] = field(default=(), repr=False, compare=False)
+    """The current statements and notes that the text quotes. Only `profile` loads them."""
 
     @classmethod
     def parse(cls, profile: Mapping[str, Any] | None) -> Profile:
@@ -176,7 +178,8 @@ class Profile:
             section["title"]: tuple(Item.parse(line["fact"]) for line in section["lines"])
             for section in profile["sections"]
         }
-        return cls(profile["text"], sections)
+        quoted = {it["item"]["id"]: it["item"] for each in profile["sections"] for it in each.get("quotations", ())}
+        return cls(profile["text"], sections, tuple(map(Item.parse, quoted.values())))
 
     @property
     def facts(self) -> tuple[Item, ...]:

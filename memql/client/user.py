@@ -258,6 +258,11 @@ class AsyncUser(AsyncQueries):
 
     async def profile(self) -> Profile:
         """Return the few facts that say most about the user: who they are, their constraints and instructions."""
+        try:
+            return Profile.parse(await self._connection.read(operations.QUOTED_PROFILE, {}))
+        except OperationError as error:
+            if "Cannot query field" not in str(error):
+                raise
         return Profile.parse(await self._connection.read(operations.PROFILE, {}))
 
     async def memories(

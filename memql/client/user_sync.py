@@ -257,6 +257,11 @@ class User(Queries):
 
     def profile(self) -> Profile:
         """Return the few facts that say most about the user: who they are, their constraints and instructions."""
+        try:
+            return Profile.parse(self._connection.read(operations.QUOTED_PROFILE, {}))
+        except OperationError as error:
+            if "Cannot query field" not in str(error):
+                raise
         return Profile.parse(self._connection.read(operations.PROFILE, {}))
 
     def memories(

@@ -31,6 +31,7 @@ def go_on(user):
 def test_note_is_pinned_and_unpinned(ann):
     note = ann.remember("Ann needs step-free access.", key="access", pinned=True)
     assert texts(ann.pinned()) == [note.text]
+    assert note.text in ann.context(UNRELATED).text
     assert ann.remember("Ann needs a lift.", key="access").pinned
     assert ann.unpin(note.id).pinned is False
     assert ann.pinned() == []
@@ -127,6 +128,36 @@ def test_undone_move_restores_the_home_and_leaves_the_task(ann, move, action):
     assert "Ann lives in Porto" in texts(ann.facts())
     assert "Lisbon" not in ann.context("Where do I live?").text
     assert texts(ann.changes(move)) == ["finished: Book the movers"]
+
+
+@pytest.mark.parametrize("action", ["added", "ended"])
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ("Always answer in German.", "From now on, always answer in French."),
+        ("Always keep your answers short.", "From now on I want long, detailed answers."),
+        ("Jazz is what I listen to most evenings.", "I don't listen to jazz anymore."),
+    ],
+)
+def test_undone_replacement_leaves_the_rest_of_its_message(ann, first, second, action):
+    old = pick(tell(ann, first), "added")
+    added = ann.add(f"{second} I work at Acme.")
+    ann.undo(pick([change for change in ann.changes(added) if "Acme" not in change.text], action))
+    tell(ann, "Always use metric units. I love hiking.")
+    assert old.text in texts([*ann.facts(), *ann.statements()])
+    assert texts(ann.changes(added)) == ["added: Ann works at Acme"]
+
+
+def test_statement_is_quoted_unpinned_and_corrected(ann):
+    change = pick(tell(ann, "Gluten makes me really ill."), "pinned")
+    assert [item.id for item in (*ann.statements(), *ann.profile().quoted)] == [change.item.id] * 2
+    ann.undo(change)
+    go_on(ann)
+    assert "Gluten" not in ann.context(UNRELATED).text
+    ann.pin(ann.update(change.item.id, "Wheat makes me ill.").id)
+    assert "Wheat" in ann.context(UNRELATED).text
+    ann.unpin(ann.memories()[0].id)
+    assert ann.pinned() == []
 
 
 def test_undone_finish_stays_open(ann, move):

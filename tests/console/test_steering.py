@@ -45,6 +45,24 @@ def test_lines_and_notes_are_pinned_and_unpinned(page: Page, db: Database) -> No
     assert ann.history(note.id)[-1].actor == "local"
 
 
+def test_quoted_statement_is_corrected_and_forgotten(page: Page, db: Database) -> None:
+    dan = db.user("dan", name="Dan")
+    dan.changes(dan.add("I live in Porto. Gluten gives me a severe allergic reaction."))
+    page.goto(f"/items?tenant={TENANT}&kind=Insight")
+    expect(page.get_by_text("statements are listed only under their category")).to_be_visible()
+    page.goto(f"/users?tenant={TENANT}&user=dan")
+    profile, dialog = find_section(page, "Profile"), page.get_by_role("dialog")
+    profile.get_by_role("button", name="Edit: Gluten").click()
+    page.get_by_role("menuitem", name="Correct").click()
+    dialog.get_by_label("Text", exact=True).fill("Wheat makes me ill.")
+    page.keyboard.press("Control+Enter")
+    profile.get_by_role("button", name="Edit: Wheat").click()
+    page.get_by_role("menuitem", name="Forget").click()
+    dialog.get_by_role("button", name="Forget").click()
+    expect(dialog).to_have_count(0)
+    assert [item.text for item in (*dan.memories(), *dan.statements())] == ["I live in Porto."]
+
+
 def test_limit_of_pins_is_explained(page: Page, db: Database) -> None:
     cy = db.user("cy")
     cy.execute("UNWIND range(1, 50) AS n CREATE (:Memory {text: 'Locker ' + toString(n), pinned: true})")

@@ -122,6 +122,12 @@ export const operations = {
     }`,
   ),
   profile: query("Profile", WAIT, `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`),
+  // A server of 0.5.0 accepts only `profile`.
+  quotedProfile: query(
+    "Profile",
+    WAIT,
+    `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} sections { quotations { item { ${VERSION} } } } }`,
+  ),
   pinned: query(
     "Pinned",
     WAIT,

@@ -73,6 +73,8 @@ export interface Profile {
   readonly text: string;
   /** The first has the number `[P1]` in the text. */
   readonly facts: readonly Item[];
+  /** The current statements and notes that the text quotes. Only `profile` loads them. */
+  readonly quoted: readonly Item[];
 }
 
 /** What a language model should know for its next answer. As a string, it is its text. */
@@ -174,6 +176,7 @@ export interface ProfileJson {
   readonly text: string;
   readonly sections: readonly {
     readonly lines: readonly { readonly fact: ItemJson }[];
+    readonly quotations?: readonly { readonly item: ItemJson }[];
   }[];
 }
 
@@ -237,7 +240,9 @@ export function parseChange({ action, item, ...change }: ChangeJson): Change {
 
 export function parseProfile(profile: ProfileJson | null): Profile {
   const facts = profile?.sections.flatMap(({ lines }) => lines.map(({ fact }) => parseItem(fact))) ?? [];
-  return printAsText({ text: profile?.text ?? "", facts });
+  const quotations = profile?.sections.flatMap((section) => section.quotations ?? []) ?? [];
+  const quoted = [...new Map(quotations.map(({ item }) => [item.id, parseItem(item)])).values()];
+  return printAsText({ text: profile?.text ?? "", facts, quoted });
 }
 
 export function parseContext(

@@ -288,7 +288,12 @@ export class User extends Queries {
 
   /** Returns the few facts that say most about the user: who they are, their constraints and instructions. */
   async profile(): Promise<Profile> {
-    return parseProfile(await this.connection.read(operations.profile, {}));
+    try {
+      return parseProfile(await this.connection.read(operations.quotedProfile, {}));
+    } catch (error) {
+      if (!(error instanceof OperationError && error.message.includes("Cannot query field"))) throw error;
+      return parseProfile(await this.connection.read(operations.profile, {}));
+    }
   }
 
   /** Returns the current memories, with their sources. */

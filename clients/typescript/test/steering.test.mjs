@@ -18,7 +18,9 @@ test("a note is pinned and unpinned", async () => {
   assert.match(await ann.tools().call("pin", { id }), /^Error/);
   await ann.tools({ names: ["pin"] }).call("pin", { id, pinned: false });
   assert.deepEqual(await ann.pinned(), []);
-  assert.deepEqual(await ann.statements(), []);
+  await ann.add("Gluten makes me really ill.");
+  assert.deepEqual(texts(await ann.statements()), ["Gluten makes me really ill."]);
+  assert.deepEqual(texts((await ann.profile()).quoted), ["Gluten makes me really ill."]);
 });
 
 test("a change is listed and undone", async () => {

@@ -151,7 +151,9 @@ async def undo(call: Call, request: types.UndoRequest) -> types.Undone:
 async def get_profile(call: Call, request: types.ForUser) -> types.Profile:
     """Get the few facts that say most about the user."""
     profile = await call.user(request.user, "user").profile()
-    return types.Profile.model_validate({"text": profile.text, "facts": profile.facts, "notices": call.list_notices()})
+    return types.Profile.model_validate(
+        {"text": profile.text, "facts": profile.facts, "quoted": profile.quoted, "notices": call.list_notices()}
+    )
 
 
 @routes.add("GET /api/tasks")

@@ -185,6 +185,7 @@ class Undone(Output):
 class Profile(Output):
     text: str = Field(description="For a prompt; empty if nothing is known.")
     facts: list[Item]
+    quoted: list[Item] = Field(description="The current statements and notes that the text quotes.")
     notices: Notices
 
 

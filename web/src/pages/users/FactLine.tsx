@@ -70,33 +70,32 @@ export function LineButtons({ item, title }: LineButtonsProps) {
   );
 }
 
-/** Sentences of a profile in the user's own words. The menu of each changes the memory that has it. */
+/** Sentences of a profile in the user's own words. The buttons of each change its statement or note. */
 export function QuotationLines({ quotations }: { quotations: readonly QuotationFragment[] }) {
   return quotations.map((quotation) => (
     <QuotationLine
-      key={`${quotation.memory.id} ${quotation.subject} ${quotation.text}`}
+      key={`${quotation.item.id} ${quotation.subject} ${quotation.text}`}
       quotation={quotation}
     />
   ));
 }
 
 function QuotationLine({
-  quotation: { text: words, saidAt, subject, memory },
+  quotation: { text: words, saidAt, subject, item },
 }: {
   quotation: QuotationFragment;
 }) {
-  const { canChange } = useRights(memory.owner);
   return (
     <li className={styles.fact}>
       <div>
-        <Link to="/item/$id" params={{ id: memory.id }}>
+        <Link to="/item/$id" params={{ id: item.id }}>
           <q>{words}</q>
         </Link>{" "}
         <span className={styles.note}>
           {subject}, <Time value={saidAt} />
         </span>
       </div>
-      {canChange && <LineActions id={memory.id} title={words} />}
+      <LineButtons item={item} title={words} />
     </li>
   );
 }
