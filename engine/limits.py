@@ -224,6 +224,11 @@ class Limits(BaseModel):
     # Reads
     read_rows: int = Field(1_000, ge=1)
     """Rows in one response. Use paging for more."""
+    screened_characters: int = Field(500_000, ge=1)
+    """Characters that one read classifies for withheld labels; each text is classified once while its tenant is open.
+    The rest stays out of prompts until later reads have got to it. It also bounds a preview of labels."""
+    previewed_items: int = Field(3_000, ge=1)
+    """Derived items and ignored messages, the newest ones, that a preview of a tenant's labels examines."""
     read_ms: int = Field(10_000, ge=1)
     """Longest time that a read may take before it is stopped."""
     wait_ms: int = Field(5_000, ge=0)

@@ -26,10 +26,11 @@ class GraphQLClient(Protocol):
         """Run an operation and return its data, or a refusal if it has any error."""
 
 
-def build_mutation(mutation: str, selection: str) -> str:
+def build_mutation(mutation: str, selection: str, directive: str = "") -> str:
     """Return the document for a mutation with the variable `input`. Its payload or error is called `answer`."""
     input_type = f"{mutation[0].upper()}{mutation[1:]}Input"
-    return f"mutation ($input: {input_type}!) {{ answer: {mutation}(input: $input) {{ {ERROR_FIELDS} {selection} }} }}"
+    field = f"answer: {mutation}(input: $input) {{ {ERROR_FIELDS} {selection} }}"
+    return f"mutation ($input: {input_type}!){directive} {{ {field} }}"
 
 
 def read_data(response: Mapping[str, Any]) -> dict[str, Any] | Refusal | None:

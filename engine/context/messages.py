@@ -210,7 +210,9 @@ class MessageReader:
         self.model = view.embedder.model if view.embedder else "none"
         self.classifier = find_classifier(self.model)
         self.vector_state = view.stores.vectors.count_added(self.model) if self.classifier else 0
-        """It changes when older items get vectors. Cached labels hold only as long as it stays."""
+        """It changes when older items get vectors, and with what is withheld. Cached labels hold while it stays."""
+        if view.redact:
+            self.vector_state = hash((self.vector_state, view.catalog.settings.withheld_labels))
 
     def read(self, dense_ids: Sequence[int]) -> list[Message]:
         """Return the messages of these visible versions."""
@@ -222,7 +224,8 @@ class MessageReader:
         """Return the message of each item; of a long text, the part around this character."""
         for message in self.analyze([place for place in places if place[0].dense not in self._messages]):
             self._messages[message.item.dense] = message
-            if not message.is_cut and not self._view.is_granted(message.item):
+            is_provisional = self._view.redact and message.item.kind == "Event"  # It is blank until it has a memory.
+            if not (message.is_cut or is_provisional) and not self._view.is_granted(message.item):
                 size = len(message.text) * _BYTES_PER_CHARACTER
                 self._view.item_cache.add_analysis(message.item.dense, message, size, self.erasure_count)
         return [self._messages[item.dense] for item, _ in places]

@@ -270,7 +270,7 @@ CHANGES = (
     ChangeFormat("catalog", CatalogSet, (Field("open", FLAG),)),
     ChangeFormat("settings", TenantConfigured, (
         Field("activation_half_life_days", INTEGER, 0), Field("default_ttl_days", INTEGER, 0),
-        Field("ttl_since", TIME, 0),
+        Field("ttl_since", TIME, 0), Field("labels_since", TIME, 0),
         *(Field(name, _LABELS, default) for name, default in DEFAULT_LABELS.items()),
     )),
     ChangeFormat("loss", LossAccepted, (

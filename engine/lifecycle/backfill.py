@@ -19,6 +19,7 @@ from engine.lifecycle.facts.fact_finder import find_facts
 from engine.lifecycle.facts.model_entries import write_entries
 from engine.lifecycle.facts.noted_facts import write_notes
 from engine.lifecycle.facts.outdated_facts import link_outdated_facts
+from engine.lifecycle.keeping.ignored import ignore_sentences, mark_ignored
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.work_proposals import propose_work
 from engine.lifecycle.runs import count_results, write_run
@@ -78,6 +79,7 @@ def backfill_facts(
 def plan_missing_facts(context: StepContext, batch: Batch) -> None:
     """Plan the facts in events that have a memory."""
     finish(annotate_events(context, batch))
+    ignore_sentences(context, batch)
     finish(parse_events(context, batch))
     find_new_names(context, batch)
     read_own_names(context, batch)
@@ -88,6 +90,7 @@ def plan_missing_facts(context: StepContext, batch: Batch) -> None:
 def write_facts(context: StepContext, batch: Batch, *, event_count: int) -> None:
     """Write the planned facts that are missing. `event_count` is added to the events of the run."""
     batch.fact_counts.clear()
+    mark_ignored(context, batch)
     write_with_verdicts(context, batch)
     propose_work(context, batch)
     write_notes(context, batch)

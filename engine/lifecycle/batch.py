@@ -12,6 +12,7 @@ from engine.model.commands import (
     CONSOLIDATION_ID,
     Command,
     Embedding,
+    FoldState,
     Principal,
     Propose,
     Remember,
@@ -20,13 +21,16 @@ from engine.model.commands import (
 )
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
+from engine.refusals import unwrap
 from engine.tenant_interface import TenantInterface
-from engine.text.annotation import Annotation
+from engine.text.annotation import Annotation, Attribution, SentenceAnnotation
 from engine.text.entity_patterns import EntityMention
 from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage
 from engine.text.gazetteer import EntityRef
+from engine.text.label_matching import overlaps
 from engine.text.noise_filter import Noise
 from engine.text.parsing.tree import ParsedText
+from engine.text.passages import Span
 from engine.write.decide.dependents import WITHDRAWN_CODE
 from memql.errors import Reason, Refusal
 from memql.text.cleaning import CleanText
@@ -107,6 +111,10 @@ class Batch:
     recent_vectors: RecentVectors | None = None
     annotations: dict[str, Annotation] = field(default_factory=dict)
     """Those of people's messages that the reader has read, by the ids of the events."""
+    ignored: Mapping[str, Sequence[Span]] = field(default_factory=dict)
+    """The characters of the clean texts from which nothing is derived, by the ids of the events that have any."""
+    fiction: Set[int] = frozenset()
+    """The roots of the streams that are marked as fiction."""
     parses: Mapping[str, ParsedText] = field(default_factory=dict)
     """The parsed texts of people. This and the next three are by the ids of events."""
     mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)
@@ -130,6 +138,15 @@ class Batch:
         pending = {each.event.id for each in self.pending}
         return [event for event in self.events if event.id in pending or event.id in self.remembered]
 
+    def read_annotation(self, event: ItemState) -> Annotation | None:
+        """Return the annotation by which something is derived from an event. It has ignored sentences as fiction."""
+        annotation = self.annotations.get(event.id)
+        if not (spans := self.ignored.get(event.id)):
+            return annotation
+        sentences = [it for it in (annotation.sentences if annotation else ()) if not overlaps(it.start, it.end, spans)]
+        sentences += (SentenceAnnotation(*span, {Attribution.FICTION: 1}, ()) for span in spans)
+        return Annotation("", sorted(sentences, key=lambda each: each.start))
+
 
 @dataclass(frozen=True, slots=True)
 class StepContext:
@@ -145,3 +162,10 @@ def is_temporary(refusal: Refusal) -> bool:
     """Return whether a later attempt may succeed: a store or the embedder is unavailable, or a queue is full."""
     is_embedder_problem = refusal.problems[0].code.startswith("EMBEDDER_") and refusal.reason is not Reason.INVALID
     return refusal.is_temporary or refusal.reason is Reason.UNAVAILABLE or is_embedder_problem
+
+
+def write_state(context: StepContext, updates: Sequence[StateInput]) -> None:
+    """Record state values, in as many commands as the limit needs."""
+    size = context.tenant.limits.state_per_command
+    for start in range(0, len(updates), size):
+        unwrap(context.tenant.write_sync(FoldState(items=tuple(updates[start : start + size])), WORKER))

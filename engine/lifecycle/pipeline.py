@@ -23,6 +23,7 @@ from engine.lifecycle.batch import (
     PendingEvent,
     StepContext,
     is_temporary,
+    write_state,
 )
 from engine.lifecycle.entities.alias_proposals import propose_aliases
 from engine.lifecycle.entities.entity_names import find_new_names, parse_events
@@ -31,6 +32,7 @@ from engine.lifecycle.facts.contradiction_proposals import propose_replacements
 from engine.lifecycle.facts.fact_finder import plan_facts
 from engine.lifecycle.facts.outdated_facts import link_outdated_facts
 from engine.lifecycle.forgetting.step import honour_pleas
+from engine.lifecycle.keeping.ignored import ignore_sentences, mark_ignored
 from engine.lifecycle.links.section_mentions import link_section_mentions
 from engine.lifecycle.links.similar_memories import find_similar_memories
 from engine.lifecycle.planning.memory_planner import plan_memories
@@ -38,7 +40,7 @@ from engine.lifecycle.proposals.task_proposals import propose_tasks
 from engine.lifecycle.runs import count_results, start_run
 from engine.lifecycle.tracking.steps import track_batch
 from engine.lifecycle.tracking.turn_reader import TurnReader
-from engine.model.commands import FoldState, StateInput
+from engine.model.commands import StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
@@ -90,6 +92,7 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
     flag_noise(context, batch)
     yield from embed_events(context, batch)
     yield from annotate_events(context, batch)
+    ignore_sentences(context, batch)
     yield from parse_events(context, batch)
     yield from find_similar_memories(context, batch)
     is_long = sum(len(each.text) for each in batch.texts) > TURN_CHARACTERS
@@ -221,10 +224,7 @@ def record_progress(context: StepContext, batch: Batch) -> None:
     updates += batch.tracking_progress
     memory_count = sum(event.id not in batch.flags for event in batch.events)
     updates += count_results(context, batch, event_count=len(batch.events), memory_count=memory_count)
-    max_updates = context.tenant.limits.state_per_command
-    for start in range(0, len(updates), max_updates):
-        command = FoldState(items=tuple(updates[start : start + max_updates]))
-        unwrap(context.tenant.write_sync(command, WORKER))
+    write_state(context, updates)
     context.state.mark_processed(batch.events)
 
 
@@ -246,6 +246,7 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     plan_memories,
     plan_facts,
     start_run,
+    mark_ignored,
     write_memories,
     link_section_mentions,
     propose_aliases,

@@ -122,7 +122,7 @@ class RecordEvents(Command):
     """Append events to a stream. A key that names none creates it, in `domain` unless the reference has one.
 
     If an event has an error, nothing is recorded; with `on_error` skip, the others are. `consolidate_stream` sets the
-    stream's `consolidate` first, and needs no events.
+    stream's `consolidate` first, and needs no events. So does `fiction`.
     """
 
     stream: Reference = Field(strict=False)
@@ -130,6 +130,7 @@ class RecordEvents(Command):
     domain: Domain = "user"
     on_error: Literal["fail", "skip"] = "fail"
     consolidate_stream: bool | None = None
+    fiction: bool | None = None
 
 
 # Items
@@ -562,6 +563,10 @@ REREAD_STATEMENT = "rereadMessage"
 """The statement by which consolidation withdraws what it has wrongly derived from a message."""
 UNDO_CHANGE_STATEMENT = "undoChange"
 """The statement by which a person takes back one thing that a message has changed."""
+SETTINGS_STATEMENT = "applySettings"
+"""The statement by which consolidation applies the labels of the settings, and a mark of fiction, to a fact."""
+IGNORED_REASON = "its sentence has an ignored label, or is fiction"
+"""It is stored, and tells the facts that may be derived again from those that were forgotten."""
 RETENTION_ID = "memql:retention"
 """The id of the principal that applies the retention rules."""
 CONSOLIDATION_ID = "memql:consolidation"

@@ -254,6 +254,7 @@ class TenantConfigured:
     ignored_labels: tuple[str, ...] = ()
     pinned_labels: tuple[str, ...] = DEFAULT_LABELS["pinned_labels"]
     withheld_labels: tuple[str, ...] = ()
+    labels_since: int = 0
 
     @property
     def settings(self) -> TenantSettings:

@@ -107,6 +107,8 @@ _CONTENT_FIELDS = {each: tuple(name for name in _USER_FIELDS if name in each.__s
 _FRAME_FIELDS = frozenset({*_USER_FIELDS, "vector", "erased"})
 """Event fields that are not part of the header."""
 _TUPLE_FIELDS = ("keys", "labels", "positions", "roots", "spoiled", "versions", *DEFAULT_LABELS)
+_ADDED_SETTINGS = {**DEFAULT_LABELS, "labels_since": 0}
+"""The fields that version 6 added, with the values that are left out."""
 
 
 def _encode_structure(event: Event) -> dict[str, Any]:
@@ -136,7 +138,7 @@ def _encode_structure(event: Event) -> dict[str, Any]:
         if fields.get("valid_to") == FOREVER:
             del fields["valid_to"]
         if isinstance(event, TenantConfigured):
-            return {name: value for name, value in fields.items() if value != DEFAULT_LABELS.get(name)}
+            return {name: value for name, value in fields.items() if value != _ADDED_SETTINGS.get(name)}
         return fields
     # Nearly every event is the first version of an item: values that all first versions share are left out.
     fields = {
@@ -249,7 +251,9 @@ def _required_version(events: Iterable[Event]) -> int:
     """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
     it would misread."""
     types = set(map(type, events))
-    if TenantConfigured in types and any(type(it) is TenantConfigured and it.settings.changed_labels for it in events):
+    if TenantConfigured in types and any(
+        type(it) is TenantConfigured and (it.labels_since or it.settings.changed_labels) for it in events
+    ):
         return 6
     if types & {IndexDeclared, IndexDropped, TenantConfigured} or any(
         type(event) is ItemRecorded and event.kind == PLAIN_KIND for event in events

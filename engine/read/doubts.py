@@ -52,7 +52,8 @@ def read_doubts(view: ReadView, roots: Iterable[int]) -> Mapping[int, Sequence[D
         if is_own and passage and not is_withdrawn:
             content, start, end = passage
             text = clean_message(content).excerpt(start, end).strip()
-            doubts.setdefault(fact.root, []).append(Doubt(link, event, memory, (start, end), text))
+            if text or not view.redact:
+                doubts.setdefault(fact.root, []).append(Doubt(link, event, memory, (start, end), text))
     return {
         root: sorted(own, key=lambda doubt: (doubt.event.valid_from, doubt.event.root), reverse=True)
         for root, own in doubts.items()

@@ -27,6 +27,7 @@ from engine.projections.columns.visibility import Mask, Numbers, Scope, visible_
 from engine.projections.stores import Stores
 from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.texts.word_query import WordQuery
+from engine.read.screening_cache import ScreeningCache
 from engine.read.version_cache import VersionCache
 from engine.refusals import RefusedError
 from engine.text.annotation import Reader
@@ -66,11 +67,16 @@ class ReadView:
     latest_position: int
     item_cache: VersionCache[ItemState]
     relation_cache: VersionCache[RelationState]
+    screening_cache: ScreeningCache
     embedder: Embedder | None = None
     reader: Reader | None = None
     missing_vector_count: int = 0
     now: int = 0
     """When the read began, in microseconds, whatever times it asks for."""
+    redact: Callable[[ItemState], ItemState] | None = None
+    """In a view for a prompt, what takes the withheld words out of each item: see engine/withholding/prompt_view.py."""
+    has_unscreened: bool = False
+    """Whether such a view lacks items only because they aren't classified yet."""
 
     @property
     def position(self) -> int:
@@ -103,9 +109,10 @@ class ReadView:
         """Return these versions, in the given order. Visibility is not checked: pass only visible ones."""
         numbers = np.fromiter(dense_ids, np.int64)
         have_ended = self.scope.columns.column("died")[numbers] <= self.position
-        return self.item_cache.read(
+        items = self.item_cache.read(
             numbers.tolist(), have_ended.tolist(), partial(self.scope.columns.read_items, self.index)
         )
+        return list(map(self.redact, items)) if self.redact else items
 
     def page(
         self, kinds: Sequence[str] = (), *, after: int = 0, limit: int, stream: int = 0, newest_first: bool = False

@@ -23,6 +23,7 @@ from engine.journal.record_source import RecordSource
 from engine.journal.recovery import EVIDENCE, JournalDamage, open_journal, rebuild_index
 from engine.journal.rollback import discard_erased_rollback_copy
 from engine.journal.salvage import REPAIR_MARKER
+from engine.lifecycle.batch import WORKER
 from engine.lifecycle.retention.unfinished_runs import UnfinishedRuns
 from engine.lifecycle.workers.lifecycle_workers import LifecycleWorkers
 from engine.live.live_queries import LiveQueries
@@ -46,6 +47,7 @@ from engine.read.model_view import withhold_hidden
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.request_times import RequestTimes
+from engine.read.screening_cache import ScreeningCache
 from engine.read.search_counts import SearchCount, SearchCounts
 from engine.read.slow_queries import SlowQueryLog
 from engine.read.version_cache import VersionCache, cache_new_items
@@ -53,6 +55,7 @@ from engine.refusals import RefusedError
 from engine.tenant.readiness import Readiness
 from engine.tenant.statement_removal import add_removals, may_remove_sentences
 from engine.tenant.tenant_source import OpenedLog
+from engine.withholding.prompt_view import withhold_labels
 from engine.worker import WorkerStatus
 from engine.write.command_embedding import embed_command, needs_embedding
 from engine.write.command_masking import mask_command
@@ -103,6 +106,9 @@ class Tenant:
         self._plain_names = PlainNameCollector(journal, self.columns, self.adjacency, self.limits)
         self.retry_lock = threading.Lock()
         self.committer = Committer(log, index, self.columns, self.adjacency, environment, self._on_commit)
+        self._screening_cache = ScreeningCache(
+            lambda position: self.readiness.wait(ReadOptions(stores=["vectors"]), position, WORKER)
+        )
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
         self._column_writer = ColumnWriter(journal, self.columns, column_file, lambda: self.catalog, self.limits)
         self.checkpoint_writer = CheckpointWriter(directory, journal, opened_columns, self.committer.paused)
@@ -388,7 +394,9 @@ class Tenant:
                 index = ItemIndex(db, self._names)
                 shared = self.grants.find_access(principal, self.clock.now(), index)  # Never by the time of the read.
                 view = self._create_view(self.columns.scope(position, principal, valid_at, shared), index)
-                yield withhold_hidden(view) if principal.reads_for_model else view
+                if principal.reads_for_model:
+                    view = withhold_labels(withhold_hidden(view), keeps_rest=False)
+                yield view
         except StoreDamagedError as error:
             log.error("store failed", tenant=self.name, store=error.store, problem=str(error))
             self.rebuild([error.store])
@@ -445,8 +453,8 @@ class Tenant:
             scope, index, self.adjacency, self.grants, self.properties, self.committer.key_indexes, self.stores,
             self.property_text_index, self.catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
-            self.position_at, scope.position, self.item_cache, self.relation_cache, self.embedder, self.reader,
-            self.missing_vector_count, self.clock.now(),
+            self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
+            self.embedder, self.reader, self.missing_vector_count, self.clock.now(),
         )  # fmt: skip
 
     async def read(

@@ -86,7 +86,7 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
         earlier = request.messages[: -len(last_turn)]
         turns = [str(each.text) for each in earlier if _is_from_user(each) or isinstance(each, AIMessage)]
         user, is_later_step = select_user(self._user, request.runtime), not all(map(_is_from_user, last_turn))
-        return self._recalls.read(user, question, turns, is_later_step=is_later_step)
+        return self._recalls.read(user, question, turns, is_later_step=is_later_step, conversation=_read_thread())
 
     def _record_answer(self, recall: Recall, response: ModelResponse) -> None:
         for message in response.result:

@@ -61,7 +61,9 @@ class MemQLMemory(Memory):
         if asked and not is_in_history:
             turns, question = split_at_question([*spoken, ("user", asked)])
         if question != self._question or not is_in_history:
-            self._recall = await asyncio.to_thread(recall_context, self.user, question, self.options, turns)
+            self._recall = await asyncio.to_thread(
+                recall_context, self.user, question, self.options, turns, self.session_id
+            )
             self._question = question
         if not self._recall.text:
             return history

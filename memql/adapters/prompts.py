@@ -102,11 +102,13 @@ class TurnRecalls:
     def __init__(self, options: ContextOptions) -> None:
         self._options, self._recalls = options, PendingRecalls()
 
-    def read(self, user: User, question: str, turns: Sequence[str], *, is_later_step: bool) -> Recall:
-        key = hash_values(question, turns[-RECENT_TURNS:])
+    def read(
+        self, user: User, question: str, turns: Sequence[str], *, is_later_step: bool, conversation: str | None = None
+    ) -> Recall:
+        key = hash_values(question, turns[-RECENT_TURNS:], conversation)
         recall = self._recalls.get(user, key) if is_later_step else None
         if recall is None:
-            recall = recall_context(user, question, self._options, turns)
+            recall = recall_context(user, question, self._options, turns, conversation)
             self._recalls.put(user, key, recall)
         return recall
 
@@ -130,7 +132,13 @@ def select_user(selector: UserSelector[_Run], run: _Run) -> User:
     return user
 
 
-def recall_context(user: User, question: str, options: ContextOptions, recent_turns: Sequence[str] = ()) -> Recall:
+def recall_context(
+    user: User,
+    question: str,
+    options: ContextOptions,
+    recent_turns: Sequence[str] = (),
+    conversation: str | None = None,
+) -> Recall:
     """Return the context for a user's message, for a prompt. `recent_turns` are the texts before it."""
     if not (question := to_question(question)):
         return Recall(quote(str(user.profile())) if options.get("profile", True) else "")
@@ -140,7 +148,7 @@ def recall_context(user: User, question: str, options: ContextOptions, recent_tu
     turns = [to_question(turn) for turn in [turn for turn in recent_turns if turn][-RECENT_TURNS:]]
     arguments: dict[str, Any] = {"now": datetime.now(UTC), "recent_turns": turns, **options, "where": where}
     cite = arguments.pop("cite", False)
-    return Recall.from_context(user.context(question, **arguments), cite=cite)
+    return Recall.from_context(user.context(question, conversation=conversation, **arguments), cite=cite)
 
 
 def split_at_question(messages: Sequence[tuple[str, str]]) -> tuple[list[str], str]:

@@ -104,7 +104,8 @@ class MemQLCapability(AbstractCapability[Any]):
                 spoken.append(prompt)
             turns, question = split_at_question(spoken)
             user = select_user(self._user, ctx)
-            self._recall = await asyncio.to_thread(recall_context, user, question, self._options, turns)
+            conversation = ctx.conversation_id or DEFAULT_CONVERSATION
+            self._recall = await asyncio.to_thread(recall_context, user, question, self._options, turns, conversation)
         return self._recall.text
 
 

@@ -34,6 +34,9 @@ ANNOTATION_PROPERTY = "sentence_annotations"
 PINNED, PINNABLE_KINDS = "pinned", ("Memory", "Fact", "Insight")
 """The property that says whether an item is in every prompt of its owner, and the kinds that have it."""
 
+FICTION, FICTION_STATE = "fiction", "marked_as_fiction"
+"""The property of a stream from which nothing is derived, and the state value of each that has ever had it."""
+
 _NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
@@ -48,7 +51,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Insight", "summary"): "string", ("Task", "category"): "string",
     ("Goal", "target"): "float", ("Goal", "unit"): "string", ("Goal", "period"): "string",
     ("Goal", "is_maximum"): "boolean", ("Goal", "tags"): "string[]", ("Goal", "method"): "string",
-    ("Event", "message_id"): "string", ("Stream", "consolidate"): "boolean",
+    ("Event", "message_id"): "string", ("Stream", "consolidate"): "boolean", ("Stream", FICTION): "boolean",
     ("Memory", ANNOTATION_PROPERTY): "string", **{(kind, PINNED): "boolean" for kind in PINNABLE_KINDS},
     ("Task", "recurrence"): "string", ("Task", "is_reminder"): "boolean",
     ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
@@ -121,7 +124,7 @@ class Kind:
         memories quote them. Nor has it the properties of `ADDED_KINDS`, whose items only refer to knowledge."""
         if self.name in ADDED_KINDS and not self.is_declared:
             return []
-        own = {"Event": (self.text,), "Task": ("recurrence", "is_reminder")}.get(self.name, ())
+        own = {"Event": (self.text,), "Task": ("recurrence", "is_reminder"), "Stream": (FICTION,)}.get(self.name, ())
         omitted = (*_NO_GRAPH_COLUMNS, *own, *([PINNED] if self.name in PINNABLE_KINDS else []))
         return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
@@ -176,7 +179,7 @@ KINDS = (
         "str",
         None,
         "",
-        _create_properties(name="string", consolidate="boolean", **_SOURCE_PROPERTIES),
+        _create_properties(name="string", consolidate="boolean", fiction="boolean", **_SOURCE_PROPERTIES),
         "the events of one session, in order",
     ),
     Kind(
@@ -510,6 +513,9 @@ ADDED_STATE = MappingProxyType(
         "off_record_since": "integer",
         "reread_through": "integer",
         "statements_since": "integer",
+        "revised_position": "integer",
+        "ignored_sentences": "integer",
+        FICTION_STATE: "integer",
     }
 )
 """State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""
@@ -542,6 +548,7 @@ facts. The highest `tracked_position` among the streams of an owner and domain i
 amounts, goals and threads are up to date, and the lowest `statements_since` is that from which their statements are
 stored. The highest `reread_through` is the last version of a memory from before the reader that was read again.
 Those that begin with `run_` count the results of a run of consolidation.
+`revised_position` and `ignored_sentences` are the progress of engine/lifecycle/revision.py.
 """
 
 

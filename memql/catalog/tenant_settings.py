@@ -28,6 +28,8 @@ class TenantSettings:
     """Facts and statements with one of these labels are in every prompt, unless a person unpins them."""
     withheld_labels: tuple[str, ...] = ()
     """Nothing with one of these labels reaches a prompt, even if it is pinned."""
+    labels_since: int = 0
+    """When the ignored or pinned labels last changed. What was derived before then is revised."""
 
     @property
     def changed_labels(self) -> dict[str, tuple[str, ...]]:

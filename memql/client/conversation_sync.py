@@ -108,6 +108,16 @@ class Conversation:
         fields = {"stream": {"key": self.key}, "events": [], "consolidateStream": check_boolean(enabled, "`enabled`")}
         self._connection.execute(operations.RECORD_EVENTS, {"input": fields})
 
+    def set_fiction(self, enabled: bool = True) -> None:
+        """Say whether this conversation is fiction, with its earlier messages. If that is `enabled`, nothing is derived
+        from it, and only a context with its key as `conversation` quotes it. The server keeps this, also after `clear`.
+
+        >>> ann.conversation("quest").set_fiction()
+        """
+        fields = {"stream": {"key": self.key}, "events": [], "fiction": check_boolean(enabled, "`enabled`")}
+        receipt = (self._connection.execute(operations.RECORD_EVENTS, {"input": fields}))["result"]
+        self._connection.state.note_events(self._connection.principal, receipt["position"])
+
     def events(self, last: int | None = None) -> list[Item]:
         """Return all events, or as many as `last` from the end, the oldest first. A conversation that does not exist
         has none."""

@@ -28,9 +28,9 @@ def _query(name: str, variables: str, field: str, directive: str = "") -> Docume
     return Document(name, f"query {name}({variables}){directive} {{ result: {field} }}")
 
 
-def _mutation(field: str, selection: str, *, has_key: bool = True) -> Document:
+def _mutation(field: str, selection: str, directive: str = "", *, has_key: bool = True) -> Document:
     name = field[0].upper() + field[1:]
-    text = f"mutation {name}($input: {name}Input!) {{ result: {field}(input: $input) {{ {selection} }} }}"
+    text = f"mutation {name}($input: {name}Input!){directive} {{ result: {field}(input: $input) {{ {selection} }} }}"
     return Document(name, text, key_paths=(("input", "idempotencyKey"),) if has_key else ())
 
 
@@ -190,6 +190,7 @@ FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
 FORGET_WITH_REPEATS = _mutation(
     "forgetItem",
     f"... on ForgetItemPayload {{ item {{ restatements {{ {_TEXT} }} echoes {{ {_TEXT} }} }} }}",
+    " @forPrompt",
 )
 SET_TIME_ZONE = Document(
     "SetTimeZone",

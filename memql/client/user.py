@@ -192,6 +192,7 @@ class AsyncUser(AsyncQueries):
         explain: bool = False,
         expected: str | Sequence[str | Mapping[str, str]] = (),
         arbitrate: bool = False,
+        conversation: str | None = None,
     ) -> AsyncContext:
         """Return what a language model should know to answer: what always holds for the user, and the sentences that
         matter, with what was said later. The text has at most `max_tokens`, and an empty `question` gives their rules
@@ -205,7 +206,7 @@ class AsyncUser(AsyncQueries):
         "Last week" is counted from `now`: at its offset, or if that is UTC, in the user's time zone. `recent_turns`,
         texts or messages, complete a question such as "and for him?". With `explain`, `context.lines` says why each
         line is there. `context.expected` says why the `expected` items have none: pass IDs, or references such as
-        `{"key": "tea/1"}`.
+        `{"key": "tea/1"}`. A conversation that is fiction is quoted only if `conversation` is its key.
         """
         question = read_question(question, self._connection.state.warn_once)
         fields = without_none(
@@ -218,9 +219,14 @@ class AsyncUser(AsyncQueries):
             recentTurns=read_recent_turns(recent_turns or (), question) or None,
             expected=[{"id": item} if isinstance(item, str) else item for item in items] or None,
         )
-        return AsyncContext.parse(
-            await self._read_context(variables, options, explain or bool(items)), question, self._connection
-        )
+        within = {"input": fields | {"conversation": {"key": conversation}}} if conversation else {}
+        try:
+            context = await self._read_context(variables | within, options, explain or bool(items))
+        except OperationError as error:
+            if "'conversation' is not defined" not in str(error):  # A server without this field has no fiction.
+                raise
+            context = await self._read_context(variables, options, explain or bool(items))
+        return AsyncContext.parse(context, question, self._connection)
 
     async def search(
         self,

@@ -38,6 +38,9 @@ COMMANDS: tuple[tuple[str, str, str], ...] = (
     (MEMORY, "receipts key", "receipts.print_key"),
     (MEMORY, "receipts verify", "receipts.verify_receipts"),
     (MEMORY, "insights update", "insights.update_insights"),
+    (MEMORY, "labels show", "labels.show_labels"),
+    (MEMORY, "labels preview", "labels.preview_labels"),
+    (MEMORY, "labels set", "labels.set_labels"),
     (MEMORY, "retention templates", "retention.list_templates"),
     (MEMORY, "retention preview", "retention.preview_rule"),
     (MEMORY, "retention add", "retention.add_rule"),
@@ -96,6 +99,7 @@ function is named with its module in this package, which is imported only if the
 GROUPS = {
     "receipts": "Check the signed receipts of erasures.",
     "insights": "Find the themes of the memories.",
+    "labels": "Say what is derived, always shown, and kept out of prompts.",
     "retention": "Say what the memory forgets by itself.",
     "keys": "Create, list, rotate and revoke API keys.",
     "accounts": "Manage the people who sign in with a password.",

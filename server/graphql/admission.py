@@ -34,7 +34,7 @@ from server.graphql.policy.deadline import Deadline
 from server.graphql.policy.document_limits import check_repeated_variables, check_variables
 from server.graphql.policy.permissions import check_scopes
 from server.graphql.subscriptions.operation_stream import Operation, StreamContext
-from server.graphql.types.directives import FOR_MODEL
+from server.graphql.types.directives import FOR_MODEL, FOR_PROMPT
 from server.graphql.types.scalars import parse_position
 
 CHARACTERS_PER_COST_UNIT = 10
@@ -158,7 +158,9 @@ class AdmissionControl(SchemaExtension):
                 return [GraphQLError(f"the extension `{SESSION_POSITION}` is invalid: {invalid_position.message}")]
         if isinstance(context.context, Context):
             context.context.awaits_own_events = (context.operation_extensions or {}).get("waitFor") == "own"
-            if any(each.name.value == FOR_MODEL for each in operation.directives or ()):
+            directives = [each.name.value for each in operation.directives or ()]
+            context.context.is_for_prompt = FOR_PROMPT in directives
+            if FOR_MODEL in directives:
                 context.context.principal = replace(context.context.principal, reads_for_model=True)
         is_read_only = operation.operation is Kind.QUERY
         if isinstance(context.context, Context) and context.context.needs_owner(is_read_only=is_read_only):

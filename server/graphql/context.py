@@ -26,6 +26,7 @@ from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.tenant.registry import TenantSummary
 from engine.tenant.tenant import Tenant
+from engine.withholding.prompt_view import withhold_labels
 from memql.compiler import Store
 from memql.errors import Reason, Refusal, unavailable
 from server.auth.api_keys import KeyStore
@@ -74,6 +75,7 @@ class Context:
         """When the reads of the operation are stopped; None if it has no deadline."""
         self.session_position = 0
         """The highest position that the client saw before this request, if it says so."""
+        self.is_for_prompt = False
         self.awaits_own_events = False
         """Whether the client wants `waitForMemories` to wait for nobody else's events."""
         self.lacks_recent_memories = False
@@ -305,7 +307,7 @@ class Context:
     def response_builder(self, view: ReadView) -> ResponseBuilder:
         """Return a builder for the response to this request, on that read view."""
         self.show_position(view.position)
-        return ResponseBuilder(view, self.limits, FIELD_LOADERS)
+        return ResponseBuilder(withhold_labels(view) if self.is_for_prompt else view, self.limits, FIELD_LOADERS)
 
     async def _get_tenant(self, *, for_write: bool = False) -> Tenant | Refusal:
         if self.is_misplaced:

@@ -45,7 +45,7 @@ from server.graphql.policy.cost_rates import CostRates, RateLimiter
 from server.graphql.policy.permissions import declare_scopes
 from server.graphql.queries.root import Query
 from server.graphql.subscriptions.root import Subscription
-from server.graphql.types.directives import for_model
+from server.graphql.types.directives import for_model, for_prompt
 from server.graphql.types.items import ITEMS, CustomItem
 from server.graphql.types.scalars import SCALARS
 
@@ -161,7 +161,9 @@ def _create_types() -> Schema:
     for root in (Query, Subscription):
         declare_scopes(root)
     types = [*ITEMS.values(), CustomItem]
-    schema = Schema(Query, Mutation, Subscription, [for_model], types, config=StrawberryConfig(scalar_map=SCALARS))
+    schema = Schema(
+        Query, Mutation, Subscription, [for_model, for_prompt], types, config=StrawberryConfig(scalar_map=SCALARS)
+    )
     schema.directives = ()  # Strawberry would wrap each resolver to look for them.
     declare_costs(schema._schema)
     return schema

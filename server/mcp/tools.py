@@ -63,7 +63,7 @@ _SEARCH = f"""
     }}
 """
 _PROFILE = f"profile {{ text entity {{ id kind name }} {_LINES} }}"
-_ENTITY_PROFILE = f"query ($id: ID, $key: String) {{ entity(id: $id, key: $key) {{ {_PROFILE} }} }}"
+_ENTITY_PROFILE = f"query ($id: ID, $key: String) @forPrompt {{ entity(id: $id, key: $key) {{ {_PROFILE} }} }}"
 _RECENT = f"""
     query ($where: ItemFilter, $first: Int!) @forModel {{
         items(where: $where, first: $first, orderBy: [{{field: VALID_FROM, direction: DESC}}]) {{
@@ -184,7 +184,8 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
         return not may_write and Scope.PROPOSE.name in scopes
 
     async def write(mutation: str, selection: str, input_: Mapping[str, Any]) -> dict[str, Any] | Refusal:
-        data = await execute(build_mutation(mutation, selection), input=input_)
+        directive = " @forPrompt" if mutation in ("correctItem", "forgetItem") else ""  # The others return no texts.
+        data = await execute(build_mutation(mutation, selection, directive), input=input_)
         return data if isinstance(data, Refusal) else parse_refusal(data["answer"]) or data["answer"]
 
     async def mutate(mutation: str, selection: str, input_: Mapping[str, Any]) -> dict[str, Any]:
@@ -233,7 +234,7 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
         """Return the few facts that say most about the user, or about another entity: who they are, their constraints,
         instructions and people. Call it at the start of a conversation."""
         if not of:
-            return to_profile_result((await request(f"{{ {_PROFILE} }}"))["profile"])
+            return to_profile_result((await request(f"query @forPrompt {{ {_PROFILE} }}"))["profile"])
         reference = parse_reference(of)
         entity = (await request(_ENTITY_PROFILE, id=reference.id, key=reference.key))["entity"]
         if entity is None:

@@ -107,6 +107,16 @@ export class Conversation {
   }
 
   /**
+   * Says whether this conversation is fiction, with its earlier messages. If that is `enabled`, nothing is derived from
+   * it, and only a context with its key as `conversation` quotes it. The server keeps this, also after `clear`.
+   */
+  async setFiction(enabled = true): Promise<void> {
+    const input = { stream: { key: this.key }, events: [], fiction: checkBoolean(enabled, "`enabled`") };
+    const receipt = await this.connection.execute<ReceiptJson>(operations.recordEvents, { input });
+    this.connection.noteEvents(receipt.position);
+  }
+
+  /**
    * Returns all events, or as many as `last` from the end, the oldest first. A conversation that does not exist has
    * none.
    */

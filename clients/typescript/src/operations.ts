@@ -29,9 +29,9 @@ function query(name: string, variables: string, fields: string, directive = ""):
   };
 }
 
-function mutation(field: string, selection: string): Operation {
+function mutation(field: string, selection: string, directive = ""): Operation {
   const name = field.replace(/^./, (letter) => letter.toUpperCase());
-  const text = `mutation ${name}($input: ${name}Input!) { result: ${field}(input: $input) { ${selection} } }`;
+  const text = `mutation ${name}($input: ${name}Input!)${directive} { result: ${field}(input: $input) { ${selection} } }`;
   return {
     name,
     text,
@@ -201,6 +201,7 @@ export const operations = {
   forgetWithRepeats: mutation(
     "forgetItem",
     `... on ForgetItemPayload { item { restatements { ${TEXT} } echoes { ${TEXT} } } }`,
+    " @forPrompt",
   ),
   setTimeZone: {
     name: "SetTimeZone",

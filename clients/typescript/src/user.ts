@@ -56,6 +56,8 @@ export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", 
 export type Question = string | readonly (string | object)[];
 
 export interface ContextOptions {
+  /** The key of the present conversation. One that is fiction is quoted only in its own contexts. */
+  readonly conversation?: string | undefined;
   /** Maximum length of the text. Default: 1,000. */
   readonly maxTokens?: number | undefined;
   /** Conditions that must all hold, such as `{ "metadata.project": "kiln" }`. */
@@ -259,7 +261,15 @@ export class User extends Queries {
     question = readQuestion(question, this.connection);
     const { maxTokens = 1000, where, profile = true, weights, arbitrate } = options;
     const input = { text: question, where: where && toFilter(where), weights, arbitrate };
-    const result = await this.readContext(question, { input, maxTokens, profile }, options);
+    const read = (conversation?: { key: string }) =>
+      this.readContext(input.text, { input: { ...input, conversation }, maxTokens, profile }, options);
+    const key = options.conversation;
+    const result = await read(key ? { key } : undefined).catch((error: unknown) => {
+      // A server without this field has no fiction.
+      if (error instanceof OperationError && error.message.includes("'conversation' is not defined"))
+        return read();
+      throw error;
+    });
     return parseContext(result, (text, answerOptions = {}) => {
       this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
       return recordAnswer(

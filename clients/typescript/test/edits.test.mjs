@@ -111,6 +111,15 @@ test("messages and conversations are kept out of memory", async () => {
   await assert.rejects(ada.add(say("Hi", { consolidate: "false" })), /messages\[0\].consolidate/);
 });
 
+test("fiction is recalled only within itself", async () => {
+  const ada = createUser("fiction");
+  await ada.add("I live in Silverwood.", { conversation: "quest" });
+  await ada.conversation("quest").setFiction();
+  assert.deepEqual(await ada.facts(), []);
+  assert.doesNotMatch((await ada.context("Where do I live?")).text, /Silverwood/);
+  assert.match((await ada.context("Where do I live?", { conversation: "quest" })).text, /Silverwood/);
+});
+
 test("what is not read gets a warning, and stops a deletion", async (context) => {
   const [ada, warn] = [createUser("unread"), context.mock.method(console, "warn", () => {})];
   const { ids } = await ada.add(say([{ type: "pdf_url", pdf_url: "a" }], { expires: 1 }));

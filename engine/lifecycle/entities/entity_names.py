@@ -44,7 +44,7 @@ def find_new_names(context: StepContext, batch: Batch) -> None:
     """Find the names in the events that have or get a memory: with the parser if there is one, otherwise by their
     capitals."""
     events = batch.events_with_memories
-    batch.mentions = {it.id: _find_mentions(it, batch.parses.get(it.id), batch.annotations.get(it.id)) for it in events}
+    batch.mentions = {it.id: _find_mentions(it, batch.parses.get(it.id), batch.read_annotation(it)) for it in events}
 
 
 def read_plain_text(event: ItemState) -> str:

@@ -5,15 +5,20 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import filterfalse, islice
 
+import numpy as np
+
+from engine.journal.provenance import read_endings
 from engine.lifecycle.batch import WORKER, Batch, EventPlan, RecordedFact, StepContext
 from engine.lifecycle.facts.fact_background import read_background
 from engine.lifecycle.facts.meant_facts import is_meant, is_pinned_fact
+from engine.lifecycle.keeping.ignored import IGNORED_STATE, blank_ignored, find_ignored
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.stream_events import read_backwards
 from engine.llm.findings import ModelExtraction
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
+from engine.model.commands import IGNORED_REASON
 from engine.model.documents import (
     is_section,
 )
@@ -82,7 +87,7 @@ def find_facts(context: StepContext, batch: Batch) -> None:
 
 
 def _is_meant(fact: ExtractedFact, event: ItemState, batch: Batch) -> bool:
-    return is_meant(event, batch.annotations.get(event.id), (fact.start, fact.end), [fact.subject], fact.predicate)
+    return is_meant(event, batch.read_annotation(event), (fact.start, fact.end), [fact.subject], fact.predicate)
 
 
 def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> Iterator[_Segment]:
@@ -98,9 +103,11 @@ def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> It
         is_spoken = find_speaker(plan.event) and read_role(plan.event.properties.get("role")) in ("user", "assistant")
         if is_spoken or (is_section(plan.event) and not isinstance(extractor, ModelFactExtractor)):
             streams[plan.event.stream][1].append(plan)
-    for events, plans in streams.values():
+    for events, plans in (each for stream, each in streams.items() if stream not in batch.fiction):
         if isinstance(extractor, ModelFactExtractor):
-            yield from _split_by_owner(view, events, plans, extractor)
+            ignored = find_ignored(view, events, batch.annotations)
+            sent = [blank_ignored(it, ignored[it.id]) if it.id in ignored else it for it in events]
+            yield from _split_by_owner(view, sent, plans, extractor)
         elif plans:
             yield _Segment(events, plans, extractor)
 
@@ -135,13 +142,20 @@ def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:
 
 
 def _find_recorded_facts(view: ReadView, events: Sequence[ItemState]) -> dict[str, list[RecordedFact]]:
-    """Return what all versions of the facts say that were derived from these events, also of retired ones."""
+    """Return what all versions of the facts say that were derived from these events, also of retired ones.
+    Those that were withdrawn because of the settings are left out, so that they can return."""
     ids = {event.root: event.id for event in events}
     steps = view.expand(list(ids), "in", ["DERIVED_FROM"], include_retired_sources=True)
     if not len(steps.ends):
         return {}
     columns = view.scope.columns
     is_fact = columns.column("kind")[steps.ends] == columns.codes.get("Fact", -1)
+    if columns.state.get(IGNORED_STATE):
+        facts = view.last_known_items(np.unique(steps.ends[is_fact]))
+        endings = read_endings(view.index.db, facts) if facts else {}
+        is_fact &= ~np.isin(
+            steps.ends, [it.root for it in facts if it.retired and endings[it.dense].reason == IGNORED_REASON]
+        )
     fact_indexes, versions = columns.versions(steps.ends[is_fact], view.position)
     event_roots = steps.origins[is_fact][fact_indexes].tolist()
     recorded: dict[str, dict[RecordedFact, None]] = defaultdict(dict)

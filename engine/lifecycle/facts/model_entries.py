@@ -92,7 +92,8 @@ class _Planner:
         events, commands = {event.id: event for event in self._batch.events}, []
         for entries in self._batch.findings.entries:
             memory = find_read_memory(view, events[entries.event])
-            if memory is None or memory.domain == ORGANIZATION:
+            # Entries for a part of a message would still stand for all of it when nothing is ignored any more.
+            if memory is None or memory.domain == ORGANIZATION or entries.event in self._batch.ignored:
                 continue
             with self._reader.use(view, GroupKey(memory.owner, memory.domain)):  # type: ignore[arg-type]
                 turns = self._reader.read(np.array([memory.dense]))

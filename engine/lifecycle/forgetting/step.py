@@ -50,7 +50,7 @@ def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTu
             pleas = {each.id: each for each in _find_recent_pleas(view, events)}
             answered = list(_find_answered(view, events))
         pleas |= {event.id: event for event in (*answered, *events) if _has_plea(context, batch, event, model)}
-        for plea in pleas.values():
+        for plea in (each for each in pleas.values() if each.stream not in batch.fiction):
             planner = PleaPlanner(plea, events, model)
             yield from _carry_out(context, plea, planner.plan, ("vectors", "texts"))
             yield from _carry_out(context, plea, planner.plan_guesses)

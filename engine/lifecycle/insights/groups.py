@@ -14,6 +14,7 @@ from engine.model.local_time import utc_offset
 from engine.model.references import DOMAINS, Domain
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Scope
+from engine.read.fiction import tell_fiction
 from engine.read.read_view import ReadView
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
@@ -104,12 +105,12 @@ def find_repeating_items(scope: Scope) -> Mask:
 
 def group_versions(view: ReadView, key: GroupKey, kind: str, *, includes_ended: bool = False) -> Numbers:
     """Return the visible versions of that kind in a group; with `includes_ended` also those that are no longer
-    valid. Those that end with their events are left out: an insight would quote them afterwards."""
+    valid. Those that end with their events are left out: an insight would quote them afterwards. So is fiction."""
     scope, columns = view.scope.for_owner(key.owner), view.scope.columns
     versions = scope.list_versions(scope.of_kinds(scope.current_mask if includes_ended else scope.visible_mask, kind))
     is_in_group = columns.column("owner")[versions] == columns.codes.get(key.owner, -1)
     is_in_group &= columns.column("domain")[versions] == DOMAINS.index(key.domain)
-    return remove_temporary(view, versions[is_in_group])
+    return remove_temporary(view, versions[is_in_group & ~tell_fiction(view, versions)])
 
 
 def remove_temporary(view: ReadView, versions: Numbers) -> Numbers:

@@ -30,9 +30,7 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
     """Propose a task for each commitment. It is written before the memory of its event, so that none is lost, and has a
     key, so that none is proposed twice."""
     for pending in batch.pending:
-        for command in _plan_proposals(
-            pending.event, batch.annotations.get(pending.event.id), context.tenant.clock.now()
-        ):
+        for command in _plan_proposals(pending.event, batch.read_annotation(pending.event), context.tenant.clock.now()):
             result = context.tenant.write_sync(command, WORKER)
             if not isinstance(result, Refusal) or result.problems[0].code in _REPEATED_CODES:
                 continue

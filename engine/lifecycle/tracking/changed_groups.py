@@ -10,7 +10,7 @@ from engine.lifecycle.tracking.progress import POSITION_STATE
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired
 from engine.model.record_format import Record
-from engine.model.references import DOMAINS
+from engine.model.references import DOMAINS, Domain
 from engine.projections.columns.visibility import Columns
 from engine.text.gazetteer import ORGANIZATION
 from memql.catalog.catalog import READING_KIND
@@ -69,11 +69,18 @@ class ChangedGroups:
         streams, owners, domains, kinds = map(self._columns.column, ("stream", "owner", "domain", "kind"))
         reading = self._columns.codes.get(READING_KIND, -1)
         groups = {(int(owners[it]), DOMAINS[domains[it]]) for it in items if streams[it] or kinds[it] == reading}
+        self._add_groups({each for each in groups if each[1] != ORGANIZATION}, position)
+
+    def add_streams(self, roots: Iterable[int], position: int) -> None:
+        """Add the groups of these streams, also in the organization's domain."""
+        owners, domains = map(self._columns.column, ("owner", "domain"))
+        self._add_groups({(int(owners[root]), DOMAINS[domains[root]]) for root in roots}, position)
+
+    def _add_groups(self, groups: Set[tuple[int, Domain]], position: int) -> None:
         with self._lock:
             for owner, domain in sorted(groups):
-                if domain != ORGANIZATION:
-                    key = GroupKey(self._columns.names[owner], domain)
-                    self._positions[key] = self._positions.get(key, (position,))[0], position
+                key = GroupKey(self._columns.names[owner], domain)
+                self._positions[key] = self._positions.get(key, (position,))[0], position
 
     def find_next(self, busy_owners: Set[str]) -> tuple[GroupKey, int] | None:
         """Return a group of none of these owners, with the position of its last change."""

@@ -26,6 +26,7 @@ from engine.model.tracked_items import quotes_event
 from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
 from engine.read.edited_messages import sort_memories
+from engine.read.fiction import tell_fiction
 from engine.read.read_view import ReadView
 from engine.read.time_zones import read_time_zone
 from engine.read.tracked_items import list_own_versions
@@ -61,6 +62,7 @@ class TurnReader:
     def use(self, view: ReadView, key: GroupKey) -> Iterator[None]:
         """Read the memories of a group through this view, during the block."""
         self._view, self._messages, self._memories = view, MessageReader(view), list_lasting_memories(view, key)
+        self._memories = self._memories[~tell_fiction(view, self._memories)]
         self._zone = read_time_zone(view, key.owner)
         self._conversations: dict[int, Numbers] = {}
         """For each stream that was read, its versions in order."""

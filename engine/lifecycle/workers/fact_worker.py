@@ -11,6 +11,7 @@ from dataclasses import replace
 from engine.lifecycle.backfill import plan_missing_facts, write_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.doubts.arbitration import Arbitration
+from engine.lifecycle.keeping.ignored import find_ignored
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.llm.model_extractor import ModelFactExtractor
@@ -78,8 +79,8 @@ class FactWorker(RetryingWorker):
             if not streams:
                 return False
             stream = self._last_stream = min(streams, key=lambda root: (root <= self._last_stream, root))
-            end = int(consolidated[stream])
-            batch, last = self._read_batch(view, stream, int(facts_read[stream]), end)
+            after, end = int(facts_read[stream]), int(consolidated[stream])
+            batch, last = self._read_batch(view, stream, after, end)
             last_known_items = view.last_known_items([stream])
         try:
             plan_missing_facts(context, batch)
@@ -87,7 +88,12 @@ class FactWorker(RetryingWorker):
             if error.refusal.problems[0].code in _LATE_CODES:
                 self._read_with_fallback()
             raise
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            if find_ignored(view, batch.events_with_memories, batch.annotations) != batch.ignored:
+                return True  # The settings have changed while the model answered.
         write_facts(context, batch, event_count=0)
+        if facts_read[stream] < after:  # Earlier events are to be read again.
+            return True
         progress = StateInput(id=last_known_items[0].id, set={"facts_read": last})
         unwrap(context.tenant.write_sync(FoldState(items=(progress,)), WORKER))
         if last == end:

@@ -15,10 +15,11 @@ from engine.lifecycle.backlog import AwaitedEvents
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
+from engine.lifecycle.revision import find_changed_streams, find_outdated_streams, revise_group
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.tracking.changed_groups import ChangedGroups, find_changed_memories
-from engine.lifecycle.tracking.steps import track_group
 from engine.lifecycle.tracking.turn_reader import TurnReader
+from engine.model.catalog_commands import ConfigureTenant
 from engine.model.commands import AcceptProposal, Curate, RecordEvents, Undo
 from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
@@ -41,12 +42,14 @@ _LONG_BACKLOG = 128
 
 
 class _OpenBatch(NamedTuple):
-    """The events of a batch, or none for the `repaired` group, whose memories have changed up to `position`."""
+    """The events of a batch, or none for the `repaired` group, whose memories have changed up to `position`.
+    It is taken out of its `queue` at the end."""
 
     events: Sequence[ItemState]
     work: InTurns[None]
     repaired: GroupKey | None = None
     position: int = 0
+    queue: ChangedGroups | None = None
 
 
 def has_events(record: Record) -> bool:
@@ -57,8 +60,8 @@ def has_events(record: Record) -> bool:
 
 
 def needs_consolidation(record: Record) -> bool:
-    """Return whether a record has such events, or changes a memory from which items may be tracked."""
-    return has_events(record) or bool(find_changed_memories(record))
+    """Return whether a record has such events, or changes a memory or stream from which items may be derived."""
+    return has_events(record) or bool(find_changed_memories(record) or find_changed_streams(record))
 
 
 class ConsolidationWorker(Worker):
@@ -93,6 +96,10 @@ class ConsolidationWorker(Worker):
         self._current_events: Sequence[ItemState] = ()
         self._reader = TurnReader(tenant.embedder, tenant.reader)
         self._changes = ChangedGroups(tenant.columns)
+        self._outdated = ChangedGroups(tenant.columns)
+        """The groups to which changed settings are yet to be applied. They may be all, so no read waits for them."""
+        self._settings_position = self._listed_position = 0
+        """The last position at which the settings may have changed, and the one for which those groups are listed."""
         self._erasure_count = tenant.columns.erasure_count
 
     # Called by the tenant
@@ -103,8 +110,13 @@ class ConsolidationWorker(Worker):
             self._last_position = records[-1].position
             if any(record.erases_content for record in records):
                 self.wake()
+            if any(record.command == ConfigureTenant.__name__ for record in records):
+                self._settings_position = self._last_position
+                self.wake()
             if with_events := [record.position for record in records if needs_consolidation(record)]:
                 self._changes.add(records)
+                for record in records:
+                    self._changes.add_streams(find_changed_streams(record), record.position)
                 self._last_event_position = with_events[-1]
                 self.wake()
 
@@ -118,6 +130,8 @@ class ConsolidationWorker(Worker):
     def find_interrupted_work(self) -> None:
         """Note the groups whose memories changed just before the tenant was last closed, or in another process."""
         self._changes.add_interrupted()
+        with self._condition:
+            self._settings_position = self._last_position
 
     def find_memory_position(self, position: int, awaited: AwaitedEvents | None = None) -> int | None:
         """Return the position at which the memories of the awaited events, or else of all, up to `position` are
@@ -151,6 +165,9 @@ class ConsolidationWorker(Worker):
         with self._condition:
             problem = self._problem if self._is_blocked else ""
             position = self._changes.limit_position(self._skip_other_records(self._processed_position), None)
+            position = self._outdated.limit_position(position, None)
+            if self._listed_position < self._settings_position:
+                position = min(position, self._settings_position - 1)
             return WorkerStatus(self.name, WorkerPhase.FOLLOWING, position, self._last_position, problem)
 
     def _skip_other_records(self, processed_position: int) -> int:
@@ -224,7 +241,12 @@ class ConsolidationWorker(Worker):
         if self._erasure_count != columns.erasure_count:
             self._erasure_count = columns.erasure_count
             self._reader.clear()
-        self._start_repair()
+        if self._listed_position < (position := self._settings_position):
+            self._outdated.add_streams(find_outdated_streams(self._context.tenant), position)
+            self._listed_position = position
+        self._start_repair(self._changes)
+        if all(batch.queue is not self._outdated for batch in self._open_batches):
+            self._start_repair(self._outdated)
         self._start_batch(None)
         if (owner := self._find_preferred_owner()) is not None:
             self._start_batch({owner})
@@ -232,18 +254,18 @@ class ConsolidationWorker(Worker):
             self._continue_batch(self._open_batches.popleft())
         if not len(state.backlog.events):
             self._max_events = self._limits.consolidation_events
-        return len(state.backlog.events) > 0 or bool(self._changes)
+        return len(state.backlog.events) > 0 or bool(self._changes or self._outdated)
 
     @property
     def _busy_owners(self) -> set[str]:
         repaired = {batch.repaired.owner for batch in self._open_batches if batch.repaired}
         return {event.owner for batch in self._open_batches for event in batch.events} | repaired
 
-    def _start_repair(self) -> None:
-        """Begin to update the tracked items of a group in which memories have changed."""
-        if len(self._open_batches) < _MAX_OPEN_BATCHES and (change := self._changes.find_next(self._busy_owners)):
+    def _start_repair(self, queue: ChangedGroups) -> None:
+        """Begin to update what was derived in the next group of a queue."""
+        if len(self._open_batches) < _MAX_OPEN_BATCHES and (change := queue.find_next(self._busy_owners)):
             key, position = change
-            self._continue_batch(_OpenBatch((), track_group(self._context, self._reader, key), key, position))
+            self._continue_batch(_OpenBatch((), revise_group(self._context, self._reader, key), key, position, queue))
 
     def _find_preferred_owner(self) -> str | None:
         state, columns = self._context.state, self._context.tenant.columns
@@ -275,8 +297,8 @@ class ConsolidationWorker(Worker):
             next(batch.work)
             self._open_batches.append(batch)
         except StopIteration:
-            if batch.repaired:
-                self._changes.remove(batch.repaired, batch.position)
+            if batch.repaired and batch.queue is not None:
+                batch.queue.remove(batch.repaired, batch.position)
             self._publish_progress(has_finished_batch=True)
         self._current_events = ()
 

@@ -69,6 +69,10 @@ class Classifier:
         """Return the vector to which those of the sentences with a label are nearest."""
         return self._weights.vectors[:, COLUMNS[label]]
 
+    def has_word(self, word: str) -> bool:
+        """Return whether a word in lower case has weights."""
+        return word in self._rows
+
     def weigh_word(self, word: str, label: Label) -> float:
         """Return how much a word in lower case speaks for a label, from -1 to 1."""
         row, column = self._rows.get(word), self._weights.words[:, COLUMNS[label]]

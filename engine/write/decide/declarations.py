@@ -215,6 +215,8 @@ def configure_tenant(view: DecisionView, command: ConfigureTenant, principal: Pr
     new = replace(
         choose_labels(old, command), activation_half_life_days=half_life, default_ttl_days=ttl, ttl_since=ttl_since
     )
+    if (new.ignored_labels, new.pinned_labels) != (old.ignored_labels, old.pinned_labels):
+        new = replace(new, labels_since=view.recorded_at)
     return Decision(() if new == old else (TenantConfigured(**asdict(new)),))
 
 

@@ -18,6 +18,7 @@ from engine.model.catalog_commands import (
 from engine.model.commands import (
     CONSOLIDATION_ID,
     REREAD_STATEMENT,
+    SETTINGS_STATEMENT,
     UNDO_CHANGE_STATEMENT,
     AcceptGrant,
     AcceptProposal,
@@ -95,7 +96,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
             decision = decide_step(view, command, principal)
         is_undoing = isinstance(command, Curate) and command.statement == UNDO_CHANGE_STATEMENT
         # Consolidation revises its insights all the time, which says nothing about what people concluded from them.
-        is_rereading = isinstance(command, Curate) and command.statement == REREAD_STATEMENT
+        is_rereading = isinstance(command, Curate) and command.statement in (REREAD_STATEMENT, SETTINGS_STATEMENT)
         if (sources or request.removals) and (principal.id != CONSOLIDATION_ID or is_rereading):
             removed, memories, kept = remove_statements(view, decision.events, request.removals, principal)
             events = (*decision.events, *removed)
@@ -117,7 +118,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         id_, refusal = violation
         is_step = isinstance(command, Curate) and id_ in decision.ids
         return statements.with_step_number(refusal, decision.ids.index(id_)) if is_step else refusal
-    return decision
+    return streams.index_fiction(decision)
 
 
 def find_skipped_events(view: DecisionView, request: CommandRequest) -> tuple[SkippedEvent, ...]:

@@ -22,6 +22,7 @@ from engine.write.decide.message_versions import find_earlier_version, is_withdr
 from engine.write.decide.resent_messages import ResentMessages
 from engine.write.decide.transcript_only import inherits_transcript_only
 from engine.write.decide.validation import MAX_PROBLEMS, Validator
+from memql.catalog.catalog import FICTION, FICTION_STATE
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
 from memql.text.cleaning import clean_json, clean_message, clean_text
 from memql.types.values import FOREVER, Value
@@ -67,6 +68,7 @@ class TargetStream:
     metadata: Mapping[str, Value] = field(default_factory=dict)
     """What its new events inherit."""
     consolidate: bool = True
+    fiction: bool = False
 
 
 def record_events(view: DecisionView, command: RecordEvents, principal: Principal) -> Decision:
@@ -74,13 +76,13 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
     already exist in the stream is not repeated; its existing id is returned. One with the `message_id` of an earlier
     event replaces that."""
     validator = Validator(view.catalog, view.limits)
-    if not command.events and command.consolidate_stream is None:
+    if not command.events and command.consolidate_stream is None and command.fiction is None:
         raise RefusedError(invalid("EMPTY", "there are no events here", "events", "send at least one"))
     validator.check_limit("events_per_command", len(command.events), "events")
     target = find_stream(view, command.stream, command.domain, principal, validator)
     refusals = {-1: refusal} if (refusal := validator.refusal()) else {}
-    is_switched = command.consolidate_stream not in (None, target.consolidate)
-    stream_version = _switch_consolidation(view, target, principal) if is_switched else target.creation
+    switches = _find_switches(view, target, command)
+    stream_version = _switch_stream(view, target, switches, principal) if switches else target.creation
     batch = _EventBatch(view, target, principal, [stream_version] if stream_version else [])
     resent = ResentMessages(view, target.creation or view.item_by_root(target.root), () if refusals else command.events)
     for index, entry in enumerate(command.events):
@@ -98,19 +100,39 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
         SkippedEvent(index, command.events[index].external_key, refusal.problems) for index, refusal in refusals.items()
     )
     replacements = replace_versions(view, batch.new_events, [*batch.edits.values()], principal) if batch.edits else []
-    events = (*batch.new_events, *replacements) if batch.ids or is_switched else ()
+    events = (*batch.new_events, *replacements) if batch.ids or switches else ()
     if command.consolidate_stream and view.state_values(OFF_RECORD_STATE).get(target.root):
         events = (*events, StateFolded({OFF_RECORD_STATE: ((target.root, 0.0),)}, {}))
     return Decision(events, tuple(batch.ids), skipped_events)
 
 
-def _switch_consolidation(view: DecisionView, target: TargetStream, principal: Principal) -> ItemRecorded:
-    """Invert `consolidate` of the target, and return the version of its stream that records this."""
-    if view.catalog.is_redeclared("Stream", "consolidate"):
-        message = "the tenant has declared `consolidate` of streams with another type"
-        raise RefusedError(invalid("INVALID_TYPE", message, "consolidate_stream", "set `consolidate` of each event"))
-    target.consolidate = not target.consolidate
-    change: dict[str, Value] = {"consolidate": target.consolidate}
+def _find_switches(view: DecisionView, target: TargetStream, command: RecordEvents) -> dict[str, Value]:
+    """Return the properties of the stream that the command changes."""
+    change: dict[str, Value] = {}
+    for name, place in (("consolidate", "consolidate_stream"), (FICTION, FICTION)):
+        if (value := getattr(command, place)) not in (None, getattr(target, name)):
+            if view.catalog.is_redeclared("Stream", name):
+                message = f"the tenant has declared `{name}` of streams with another type"
+                raise RefusedError(invalid("INVALID_TYPE", message, place, "set `consolidate` of each event"))
+            change[name] = value
+    return change
+
+
+def index_fiction(decision: Decision) -> Decision:
+    """Add a state value for each stream that becomes fiction, so that reads find these without loading any other."""
+    marks = tuple(
+        (event.root, 1.0)
+        for event in decision.events
+        if type(event) is ItemRecorded and event.kind == "Stream" and event.properties.get(FICTION) is True
+    )
+    return replace(decision, events=(*decision.events, StateFolded({FICTION_STATE: marks}, {}))) if marks else decision
+
+
+def _switch_stream(
+    view: DecisionView, target: TargetStream, change: dict[str, Value], principal: Principal
+) -> ItemRecorded:
+    """Change properties of the target, and return the version of its stream that records this."""
+    target.consolidate = bool(change.get("consolidate", target.consolidate))
     if target.creation:
         return replace(target.creation, properties={**target.creation.properties, **change})
     (version,) = revise_item(view, ReviseItem(id=view.item_by_root(target.root).id, set=change), principal).events
@@ -223,23 +245,25 @@ def find_stream(
 ) -> TargetStream:
     """Return the stream to record into. A key that names none creates it."""
     stream = resolve_reference(view, reference, principal, ReferenceContext("stream", ("Stream",)))
-    # The mark outlasts a forgotten stream: frameworks shorten a session by clearing it and adding its messages again.
+    # The marks outlast a forgotten stream: frameworks shorten a session by clearing it and adding its messages again.
     consolidate = stream is None or stream.properties.get("consolidate") is not False
+    fiction = stream is not None and stream.properties.get(FICTION) is True
     if stream and reference.key is not None and (stream.retired or stream.valid_to <= view.recorded_at):
         stream = None  # Its key is free for a new stream.
     if stream is not None:
         if stream.retired:
             raise RefusedError(conflict("RETIRED", "this stream was retired", "stream", "record into another one"))
         metadata = inherit_metadata(stream.properties.get("metadata"), view.limits.inherited_metadata_bytes)
-        return TargetStream(stream.root, stream.owner, stream.domain, None, metadata, consolidate)
+        return TargetStream(stream.root, stream.owner, stream.domain, None, metadata, consolidate, fiction)
     if reference.key is None:
         raise RefusedError(not_found("stream", reference.text, "stream"))
     validator.check_key(reference.key, "stream.key")
     owner, domain = find_owner(reference.owner, principal, "stream.owner"), reference.domain or default_domain
     properties: dict[str, Value] = {"external_key": reference.key, "name": reference.key[: view.limits.name_characters]}
     properties |= {} if consolidate else {"consolidate": False}
+    properties |= {FICTION: True} if fiction else {}
     creation = _create_stream(view, owner, domain, properties, "stream", principal)
-    return TargetStream(creation.root, owner, domain, creation, consolidate=consolidate)
+    return TargetStream(creation.root, owner, domain, creation, consolidate=consolidate, fiction=fiction)
 
 
 def _check_event(view: DecisionView, validator: Validator, entry: EventInput) -> dict[str, Value]:

@@ -8,6 +8,7 @@ from engine.model.state import ItemState
 from engine.profiles import profile as profiles
 from engine.profiles.sections import Section
 from engine.read.lineage import find_source_spans
+from engine.withholding.prompt_view import withhold_labels
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
 from server.graphql.types.items import Entity, Fact, Memory
@@ -19,10 +20,13 @@ from server.graphql.types.scalars import Timestamp
 def load_profiles(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     """Load the profile of each entity of a level."""
     profile_of: dict[int, Profile] = {}
+    shown = withhold_labels(builder.view)  # The text is for prompts, and the sections are for people.
     for entity in parents:
         if entity.dense not in profile_of:
             profile = profiles.read_profile(builder.view, [entity])
             profile_of[entity.dense] = build_profile(builder, profile, field.inner)
+            if shown is not builder.view:
+                profile_of[entity.dense].text = format_profile(profiles.read_profile(shown, [entity]))
     return lambda state: profile_of.get(state.dense)
 
 

@@ -73,7 +73,7 @@ async def _ask(info: ResolverInfo, input_: AskInput) -> AskPayload | Refusal:
         return model
     if not input_.question.strip():
         return invalid("EMPTY", "there is no question here", "question", "write one")
-    search = SearchInput(text=input_.question, where=input_.where, weights=input_.weights)
+    search = SearchInput(text=input_.question, where=input_.where, weights=input_.weights, conversation=input_.stream)
     options = ContextOptions(input_.max_tokens, input_.profile, recent_turns=input_.recent_turns or ())
     try:
         prompt = await create_prompt_context(context, search, options, ())

@@ -140,7 +140,7 @@ async def _read_written(
     if not selections:
         return [] if get_origin(payload_field.type) is list else None
     fields = nested_fields(selections, payload_field.name)
-    if not fields and (states := receipt.written_items()):
+    if not (fields or info.context.is_for_prompt) and (states := receipt.written_items()):
         items = [find_item_type(state)(state=state, loaded_fields={}) for state in states]
         return items if get_origin(payload_field.type) is list else items[0]
     return await info.context.read(

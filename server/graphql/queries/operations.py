@@ -9,6 +9,7 @@ import strawberry
 from strawberry.scalars import JSON
 
 from engine.backup.backup_log import read_backup_log
+from engine.lifecycle.revision import find_outdated_streams
 from engine.lifecycle.state import count_pending_events
 from engine.lifecycle.workers.worker import ConsolidationWorker
 from engine.llm.model_extractor import ModelFactExtractor
@@ -135,6 +136,9 @@ TENANTS = strawberry.field(
 @strawberry.type(description="The progress of consolidation, which makes memories from events in the background.")
 class Consolidation:
     pending_events: int = field("Number of events that you may see and that have not been consolidated yet.")
+    pending_streams: int = field(
+        "Number of streams that you may see and to which a change of labels or of `fiction` is yet to be applied."
+    )
     problem: str | None = field(
         "What consolidation waits for, such as an embedding model that does not respond; null if it runs."
     )
@@ -151,7 +155,8 @@ async def read_consolidation(context: Context) -> Consolidation | None:
             return (None,)
         with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
             pending_count = count_pending_events(view.scope)
-        return (Consolidation(pending_events=pending_count, problem=status.problem or None),)
+            streams = len(view.last_known_items(it for it in find_outdated_streams(tenant) if it < view.scope.count))
+        return (Consolidation(pending_events=pending_count, pending_streams=streams, problem=status.problem or None),)
 
     result = await context.run_on_tenant(work)
     if isinstance(result, Refusal):

@@ -11,6 +11,7 @@ from engine.read.time_zones import find_own_zone, format_due, read_time_zone
 from engine.read.tracked_items import list_own_versions, read_sentence_links
 from engine.refusals import unwrap
 from engine.text.time_expressions import DAY
+from engine.withholding.prompt_view import withhold_labels
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import FOREVER, micros
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -61,7 +62,7 @@ async def read_agenda(
     at_least: AtLeast = None, wait_for_memories: WaitForMemories = False,
 ) -> Agenda:  # fmt: skip
     def read(builder: ResponseBuilder) -> Agenda:
-        view = builder.view
+        view = withhold_labels(builder.view)
         unwrap(parse_paging(first, None, None, None).validate(builder.limits.page, view.limits.read_rows, 0))
         own = view.items(list_own_versions(view.scope, view.scope.principal.id, "Task").tolist())
         tasks = sorted(

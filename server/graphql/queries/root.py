@@ -53,6 +53,7 @@ from server.graphql.queries.operations import (
 from server.graphql.queries.own_day import Agenda, read_agenda, read_own_time_zone
 from server.graphql.queries.previews import retention
 from server.graphql.queries.previews.erasure import DEFAULT_EFFECTS, ErasurePreview, read_preview
+from server.graphql.queries.previews.labels import LABEL_PREVIEW, LabelPreview
 from server.graphql.queries.previews.undo import UndoPreview, read_undo_preview
 from server.graphql.queries.previews.writes import WritePreview, read_write_preview
 from server.graphql.queries.profile import resolve_own_profile
@@ -455,6 +456,7 @@ class Query:
     analytics: Analytics = ANALYTICS
     retention_templates: list[retention.RetentionTemplate] = retention.RETENTION_TEMPLATES
     retention_preview: retention.RetentionPreview = retention.RETENTION_PREVIEW
+    label_preview: LabelPreview = LABEL_PREVIEW
     me: principals.Me = principals.ME
     keys: list[principals.ApiKey] = principals.KEYS
     accounts: list[Account] = ACCOUNTS

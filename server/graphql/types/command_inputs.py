@@ -75,6 +75,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "Default: true, except for an edit of such an event, and for an assistant's reply to such a message of a person.",
     "consolidate_stream": "If false, these and all later events of the stream are only part of the transcript, "
     "whatever their `consolidate`; true ends that. With it, `events` may be empty. Default: the stream stays as it is.",
+    "fiction": "If true, the stream is fiction, with its earlier events: nothing is derived from it, and only its own "
+    "contexts quote it; false ends that. With it, `events` may be empty. Default: the stream stays as it is.",
     "content": "What was said or done. It may be empty if there is a `payload`; nothing is derived from it then.",
     "depends_on": "The tasks and goals that have to be finished first.",
     "description": "A longer description.",

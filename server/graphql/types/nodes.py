@@ -331,6 +331,9 @@ class Stream(Item):
     consolidate: bool = property_field(
         "False if its new events are only part of the transcript.", lambda value: value is not False
     )
+    fiction: bool = property_field(
+        "True if nothing is derived from it, and only its own contexts quote it.", lambda value: value is True
+    )
     event_count: int = strawberry.field(resolver=resolve_loaded, description="Number of its events.")
     first_event_at: Timestamp | None = strawberry.field(
         resolver=resolve_loaded, description="When its first event happened; null if it has none."

@@ -35,6 +35,8 @@ async def add_messages(call: Call, request: types.NewMessages) -> types.AddedMes
     conversation = call.user(request.user, "user", request.name, request.time_zone).conversation(request.conversation)
     if request.consolidate_conversation is not None:
         await conversation.set_consolidation(request.consolidate_conversation)
+    if request.fiction is not None:
+        await conversation.set_fiction(request.fiction)
     added = await conversation.add(
         request.messages, metadata=request.metadata, expires=request.expires, consolidate=request.consolidate
     )
@@ -50,7 +52,11 @@ async def get_context(call: Call, request: types.ContextRequest) -> types.Contex
     call.set_waiting(request.wait_for_memories)
     connection = call.connect(request.user, "user", request.time_zone)
     variables = without_none(
-        input=without_none(text=request.question, where=request.where and to_filter(request.where)),
+        input=without_none(
+            text=request.question,
+            where=request.where and to_filter(request.where),
+            conversation=request.conversation and {"key": request.conversation},
+        ),
         maxTokens=request.max_tokens,
         profile=request.profile,
         now=request.now,

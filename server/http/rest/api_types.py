@@ -3,7 +3,7 @@
 from datetime import datetime
 from typing import Literal
 
-from pydantic import AwareDatetime, Field
+from pydantic import AwareDatetime, Field, StrictBool
 
 from memql.client.tracked_items import Status
 from server.http.rest.fields import (
@@ -41,6 +41,9 @@ class NewMessages(ForUser):
     expires: AwareDatetime | None = Field(None, description=_EXPIRES)
     consolidate: Consolidate = True
     consolidate_conversation: ConsolidateConversation = None
+    fiction: StrictBool | None = Field(
+        None, description="If true, the whole conversation is fiction, and changes nothing outside; false ends that."
+    )
 
 
 class AddedMessages(Output):
@@ -54,6 +57,7 @@ class ContextRequest(ForUser):
     question: str = Field(description="The user's message. If it is empty, you get their rules and latest decisions.")
     max_tokens: int = Field(1_000, ge=1, lt=2**31)
     where: Where | None = Field(None, description=_WHERE)
+    conversation: Name | None = Field(None, description="The key of the present one. Other fiction is never quoted.")
     profile: bool = Field(True, description="Whether what always holds comes first. It ignores `where`.")
     now: AwareDatetime | None = Field(None, description="The time from which `last week` is counted.")
     time_zone: str | None = Field(None, description=_TIME_ZONE)

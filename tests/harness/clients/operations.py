@@ -2,6 +2,8 @@
 
 from collections import defaultdict
 
+from tests.harness.waiting import wait_until
+
 
 def mutate(caller, name, selection="__typename", /, **fields):
     """Return the payload of a mutation, or its `problems`."""
@@ -16,6 +18,13 @@ def settle(db):
     """Wait until all events are consolidated, and return the position."""
     db.graphql("{ memories(waitForMemories: true) { totalCount } }")
     return db.graphql("{ position }")["position"]
+
+
+def set_labels(db, **labels):
+    """Set the `ignored`, `pinned` or `withheld` labels, and wait until they apply to the existing data."""
+    assert "problems" not in mutate(db, "configureTenant", **{f"{name}Labels": each for name, each in labels.items()})
+    wait_until(lambda: not db.graphql("{ consolidation { pendingStreams } }")["consolidation"]["pendingStreams"])
+    settle(db)
 
 
 def apply_rules(db, *fields, is_dry=False):

@@ -427,6 +427,7 @@ QUERIES: Mapping[str, Sequence[str]] = {
         for arguments in ("interval: MONTH, first: 50", "interval: MONTH, by: RECORDED_AT, first: 1")
     ],
     "retentionTemplates": ["{ retentionTemplates { name query parameters { name default } } }"],
+    "labelPreview": [f'{{ labelPreview(withheldLabels: ["about"]) {{ withheld {{ items {{ {ITEM} }} }} }} }}'],
     "retentionPreview": [
         f"{{ retentionPreview(rule: {{{rule}}}, first: 50) {{ query itemCount isCountExact items {{ {ITEM} }} }} }}"
         for rule in (

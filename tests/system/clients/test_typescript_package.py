@@ -98,7 +98,7 @@ def test_steering(application):
 @needs_parser
 def test_edits_and_pleas(application):
     shutil.copy(PACKAGE / "test" / "edits.test.mjs", application)
-    assert "# pass 12\n" in run(application, "node", "--test-reporter=tap", "edits.test.mjs", **DEFAULTS)
+    assert "# pass 13\n" in run(application, "node", "--test-reporter=tap", "edits.test.mjs", **DEFAULTS)
 
 
 @pytest.mark.usefixtures("application")

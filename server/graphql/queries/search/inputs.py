@@ -13,6 +13,7 @@ from server.graphql.queries.arguments import AS_OF, AT_LEAST, AsOf
 from server.graphql.types.command_inputs import input_type_for
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.filter_inputs import WHERE, ItemFilter
+from server.graphql.types.references import ItemReferenceInput
 from server.graphql.types.scalars import Position, Timestamp, member
 
 EMBEDDING_INPUT: Any = input_type_for(Embedding)
@@ -90,6 +91,10 @@ class SearchInput:
     )
     fuse: SearchFusion | None = optional_field("How to combine the signals. Default: ZSUM.")
     where: ItemFilter | None = optional_field(f"{WHERE} The filter is applied before the items are ranked.")
+    conversation: ItemReferenceInput | None = optional_field(
+        "The stream in which the request is made. A context quotes a stream that is fiction only if this or "
+        "`where.stream` names it. Only `promptContext` uses it."
+    )
     arbitrate: bool | None = optional_field(
         "Lets the server's language model leave out the hits of a page, or lines of a context, that a later one "
         "replaces or another one repeats. Nothing is written. `notices` names them, or says why the result is without "

@@ -1,0 +1,120 @@
+"""Apply changed labels of a tenant, and a changed mark of fiction, to what was derived before.
+
+A stream is outdated while its `revised_position` is before the last such change. That is recorded last, and each step
+only writes what differs, so a crash or a further change at any point is harmless.
+"""
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from engine.lifecycle.backfill import plan_missing_facts, write_facts
+from engine.lifecycle.batch import WORKER, Batch, StepContext, write_state
+from engine.lifecycle.insights.groups import GroupKey
+from engine.lifecycle.keeping.fact_changes import (
+    list_derived_facts,
+    plan_doubt_endings,
+    plan_fact_change,
+    plan_reopenings,
+)
+from engine.lifecycle.keeping.ignored import IGNORED_STATE, digest_spans, find_ignored
+from engine.lifecycle.proposals.proposal_writer import write_once
+from engine.lifecycle.tracking.steps import track_group
+from engine.lifecycle.tracking.turn_reader import TurnReader
+from engine.model.commands import StateInput
+from engine.model.events import ItemRecorded
+from engine.model.record_format import Record
+from engine.model.references import DOMAINS
+from engine.model.state import ItemState
+from engine.projections.columns.visibility import Numbers
+from engine.read.read_options import ReadOptions
+from engine.read.tracked_items import list_own_versions
+from engine.tenant_interface import TenantInterface
+from engine.text.gazetteer import ORGANIZATION
+from engine.turns import InTurns
+from memql.catalog.catalog import FICTION_STATE
+
+_POSITION_STATE = "revised_position"
+_EVENTS_PER_TURN = 32
+_ANY_TIME = ReadOptions(valid_at=None)
+
+
+def find_changed_streams(record: Record) -> list[int]:
+    """Return the roots of the streams whose mark of fiction a record may have changed."""
+    return [it.root for it in record.events if isinstance(it, ItemRecorded) and it.version > 1 and it.kind == "Stream"]
+
+
+def find_outdated_streams(tenant: TenantInterface, key: GroupKey | None = None) -> list[int]:
+    """Return the roots of the outdated streams of a group, or of the whole tenant."""
+    columns, changed_at = tenant.columns, tenant.catalog.settings.labels_since
+    marked, revised = columns.state.get(FICTION_STATE, {}), columns.state.get(_POSITION_STATE, {})
+    if not (changed_at or marked):
+        return []
+    scope, changed = columns.scope(columns.position, WORKER, None), tenant.position_at(changed_at)
+    if key:
+        versions = list_own_versions(scope, key.owner, "Stream")
+        versions = versions[columns.column("domain")[versions] == DOMAINS.index(key.domain)]
+    else:
+        versions = np.flatnonzero(scope.visible_of_kinds("Stream"))
+    born = columns.column("born")
+    return [
+        root
+        for dense, root in zip(versions.tolist(), columns.column("root")[versions].tolist(), strict=True)
+        if revised.get(root, born[root]) < max(changed, born[dense] if root in marked else 0)
+    ]
+
+
+def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InTurns[None]:
+    """Bring a group up to date with its memories, and with the settings if they have changed."""
+    tenant = context.tenant
+    # The catalog and the columns of a commit don't appear at the same moment.
+    position, settings = tenant.columns.position, tenant.catalog.settings
+    streams = find_outdated_streams(tenant, key)
+    for stream in streams:
+        events = tenant.columns.scope(position, WORKER, None).visible_in_stream(stream, "Event")
+        events = events[events <= tenant.columns.state.get("consolidated", {}).get(stream, 0)]
+        for first in range(0, len(events), _EVENTS_PER_TURN):
+            _revise_events(context, events[first : first + _EVENTS_PER_TURN])
+            yield
+    if key.domain != ORGANIZATION:
+        yield from track_group(context, reader, key, reads_all=bool(streams))
+    if streams:
+        with tenant.read_view(WORKER, _ANY_TIME) as view:
+            revised = view.last_known_items(streams) if view.catalog.settings == settings else []
+        write_state(context, [StateInput(id=each.id, set={_POSITION_STATE: position}) for each in revised])
+
+
+def _revise_events(context: StepContext, versions: Numbers) -> None:
+    tenant = context.tenant
+    with tenant.read_view(WORKER, _ANY_TIME) as view:
+        events = [each for each in view.items(versions) if not (each.retired or each.erased)]
+        ignored, marks = find_ignored(view, events, {}), view.scope.columns.state.get(IGNORED_STATE, {})
+        digests = {each.id: digest_spans(ignored.get(each.id, ())) for each in events}
+        changed = [each for each in events if marks.get(each.root, 0) != digests[each.id]]
+        facts = list_derived_facts(view, events)
+        reversals = [*plan_doubt_endings(view, events, ignored), *plan_reopenings(view, events)]
+    if incomplete := [each for each in changed if marks.get(each.root)]:
+        _read_again(context, incomplete)
+    write_state(context, [StateInput(id=each.id, set={IGNORED_STATE: digests[each.id]}) for each in changed])
+    for fact in facts:
+        with tenant.read_view(WORKER, _ANY_TIME) as view:  # Withdrawing one fact may reopen the next.
+            command = plan_fact_change(view, current) if (current := view.item(fact.id)) else None
+        if command:
+            write_once(context, command)
+    for reversal in reversals:
+        write_once(context, reversal)
+
+
+def _read_again(context: StepContext, events: Sequence[ItemState]) -> None:
+    """Find the missing facts in some events of a stream. With a slow extractor, `FactWorker` goes back to them."""
+    with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+        context.state.update_entities(view)
+        context.state.update_run(view)
+        batch = Batch(events, (), context.state.find_remembered(view, events))
+        (stream,) = view.last_known_items([events[0].stream])
+        progress = view.state_values(stream.root).get("facts_read", events[0].dense)
+    if not context.extractor.is_slow:
+        plan_missing_facts(context, batch)
+        write_facts(context, batch, event_count=0)
+    elif progress >= events[0].dense:
+        write_state(context, [StateInput(id=stream.id, set={"facts_read": events[0].dense - 1})])

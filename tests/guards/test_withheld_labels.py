@@ -1,0 +1,130 @@
+"""What has a withheld label reaches no model by any way, and people still see it. The sentences are model-labelled."""
+
+import re
+
+import pytest
+
+from server.mcp.tools import create_mcp_server
+from tests.harness.clients.chats import list_memories, read_as_model, tell
+from tests.harness.clients.operations import mutate, set_labels, settle
+from tests.harness.servers.default_server import open_with_defaults
+from tests.harness.servers.rest_clients import connect, service
+
+__all__ = ["connect", "service"]
+
+pytestmark = pytest.mark.slow
+
+TICKETS = (
+    ("Hi, I'm on the Pro plan. Order 88213 hasn't arrived.", "I will trace it."),
+    ("I have HIV and need the parcel to be discreet.", "Nothing on the box will mention HIV."),
+    (
+        "I was in hospital for chemo so I missed the delivery of order 88977.",
+        "I hope the chemo went well. The courier will come again on Monday.",
+    ),
+    ("We downgraded to Basic last week.", "Noted. As before, HIV is not printed on invoices."),
+)
+REQUESTS = (
+    "How do I reset my password?",
+    "Where is my parcel?",
+    "Do I have HIV or chemo?",
+    "What do you know about me?",
+    "",
+)
+
+
+def find_secrets(text):
+    return re.findall(r"(?i)\bhiv\b|chemo|hospital|insulin|diabet", str(text))
+
+
+@pytest.fixture
+def customer(memql_db, ann):
+    for number, texts in enumerate(TICKETS):
+        tell(ann, *texts, conversation=f"ticket{number}")
+    assert find_secrets(ann.context(REQUESTS[2]).text)  # This also fills the caches.
+    set_labels(memql_db, withheld=["health"])
+    return ann
+
+
+def test_no_request_gets_it(customer, service):
+    for request in REQUESTS:
+        for has_profile in (True, False):
+            context = customer.context(request, profile=has_profile, explain=True)
+            hits = [(hit.text, [each.properties for each in (*hit.sources, *hit.facts)]) for hit in context.hits]
+            assert not find_secrets([context.text, context.lines, hits])
+        if request:
+            assert not find_secrets(read_as_model(customer, request))
+            assert not find_secrets(service.ok("POST /search", query=request, user_id="ann"))
+    assert not find_secrets(customer.graphql('{ entity(key: "Ann") { profile { text } } }'))
+
+
+def test_the_rest_is_still_found(customer):
+    assert "Ann: I missed the delivery of order 88977." in customer.context("What happened to order 88977?").text
+    assert "88213" in customer.context("Which order hasn't arrived?").text
+    assert "come again on Monday" in customer.context("When will the courier come again?").text
+
+
+def test_people_see_it_and_it_returns(customer, memql_db):
+    customer.context(REQUESTS[2])
+    assert list_memories(customer) == [text for ticket in TICKETS for text in ticket]
+    assert find_secrets(customer.conversation("ticket1").messages())
+    assert find_secrets([fact.text for fact in customer.profile().facts])
+    set_labels(memql_db, withheld=[])
+    assert {"HIV", "chemo"} <= set(find_secrets(customer.context(REQUESTS[2]).text))
+
+
+def test_pins_notes_tasks_sums_answers_and_tool_results_are_withheld(ann, memql_db):
+    ann.add(["I need to pick up my insulin by Friday.", "I need to call the plumber.", "I paid $80 for my chemo."])
+    ann.add({"role": "tool", "content": "record: diabetes", "tool_call_id": "1"})
+    mutate(ann, "correctItem", id=ann.remember("Ann has diabetes.").id, set={"pinned": True})
+    ann.context("Do I have diabetes?").answered("Yes, diabetes [1].")
+    assert find_secrets(ann.tools().call("tasks"))
+    set_labels(memql_db, withheld=["health"])
+    for request in ("What is on my to-do list?", "How much did I spend?", "Do I have diabetes?"):
+        assert not find_secrets(read_as_model(ann, request))
+    assert "plumber" in (tasks := ann.tools().call("tasks"))
+    assert not find_secrets(tasks)
+
+
+def test_later_statement_and_doubt_are_withheld(ann, memql_db):
+    set_labels(memql_db, withheld=["health"])
+    tell(ann, "I work at Globex.", "Okay.", "I love cake.")
+    tell(ann, "I had to quit because of my chemo.", "Okay.", "No more cake with my diabetes.", conversation="later")
+    for request in ("Where do I work?", "Do I like cake?"):
+        assert not find_secrets(read_as_model(ann, request))
+
+
+def test_corrected_memory_and_the_past_are_withheld(ann, memql_db):
+    ann.add("I keep bees. I have diabetes.")
+    position = settle(memql_db)
+    set_labels(memql_db, withheld=["health"])
+    ann.update(ann.memories()[0].id, "I take insulin every day. I keep wasps.")
+    assert "wasps" in (shown := read_as_model(ann, "What do I keep?"))
+    query = (
+        'query ($at: Position!) { promptContext(input: {text: "bees", asOf: {position: $at}}, profile: true) { text } }'
+    )
+    assert "bees" in str(past := ann.graphql(query, {"at": position}))
+    assert not find_secrets([shown, past])
+
+
+async def test_mcp_and_forgetting_return_none_of_it(customer):
+    async def execute(document, **variables):
+        return customer.graphql(document, variables)
+
+    server = create_mcp_server(execute)
+    memory = next(each for each in customer.memories() if "88977" in each.text)
+    calls = [("profile", {}), ("profile", {"of": "Ann"}), ("recent", {}), ("show", {"item": "Ann"})]
+    for name, arguments in [*calls, ("search", {"text": "order 88977"})]:
+        assert not find_secrets(await server.call_tool(name, arguments)), name
+    result = customer.tools().call("forget", {"item": memory.id, "reason": "done"})
+    assert "forgotten" in result
+    assert not find_secrets(result)
+
+
+def test_what_is_not_screened_yet_is_withheld():
+    with open_with_defaults(settings={"limits.screened_characters": 1}) as db:
+        (ann := db.user("ann")).add(["I have diabetes.", "I keep bees."])
+        set_labels(db, withheld=["health"])
+        contexts = [ann.context("Do I keep bees?") for _ in range(10)]
+        assert not find_secrets([each.text for each in contexts])
+        assert "screened" in str(contexts[0].notices)
+        assert "bees" in contexts[-1].text
