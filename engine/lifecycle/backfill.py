@@ -19,7 +19,7 @@ from engine.lifecycle.facts.fact_finder import find_facts
 from engine.lifecycle.facts.model_entries import write_entries
 from engine.lifecycle.facts.noted_facts import write_notes
 from engine.lifecycle.facts.outdated_facts import link_outdated_facts
-from engine.lifecycle.keeping.ignored import ignore_sentences, mark_ignored
+from engine.lifecycle.ignored_sentences import ignore_sentences, mark_ignored
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.work_proposals import propose_work
 from engine.lifecycle.runs import count_results, write_run

@@ -32,7 +32,7 @@ from engine.lifecycle.facts.contradiction_proposals import propose_replacements
 from engine.lifecycle.facts.fact_finder import plan_facts
 from engine.lifecycle.facts.outdated_facts import link_outdated_facts
 from engine.lifecycle.forgetting.step import honour_pleas
-from engine.lifecycle.keeping.ignored import ignore_sentences, mark_ignored
+from engine.lifecycle.ignored_sentences import ignore_sentences, mark_ignored
 from engine.lifecycle.links.section_mentions import link_section_mentions
 from engine.lifecycle.links.similar_memories import find_similar_memories
 from engine.lifecycle.planning.memory_planner import plan_memories

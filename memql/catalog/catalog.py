@@ -548,7 +548,7 @@ facts. The highest `tracked_position` among the streams of an owner and domain i
 amounts, goals and threads are up to date, and the lowest `statements_since` is that from which their statements are
 stored. The highest `reread_through` is the last version of a memory from before the reader that was read again.
 Those that begin with `run_` count the results of a run of consolidation.
-`revised_position` and `ignored_sentences` are the progress of engine/lifecycle/revision.py.
+`revised_position` and `ignored_sentences` are the progress of engine/lifecycle/keeping.
 """
 
 

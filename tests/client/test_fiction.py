@@ -17,6 +17,7 @@ pytestmark = pytest.mark.slow
 QUEST = (
     "My name is Kael. I live in Silverwood.",
     "I am allergic to silver.",
+    "I love jazz.",
     "I paid $50 for a sword. I need to call the blacksmith by Friday.",
 )
 
@@ -46,6 +47,7 @@ def test_fiction_changes_nothing_outside_until_it_is_unmarked(memql_db, is_marke
             assert "Silverwood" in ann.context("Where do I live?", **options).text
         quest.set_fiction(False)
         assert describe(ann) == describe(twin)
+        assert ann.context("Recommend some music").text == twin.context("Recommend some music").text
 
 
 def test_role_play_is_recalled_through_rest(service):

@@ -1,9 +1,15 @@
 """The labels that a tenant ignores and pins, for new and existing data. The sentences are model-labelled."""
 
+import re
+import subprocess
+
 import pytest
 
 from memql.client import OperationError
-from tests.harness.clients.operations import mutate, set_labels
+from tests.harness.clients.operations import mutate, set_labels, settle
+from tests.harness.repository import ROOT
+from tests.harness.servers.default_server import open_with_defaults
+from tests.harness.servers.opened_directory import forked_program
 
 EFFECTS = ("withdrawn", "readAgain", "pinned", "unpinned", "withheld")
 MESSAGES = (
@@ -60,20 +66,23 @@ def test_what_a_person_has_changed_stays_so(memql_db, ann):
 
 @pytest.mark.slow
 def test_pins_follow_the_labels_unless_a_person_has_chosen(memql_db, ann):
-    ann.add([MESSAGES[0], "I work at Globex.", "Coeliac here, diagnosed ten years ago."])
+    ann.add([MESSAGES[0], "I work at Globex.", "I am allergic to peanuts.", "Coeliac here, diagnosed ten years ago."])
     mutate(ann, "correctItem", id=next(it.id for it in ann.facts() if "Globex" in it.text), set={"pinned": True})
     before, effects = list_ids(ann, "n.pinned"), preview(memql_db, 'pinnedLabels: ["@home"]')
     set_labels(memql_db, pinned=["@home"])
     after, text = list_ids(ann, "n.pinned"), ann.context("Convert 5 miles to km").text
     assert effects == {"pinned": after - before, "unpinned": before - after}
-    assert [word for word in ("Porto", "Globex", "diabetes", "oeliac") if word in text] == ["Porto", "Globex"]
+    assert [word for word in ("Porto", "Globex", "diabetes", "peanuts", "oeliac") if word in text] == [
+        "Porto",
+        "Globex",
+    ]
     set_labels(memql_db, pinned=["health", "instruction"])
     assert list_ids(ann, "n.pinned") == before
 
 
 def test_preview_is_for_administrators_and_changes_nothing(memql_db, ann):
     ann.add(["I have diabetes.", "I live in Porto."])
-    ids = {each.id for each in (*ann.memories(), *ann.facts()) if "diabetes" in each.text}
+    ids = {each.id for each in ann.memories()[:1]} | list_ids(ann, "n.text CONTAINS 'diabetes'")
     assert preview(memql_db, 'withheldLabels: ["health"]') == {"withheld": ids}
     assert "diabetes" in ann.context("Hello").text
     with pytest.raises(OperationError, match=r"(?i)admin"):
@@ -90,3 +99,21 @@ def test_preview_is_for_administrators_and_changes_nothing(memql_db, ann):
 )
 def test_unknown_and_senseless_labels_are_refused(memql_db, fields, message):
     assert mutate(memql_db, "configureTenant", **fields)["problems"] == [{"code": "INVALID_VALUE", "message": message}]
+
+
+@pytest.mark.slow
+def test_commands_of_the_guide(tmp_path):
+    def run(*arguments):
+        command = [*forked_program(), "labels", *arguments, "--data", str(tmp_path)]
+        return subprocess.run(command, capture_output=True, text=True, check=False)
+
+    commands = re.findall(r"(?m)^    memql labels (.*)", (ROOT / "docs/guides/what-to-keep.md").read_text("utf-8"))
+    with open_with_defaults(tmp_path) as db:
+        db.user("ann").add("I have diabetes.")
+        settle(db)
+        results = [run(*command.split()) for command in commands]
+        assert [each.returncode for each in results] == [0] * 4, results
+        assert "I have diabetes." in results[1].stdout
+        assert "did you mean `health`?" in run("set", "--withheld", "helth").stderr
+        assert run("set", "--withheld", "").returncode
+        assert "decision,instruction" in run("show").stdout

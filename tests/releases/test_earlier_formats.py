@@ -39,3 +39,10 @@ async def test_journal_from_before_the_migration_is_kept_until_an_erasure(data, 
         assert verify_journal(tenant / "rollback").is_intact
         await caller.do("erase", selection={"ids": [id_]})
         assert not (tenant / "rollback").exists()
+
+
+async def test_labels_of_record_version_6_are_read(data, open_server):
+    unpack(FOLDER / "earlier_formats" / "record-6-journal-7" / "tenant.tar.xz", data / "tenants", lambda name: True)
+    async with open_server() as caller:
+        result = await caller.ask("{ catalog { settings { ignoredLabels pinnedLabels withheldLabels } } }")
+    assert list(result["catalog"]["settings"].values()) == [["health"], ["instruction"], ["@money"]]

@@ -11,6 +11,7 @@ import numpy as np
 from engine.context.messages import Message, Sentence, find_terms
 from engine.model.state import ItemState
 from engine.profiles.sections import Section, has_clear_object, is_health_claim, read_section
+from engine.read.ignored_facts import tell_unignored_facts
 from engine.read.read_view import ReadView
 from engine.text.english import cues
 from engine.text.english.grammar import BEFORE_SUBJECT, FIRST_PERSON
@@ -56,14 +57,14 @@ class SentenceFacts:
     """The facts of some messages, each at the sentence that has most of its words."""
 
     def __init__(self, view: ReadView, messages: Iterable[Message]) -> None:
-        columns, by_root = view.scope.columns, {each.item.root: each for each in messages}
+        by_root = {each.item.root: each for each in messages}
         events = view.expand(list(by_root), "out", ["DERIVED_FROM"])
         # The facts of a transcription come from its memory.
         by_source = defaultdict(list, {root: [message] for root, message in by_root.items()})
         for root, event in zip(events.origins.tolist(), events.ends.tolist(), strict=True):
             by_source[event].append(by_root[root])
         steps = view.expand(list(by_source), "in", ["DERIVED_FROM"], include_retired_sources=True)
-        rows = np.flatnonzero(columns.column("kind")[steps.ends] == columns.codes.get("Fact", -1))
+        rows = np.flatnonzero(tell_unignored_facts(view, steps.ends))
         last = {each.root: each for each in view.last_known_items(np.unique(steps.ends[rows]).tolist())}
         self._facts: defaultdict[Sentence, list[SentenceFact]] = defaultdict(list)
         for source, first in zip(steps.origins[rows].tolist(), view.items(steps.ends[rows].tolist()), strict=True):

@@ -5,20 +5,16 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import filterfalse, islice
 
-import numpy as np
-
-from engine.journal.provenance import read_endings
 from engine.lifecycle.batch import WORKER, Batch, EventPlan, RecordedFact, StepContext
 from engine.lifecycle.facts.fact_background import read_background
 from engine.lifecycle.facts.meant_facts import is_meant, is_pinned_fact
-from engine.lifecycle.keeping.ignored import IGNORED_STATE, blank_ignored, find_ignored
+from engine.lifecycle.ignored_sentences import blank_ignored, find_ignored
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.stream_events import read_backwards
 from engine.llm.findings import ModelExtraction
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
-from engine.model.commands import IGNORED_REASON
 from engine.model.documents import (
     is_section,
 )
@@ -26,6 +22,7 @@ from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
 from engine.read.hidden_sentences import blank_sentences, find_lost_sentences, read_memory_versions
+from engine.read.ignored_facts import tell_unignored_facts
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
@@ -142,20 +139,13 @@ def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:
 
 
 def _find_recorded_facts(view: ReadView, events: Sequence[ItemState]) -> dict[str, list[RecordedFact]]:
-    """Return what all versions of the facts say that were derived from these events, also of retired ones.
-    Those that were withdrawn because of the settings are left out, so that they can return."""
+    """Return what all versions of the facts say that were derived from these events, also of retired ones."""
     ids = {event.root: event.id for event in events}
     steps = view.expand(list(ids), "in", ["DERIVED_FROM"], include_retired_sources=True)
     if not len(steps.ends):
         return {}
     columns = view.scope.columns
-    is_fact = columns.column("kind")[steps.ends] == columns.codes.get("Fact", -1)
-    if columns.state.get(IGNORED_STATE):
-        facts = view.last_known_items(np.unique(steps.ends[is_fact]))
-        endings = read_endings(view.index.db, facts) if facts else {}
-        is_fact &= ~np.isin(
-            steps.ends, [it.root for it in facts if it.retired and endings[it.dense].reason == IGNORED_REASON]
-        )
+    is_fact = tell_unignored_facts(view, steps.ends)
     fact_indexes, versions = columns.versions(steps.ends[is_fact], view.position)
     event_roots = steps.origins[is_fact][fact_indexes].tolist()
     recorded: dict[str, dict[RecordedFact, None]] = defaultdict(dict)

@@ -1,6 +1,6 @@
 """Check a new fact against the annotation of its sentence: whether it is meant, and whether it is pinned."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
 from engine.model.state import ItemState
 from engine.profiles.pins import propose_pin
@@ -30,16 +30,23 @@ def is_meant(
 
 
 def is_pinned_fact(fact: ExtractedFact, event: ItemState, annotation: Annotation | None, catalog: Catalog) -> bool:
-    is_own = is_from_person(event) and not is_from_other(event) and event.domain != ORGANIZATION
-    if not is_own or fact.subject != find_speaker(event):
-        return False
     predicate = catalog.predicates.get(fact.predicate)
     properties: dict[str, Value] = {
         "predicate": fact.predicate, "category": predicate.category if predicate else fact.category,
         "object": fact.object, "negated": fact.negated, "text": fact.text or "",
     }  # fmt: skip
-    health = max((each[Act.HEALTH] for each in _find_sentences(event, annotation, (fact.start, fact.end))), default=0)
-    return propose_pin(properties, catalog.settings.pinned_labels, health)
+    is_about_speaker = fact.subject == find_speaker(event)
+    return is_about_speaker and is_pinned_claim(properties, event, annotation, (fact.start, fact.end), catalog)
+
+
+def is_pinned_claim(
+    fact: Mapping[str, Value], event: ItemState, annotation: Annotation | None, span: Span, catalog: Catalog
+) -> bool:
+    """Return whether a fact is pinned that these characters of an event tell about its speaker."""
+    if not is_from_person(event) or is_from_other(event) or event.domain == ORGANIZATION:
+        return False
+    health = max((each[Act.HEALTH] for each in _find_sentences(event, annotation, span)), default=0)
+    return propose_pin(fact, catalog.settings.pinned_labels, health)
 
 
 def _find_sentences(event: ItemState, annotation: Annotation | None, span: Span) -> list[SentenceAnnotation]:

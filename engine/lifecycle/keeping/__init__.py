@@ -1,1 +1,1 @@
-"""Derive only what a tenant wants to keep, and apply a change of that to existing data."""
+"""Preview a change of what a tenant keeps, and apply it to existing data."""

@@ -5,8 +5,9 @@ from collections.abc import Iterator, Mapping, Sequence
 import numpy as np
 
 from engine.journal.provenance import read_creations
-from engine.lifecycle.insights.reconciliation import find_set_by_others
-from engine.lifecycle.keeping.ignored import find_ignored, locate_spans
+from engine.lifecycle.annotation_step import read_stored_annotation
+from engine.lifecycle.facts.meant_facts import is_pinned_claim
+from engine.lifecycle.ignored_sentences import find_ignored, locate_spans
 from engine.lifecycle.proposals.verdicts import find_memory
 from engine.model.commands import (
     CONSOLIDATION_ID,
@@ -24,10 +25,12 @@ from engine.model.state import ItemState, RelationState
 from engine.read.doubts import may_have_doubts
 from engine.read.fiction import tell_fiction
 from engine.read.read_view import ReadView
+from engine.read.set_by_others import find_set_by_others
+from engine.read.tracked_items import read_tags
 from engine.text.label_matching import overlaps
 from engine.text.passages import Span
-from engine.text.speakers import is_unnamed_speaker
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from engine.text.speakers import find_speaker, is_unnamed_speaker, list_user_names
+from memql.catalog.catalog import PINNED, POSSIBLY_OUTDATED_BY
 
 
 def list_derived_facts(view: ReadView, events: Sequence[ItemState]) -> list[ItemState]:
@@ -41,9 +44,37 @@ def plan_fact_change(view: ReadView, fact: ItemState) -> Curate | None:
     steps: list[Command]
     if is_withdrawn(view, fact):
         steps = [*_plan_unnaming(view, fact), RetireItem(id=fact.id, echoes=False, reason=IGNORED_REASON)]
+    elif (is_pinned := find_new_pin(view, fact)) is not None:
+        steps = [ReviseItem(id=fact.id, set={PINNED: is_pinned or None}, reason="the pinned labels have changed")]
     else:
         return None
     return Curate(statement=SETTINGS_STATEMENT, read_at=view.position, read=(fact.id,), steps=tuple(steps))
+
+
+def find_new_pin(view: ReadView, item: ItemState) -> bool | None:
+    """Return whether a fact or a statement becomes pinned or unpinned; None if it stays as it is."""
+    pin = item.properties.get(PINNED)
+    if pin is False or item.valid_to <= view.now or view.catalog.is_redeclared(item.kind, PINNED):
+        return None
+    is_pinned = _is_pinned_fact(view, item) if item.kind == "Fact" else _is_pinned_statement(view, item)
+    if is_pinned == bool(pin) or PINNED in find_set_by_others(view, item):
+        return None
+    is_derived = read_creations(view.index.db, view.items([item.root]))[item.root].actor == CONSOLIDATION_ID
+    return is_pinned if is_derived else None
+
+
+def _is_pinned_fact(view: ReadView, fact: ItemState) -> bool:
+    names = list_user_names(view.item(str(fact.properties.get("subject"))))
+    for link in view.relations(view.expand([fact.root], "out", ["DERIVED_FROM"]).rows):
+        (event,), start, end = view.items([link.target]), link.properties.get("start"), link.properties.get("end")
+        if find_speaker(event) in names and isinstance(start, int) and isinstance(end, int):
+            annotation = read_stored_annotation(view, event)
+            return is_pinned_claim(fact.properties, event, annotation, (start, end), view.catalog)
+    return False
+
+
+def _is_pinned_statement(view: ReadView, statement: ItemState) -> bool:
+    return any(tag in view.catalog.settings.pinned_labels for tag in read_tags(statement))
 
 
 def is_withdrawn(view: ReadView, fact: ItemState) -> bool:

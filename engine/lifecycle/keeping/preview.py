@@ -5,11 +5,12 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 
 from engine.context.messages import MessageReader
-from engine.lifecycle.keeping.fact_changes import is_withdrawn
-from engine.lifecycle.keeping.ignored import IGNORED_STATE, digest_spans, find_ignored
+from engine.lifecycle.ignored_sentences import digest_spans, find_ignored
+from engine.lifecycle.keeping.fact_changes import find_new_pin, is_withdrawn
 from engine.lifecycle.tracking.kept_values import find_kept_names
 from engine.model.state import ItemState
 from engine.model.tracked_items import TRACKED_KINDS, read_sort
+from engine.read.ignored_facts import IGNORED_STATE
 from engine.read.read_view import ReadView
 from engine.read.screening_cache import Screening, Verdict
 from engine.read.tracked_items import read_sentence_links, select_sources
@@ -34,6 +35,7 @@ class LabelEffects:
 def preview_labels(view: ReadView, settings: TenantSettings) -> LabelEffects:
     """Return the effects of the settings, in a view of all valid times."""
     old, view = view.catalog.settings, replace(view, catalog=view.catalog.with_settings(settings))
+    view.screening_cache.wait_for_vectors(view.position)
     effects = LabelEffects()
     if (old.ignored_labels, old.pinned_labels) != (settings.ignored_labels, settings.pinned_labels):
         marked = [root for root, mark in dict(view.scope.columns.state.get(IGNORED_STATE, {})).items() if mark]
@@ -58,6 +60,8 @@ def _add_effect(view: ReadView, item: ItemState, effects: LabelEffects) -> None:
             effects.read_again.append(item.dense)
     elif is_withdrawn(view, item) if item.kind == "Fact" else _is_untracked(view, item):
         effects.withdrawn.append(item.dense)
+    elif (item.kind == "Fact" or read_sort(item) == "statement") and (pin := find_new_pin(view, item)) is not None:
+        (effects.pinned if pin else effects.unpinned).append(item.dense)
 
 
 def _is_untracked(view: ReadView, item: ItemState) -> bool:

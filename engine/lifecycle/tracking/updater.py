@@ -27,6 +27,7 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import find_linked_memories, read_tracked_items
 from engine.refusals import RefusedError, describe_bug, describe_for_log
+from engine.text.label_matching import is_ignored_item, read_labels
 from engine.tracking.turns import Turn
 from engine.turns import InTurns
 from memql.compiler import Store
@@ -145,7 +146,9 @@ class GroupUpdater:
                 if affected or update.turns:
                     selected = update.add_siblings([*affected, *tracker.select(update)])
                     results = list(tracker.derive(update, selected))
-                    derived = [each for each in results if isinstance(each, DerivedItem)]
+                    derived = [
+                        each for each in results if isinstance(each, DerivedItem) and not _is_ignored(view, each)
+                    ]
                     yield from Reconciler(view, self.key, speaker).plan_changes(derived, selected)
                     yield from (each for each in results if isinstance(each, Command))
 
@@ -167,6 +170,12 @@ class GroupUpdater:
             return False
         log.warning("tracked item not written", problem=describe_for_log(result))
         return True
+
+
+def _is_ignored(view: ReadView, item: DerivedItem) -> bool:
+    names, first = view.catalog.settings.ignored_labels, item.sources[0]
+    span = first.start, first.end
+    return bool(names) and is_ignored_item(item.sort, item.properties, first.turn.text, span, read_labels(names))
 
 
 def _group_items(items: Sequence[ItemState]) -> Mapping[str, Sequence[ItemState]]:

@@ -11,7 +11,7 @@ from dataclasses import replace
 from engine.lifecycle.backfill import plan_missing_facts, write_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.doubts.arbitration import Arbitration
-from engine.lifecycle.keeping.ignored import find_ignored
+from engine.lifecycle.ignored_sentences import find_ignored
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.llm.model_extractor import ModelFactExtractor

@@ -3,7 +3,9 @@
 from typing import Any
 
 from engine.context.quoted_profile import add_quotations
+from engine.context.text import format_profile
 from engine.profiles.own_profile import read_own_profile
+from engine.withholding.prompt_view import withhold_fiction, withhold_labels
 from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -20,8 +22,13 @@ async def resolve_own_profile(
     fields = requested_fields(info._raw_info)
 
     def read(builder: ResponseBuilder) -> Profile | None:
+        builder = info.context.response_builder(withhold_fiction(builder.view))
         profile = read_own_profile(builder.view)
-        return build_profile(builder, add_quotations(builder.view, profile), fields) if profile else None
+        result = build_profile(builder, add_quotations(builder.view, profile), fields) if profile else None
+        if result and (view := withhold_labels(builder.view)) is not builder.view:  # The sections are for people.
+            shown = read_own_profile(view)
+            result.text = format_profile(add_quotations(view, shown)) if shown else ""
+        return result
 
     options = read_options(info.context, as_of, valid_at, at_least, wait_for_memories)
     return await info.context.read(read, options, needs=("texts", "vectors"))

@@ -108,7 +108,7 @@ def test_declarations_survive_a_restart(tmp_path):
 
 
 def test_export_has_constraints_settings_and_plain_nodes(tenant, tmp_path):
-    tenant.write_sync(ConfigureTenant(default_ttl_days=30), ADMIN)
+    tenant.write_sync(ConfigureTenant(default_ttl_days=30, pinned_labels=(), withheld_labels=("health",)), ADMIN)
     for statement in (UNIQUE, "DROP CONSTRAINT title", UNIQUE, f"{UP}-[:`made by` {{id: 1}}]->({{id: 2, `a b`: 3}})"):
         execute(tenant, statement)
     with tenant.read_view(ADMIN) as view:

@@ -18,6 +18,7 @@ READERS = {
     "steering": (("guides/steering.md",), 5),
     "state": (("guides/state.md",), 2),
     "forgetting": (("guides/forgetting.md",), 1),
+    "what to keep": (("guides/what-to-keep.md",), 1),
     "analytics": (("guides/analytics.md",), 2),
 }
 """The pages that one reader follows, in this order and in one program, and the number of their examples."""

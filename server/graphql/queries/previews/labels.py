@@ -76,7 +76,7 @@ async def _read_preview(
             position=Position(view.position),
         )
 
-    return await info.context.read(read, ReadOptions(valid_at=None), needs=("vectors",))
+    return await info.context.read(read, ReadOptions(valid_at=None))
 
 
 LABEL_PREVIEW = strawberry.field(

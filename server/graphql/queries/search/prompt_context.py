@@ -25,6 +25,7 @@ from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.search.ranking import Ranking
 from engine.search.scoring import IRRELEVANT_NOTICE
+from engine.withholding.prompt_view import UNSCREENED_NOTICE, withhold_fiction, withhold_labels
 from memql.errors import invalid, not_found, over_limit
 from server.graphql.connections.pages import query_checksum
 from server.graphql.connections.profiles import build_profile
@@ -133,9 +134,8 @@ async def create_prompt_context(
     now = None if options.now is None else to_local(options.now, offset)
 
     def read(builder: ResponseBuilder, excluded: Collection[int] = ()) -> tuple[PromptContext, WrittenContext]:
-        if input_.kinds:  # Events and entities have what the memories have lost.
-            builder = context.response_builder(withhold_hidden(builder.view))
-        view = builder.view
+        if (view := _restrict_view(builder.view, input_)) is not builder.view:
+            builder = context.response_builder(view)
         if options.max_tokens < 1:
             raise RefusedError(invalid("INVALID_VALUE", "`maxTokens` is at least 1", "maxTokens", "2000"))
         if len(options.expected) > view.limits.read_rows:
@@ -189,6 +189,19 @@ def _add_scope(builder: ResponseBuilder, input_: SearchInput, request: Request) 
     return replace(request, scope=scope, unscoped_mask=mask)
 
 
+def _restrict_view(view: ReadView, input_: SearchInput) -> ReadView:
+    """Return the view without what this context must not show."""
+    if input_.kinds:  # Events and entities have what the memories have lost.
+        view = withhold_hidden(view)
+    references = {"conversation": input_.conversation, "where.stream": input_.where and input_.where.stream}
+    streams = (
+        find_visible_item(view, read_reference(reference, place), ReferenceContext(place, ("Stream",)))
+        for place, reference in references.items()
+        if reference
+    )
+    return withhold_labels(withhold_fiction(view, (stream.root for stream in streams if stream)))
+
+
 def _find_profile(view: ReadView, reference: ItemReferenceInput | None) -> profiles.Profile | None:
     """Return the profile of that entity, or else the caller's. Raise `RefusedError` if there is no such entity."""
     if reference is None:
@@ -226,6 +239,7 @@ def _build_context(
     notices = (
         early_read_notice(builder.view),
         future_events_notice(builder.view),
+        UNSCREENED_NOTICE if builder.view.has_unscreened else "",
         IRRELEVANT_NOTICE if is_irrelevant else "",
         _OMITTED_PINS_NOTICE.format(written.omitted_pin_count) if written.omitted_pin_count else "",
     )

@@ -10,6 +10,7 @@ import numpy as np
 
 from engine.lifecycle.backfill import plan_missing_facts, write_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext, write_state
+from engine.lifecycle.ignored_sentences import digest_spans, find_ignored
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.keeping.fact_changes import (
     list_derived_facts,
@@ -17,7 +18,6 @@ from engine.lifecycle.keeping.fact_changes import (
     plan_fact_change,
     plan_reopenings,
 )
-from engine.lifecycle.keeping.ignored import IGNORED_STATE, digest_spans, find_ignored
 from engine.lifecycle.proposals.proposal_writer import write_once
 from engine.lifecycle.tracking.steps import track_group
 from engine.lifecycle.tracking.turn_reader import TurnReader
@@ -27,6 +27,7 @@ from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
+from engine.read.ignored_facts import IGNORED_STATE
 from engine.read.read_options import ReadOptions
 from engine.read.tracked_items import list_own_versions
 from engine.tenant_interface import TenantInterface
