@@ -66,8 +66,10 @@ class Comparison:
         speakers = (names[code] for code in np.unique(self._authors).tolist() if code)
         self._speaker_terms = find_terms(" ".join(speakers))  # People address each other by name, whatever about.
         self._has_vector = history.vectors.any(axis=1)
+        # The reader recognizes changes in words that the linear classifier doesn't know.
+        changes = history.read_probabilities(Act.CHANGE, Act.CORRECTION), history.read_annotations(Act.CHANGE)
         self._own_signals = {
-            "change": to_signal(history.read_probabilities(Act.CHANGE, Act.CORRECTION)),
+            "change": to_signal(np.maximum(*changes)),
             "length": np.log(np.maximum(history.rows["term_count"], _USUAL_TERMS) / _USUAL_TERMS),
             "question": history.rows["question"],
         }
