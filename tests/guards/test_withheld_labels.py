@@ -5,8 +5,10 @@ import re
 import pytest
 
 from server.mcp.tools import create_mcp_server
+from tests.harness.chat_api import chat_response
 from tests.harness.clients.chats import list_memories, read_as_model, tell
 from tests.harness.clients.operations import mutate, set_labels, settle
+from tests.harness.embedding_api import serve_api
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.rest_clients import connect, service
 
@@ -60,6 +62,7 @@ def test_no_request_gets_it(customer, service):
 def test_the_rest_is_still_found(customer):
     assert "Ann: I missed the delivery of order 88977." in customer.context("What happened to order 88977?").text
     assert "88213" in customer.context("Which order hasn't arrived?").text
+    assert "Basic" in customer.context("Which plan am I on?").text
     assert "come again on Monday" in customer.context("When will the courier come again?").text
 
 
@@ -67,7 +70,7 @@ def test_people_see_it_and_it_returns(customer, memql_db):
     customer.context(REQUESTS[2])
     assert list_memories(customer) == [text for ticket in TICKETS for text in ticket]
     assert find_secrets(customer.conversation("ticket1").messages())
-    assert find_secrets([fact.text for fact in customer.profile().facts])
+    assert find_secrets(customer.graphql("{ profile { sections { lines { text } quotations { text } } } }"))
     set_labels(memql_db, withheld=[])
     assert {"HIV", "chemo"} <= set(find_secrets(customer.context(REQUESTS[2]).text))
 
@@ -128,3 +131,44 @@ def test_what_is_not_screened_yet_is_withheld():
         assert not find_secrets([each.text for each in contexts])
         assert "screened" in str(contexts[0].notices)
         assert "bees" in contexts[-1].text
+
+
+def test_ask_sends_none_of_it():
+    prompts = []
+
+    def respond(handler):
+        if "Why did I" in str(handler.recorded_request):
+            prompts.append(handler.recorded_request)
+        chat_response({"facts": [], "answer": "It was missed [1]."})(handler)
+
+    with serve_api(respond) as api:
+        settings = {"fact_extractor": "openai", "llm.base_url": api.url}
+        with open_with_defaults(settings=settings) as db:
+            tell(ann := db.user("ann"), *TICKETS[2])
+            set_labels(db, withheld=["health"])
+            mutate(ann, "ask", question="Why did I miss the delivery?")
+    assert "88977" in str(prompts)
+    assert not find_secrets(prompts)
+
+
+def test_shared_memories_and_own_documents_are_withheld_but_no_handbook(ann, memql_db):
+    ann.add("I keep bees. I have diabetes.")
+    settle(memql_db)
+    bo = memql_db.user("bo")
+    grant = mutate(ann, "createGrant", "ids", recipient="bo", itemIds=[ann.memories()[0].id])
+    mutate(bo, "acceptGrant", id=grant["ids"][0])
+    for caller, domain, text in (
+        (bo, "USER", "The patient has diabetes and takes insulin."),
+        (memql_db, "ORGANIZATION", "Customers with asthma get their medication delivered free."),
+    ):
+        assert "problems" not in mutate(caller, "putDocument", key="notes", domain=domain, text=f"# Notes\n\n{text}")
+    set_labels(memql_db, withheld=["health"])
+    assert "bees" in bo.context("Who keeps bees?").text
+    assert "asthma" in bo.context("Is asthma medication delivered free?").text
+    assert not find_secrets(read_as_model(bo, "Who keeps bees and has diabetes?"))
+
+
+def test_erasure_leaves_the_rest_withheld(customer):
+    customer.context(REQUESTS[2])
+    customer.erase(next(each.id for each in customer.memories() if "discreet" in each.text))
+    assert not find_secrets(read_as_model(customer, REQUESTS[2]))
