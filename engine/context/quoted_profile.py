@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from engine.context.corpus import Corpus
-from engine.context.messages import find_terms
+from engine.context.messages import Sentence, find_terms
 from engine.context.pinned_lines import find_pinned_lines
 from engine.context.profile_facts import ProfileStatement, find_profile_statements
 from engine.context.statements.own_statements import OwnStatement, OwnStatements
@@ -17,11 +17,11 @@ from engine.profiles.profile import Profile, Quotation
 from engine.profiles.sections import Section
 from engine.read.read_view import ReadView
 from engine.search.passages import NO_PASSAGE_QUERY
-from engine.text.labels.labels import LASTING, MIN_PROBABILITY, TASKS, Act, Ask
+from engine.text.labels.labels import LASTING, TASKS, Act, Ask
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.catalog.predicates import PREDICATES
 
-_MIN_LASTING = 0.1
+_MIN_LASTING, _MIN_READ_LASTING, _MIN_PASSING = 0.1, 0.2, 0.3
 _REPEATED_SHARE = 0.8
 """The share of a statement's words that another line must have to say the same."""
 _SECTIONS = {
@@ -113,11 +113,16 @@ def _is_lasting(fact: ProfileStatement, changes: TrackedChanges) -> bool:
     if line.section in (Section.RECENT, Section.PLANS):
         items = (item for item, _ in changes.find_items(sentence))
         is_elsewhere = any(item.kind == "Insight" or item.properties.get("status") == "abandoned" for item in items)
-        # Most of what people want is that the assistant does something now.
-        is_wish = line.fact.properties.get("category") == "plan" and "happened_from" not in line.fact.properties
-        is_request = is_wish and sentence.annotation.find_max((*LASTING, *TASKS)) < MIN_PROBABILITY
-        return not (is_elsewhere or Ask.DRAFT in sentence.labels or (is_request and sentence.message.annotation))
-    acts = *LASTING, Act.INSTRUCTION
-    is_passing = sentence.annotation.find_max(acts) < _MIN_LASTING
+        # Most of what people want or have done belongs to the work that they ask for.
+        acts = (Act.EVENT, Act.DONE, Act.CHANGE, Act.ABOUT) if line.section is Section.RECENT else (*LASTING, *TASKS)
+        is_life = "happened_from" in line.fact.properties or _find_agreement(sentence, acts) >= _MIN_PASSING
+        return not (is_elsewhere or Ask.DRAFT in sentence.labels) and (is_life or not sentence.message.annotation)
+    minimum = _MIN_READ_LASTING if sentence.message.annotation else _MIN_LASTING
+    is_passing = _find_agreement(sentence, (*LASTING, Act.INSTRUCTION)) < minimum
     is_certain = line.is_essential and line.fact.properties.get("predicate") in PREDICATES
     return not (line.section is Section.ABOUT and is_passing and not is_certain)
+
+
+def _find_agreement(sentence: Sentence, acts: Sequence[Act]) -> float:
+    """Return the probability of the likeliest act, as the mean of the reader's and the linear classifier's."""
+    return max(sentence.annotation[act] + sentence.labels[act] for act in acts) / 2

@@ -7,6 +7,8 @@ from engine.text.annotation import Duration
 from engine.text.labels.labels import Act, Style, Subject
 
 _SURELY_LASTING = 0.95
+_MAX_STYLE_TERMS = 4
+"""With more words of meaning, an instruction asks for more than a style."""
 _OPPOSITES = (
     (Style.SHORT, Style.LONG), (Style.FORMAL, Style.CASUAL), (Style.LISTS, Style.PROSE), (Style.EMOJI, Style.PLAIN),
     (Style.METRIC, Style.IMPERIAL), (Style.LANGUAGE, Style.LANGUAGE), (Style.ADDRESS, Style.ADDRESS),
@@ -33,7 +35,8 @@ def is_lasting(sentence: Sentence) -> bool:
 def ask_the_same(one: Sentence, other: Sentence) -> bool:
     styles = read_styles(one) - {Style.LANGUAGE, Style.ADDRESS}  # Only the words say which language it is.
     has_same_words = bool(one.terms and other.terms) and (one.terms <= other.terms or other.terms <= one.terms)
-    return (bool(styles) and styles == read_styles(other)) or has_same_words
+    is_only_style = bool(styles) and len(one.terms) <= _MAX_STYLE_TERMS
+    return (is_only_style and styles == read_styles(other)) or has_same_words
 
 
 def asks_the_opposite(later: Sentence, earlier: Sentence) -> bool:

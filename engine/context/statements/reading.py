@@ -22,9 +22,9 @@ from engine.text.time_expressions import DAY
 _MAX_QUOTED_CHARACTERS = 300
 _MIN_ANNOUNCEMENT, _ANNOUNCEMENT_REACH = 0.7, 8
 """The probability from which a sentence introduces the words of others, and the sentences after it that it covers."""
-_LIKELY, _CLEAR, _CERTAIN = 0.5, 0.85, 0.97
-_MIN_AGREEMENT = 0.9
-"""The sum of the reader's probability and the linear classifier's. They err on different sentences."""
+_LIKELY, _CLEAR, _CLEAR_DESCRIPTION, _CERTAIN = 0.5, 0.85, 0.92, 0.97
+_AGREEMENT = 0.6
+"""The probability that suffices if the reader and the linear classifier both give it."""
 _MAX_BARE_TERMS, _OCCASION_REACH = 5, 8
 """Words with a meaning up to which a budget doesn't say what it is for, and the messages before it that may."""
 _TOPICS: dict[str, tuple[re.Pattern[str], tuple[Subject, ...]]] = {
@@ -104,13 +104,14 @@ def _describes_speaker(sentence: Sentence, act: Act) -> bool:
     if annotation[act] < MIN_PROBABILITY or sentence.has(cues.REFERENCE) or not sentence.terms:
         return False
     has_cue = act is Act.ABOUT and any(sentence.has(cue) for cue, _ in _TOPICS.values())
-    if has_cue and (annotation[act] >= _LIKELY or english.NAMED_ROLE.search(sentence.text)):
+    is_introduction = has_cue and english.NAMED_ROLE.search(sentence.text) is not None
+    if is_introduction or (has_cue and annotation[act] >= _LIKELY and not sentence.is_question):
         return True
     # Without "I", it is more often a line of a text to work on.
     is_own = sentence.is_about_speaker or sentence.message.is_note or find_language(sentence.text) is not None
-    is_own |= annotation[act] >= _CERTAIN and not sentence.is_question
-    is_likely = annotation[act] >= _LIKELY and annotation[act] + sentence.labels[act] >= _MIN_AGREEMENT
-    return is_own and is_likely and annotation[Attribution.SELF] >= _LIKELY
+    is_own |= annotation[act] >= _CERTAIN and annotation[Attribution.SELF] >= _CERTAIN and not sentence.is_question
+    is_agreed = min(annotation[act], sentence.labels[act]) >= _AGREEMENT and not sentence.asks
+    return is_own and (annotation[act] >= _CLEAR_DESCRIPTION or is_agreed)
 
 
 def _find_topic(sentence: Sentence) -> str:
@@ -122,14 +123,15 @@ def _find_topic(sentence: Sentence) -> str:
 
 
 def _find_occasion(sentence: Sentence, find_neighbour: FindNeighbour) -> Sentence | None:
-    """Return the speaker's last request before a sentence, or else the first thing that they said shortly before."""
+    """Return the speaker's last request on another subject than money, or else what they began with."""
     earlier = [
         each
         for each in _read_backwards(sentence, find_neighbour)
         if len(each.terms) > 1 and not each.is_small_talk and not each.has(cues.REFERENCE)
         if each.is_sincere and len(each.text) <= _MAX_QUOTED_CHARACTERS
     ]
-    return next((each for each in earlier if each.asks), earlier[-1] if earlier else None)
+    requests = (it for it in earlier if it.asks and it.labels.select(Subject) and Subject.MONEY not in it.labels)
+    return next(requests, earlier[-1] if earlier else None)
 
 
 def _read_backwards(sentence: Sentence, find_neighbour: FindNeighbour) -> Iterator[Sentence]:

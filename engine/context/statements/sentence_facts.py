@@ -13,13 +13,15 @@ from engine.model.state import ItemState
 from engine.profiles.sections import Section, has_clear_object, is_health_claim, read_section
 from engine.read.ignored_facts import tell_unignored_facts
 from engine.read.read_view import ReadView
-from engine.text.english import cues
+from engine.text.english.circumstances import UNCLEAR_OBJECT
 from engine.text.english.grammar import BEFORE_SUBJECT, FIRST_PERSON
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 
 _TOLD_SHARE, _TOLD_SHARE_OF_TASTE = 0.6, 0.8
 """The share of a clause's words that its facts must have to make it needless."""
+_MIN_CLAUSE = 0.15
+"""The probability that a further clause needs, given that its sentence is a statement."""
 _PASSING_CATEGORIES = ("event", "plan")
 
 
@@ -111,8 +113,8 @@ def _is_told(text: str, terms: frozenset[str], share: float) -> bool:
 
 
 def _stands_alone(clause: str, kind: Act) -> bool:
-    is_own = FIRST_PERSON.search(clause) is not None and not cues.REFERENCE.search(clause.lower())
-    return is_own and kind in load_word_classifier().classify(clause)
+    is_own = FIRST_PERSON.search(clause) is not None and not UNCLEAR_OBJECT.search(clause)
+    return is_own and load_word_classifier().classify(clause)[kind] >= _MIN_CLAUSE
 
 
 def _asks(clause: str, kind: Act) -> bool:

@@ -21,6 +21,8 @@ _MIN_TASTE, _LIKELY_TASTE, _CLEAR_TASTE, _CERTAIN_TASTE = 0.2, 0.45, 0.6, 0.9
 _POSSIBLE_SUBJECT, _MIN_SUBJECT, _MEDIUM = 0.11, 0.25, 0.3
 _NAMING_TERMS = 3
 """After so many terms, a pronoun may mean one of them."""
+_MAX_CHAT_CHARACTERS = 400
+"""In a longer message, a liking without "I" is usually that of a character."""
 _ASIDE_REACH = 6
 """Messages before a sentence whose taste its pronoun may mean."""
 NO_THINGS = find_terms(" ".join(english.NO_THINGS)) | NEGATIONS
@@ -132,14 +134,18 @@ def _is_clear(taste: Statement) -> bool:
         return False
     if sentence.has(cues.REFERENCE) and not sentence.names:
         return False
+    if (
+        not (sentence.is_about_speaker or sentence.message.is_note)
+        and len(sentence.message.text) > _MAX_CHAT_CHARACTERS
+    ):
+        return False
     if sentence.annotation[Act.TASTE] >= _CERTAIN_TASTE and sentence.is_about_speaker:
         return True
     if Act.SMALLTALK in sentence.labels or (not has_subject and probability < _CLEAR_TASTE and not sentence.names):
         return False
     if sentence.has(english.STRONG_LIKING) or sentence.has(english.GIVING_UP):
         return bool(sentence.names) or probability >= _MIN_TASTE or has_subject
-    is_own = sentence.is_about_speaker or sentence.message.is_short or sentence.message.is_note
-    if not is_own or sentence.asks:
+    if sentence.asks:
         return False
     if not has_subject:
         return min(probability, 2 * sentence.annotation[Act.TASTE]) >= _CLEAR_TASTE
