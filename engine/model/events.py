@@ -320,6 +320,8 @@ EVENTS: Mapping[str, type[Event]] = {
     )
 }  # fmt: skip
 
+REPLACED_BY_STATEMENT = "a later statement replaces it"
+"""The reason of a fact's end that consolidation checks again whenever the later memory is reworded."""
 SAME_STATEMENT = "it told what was forgotten"
 """The reason with which a memory loses the sentences that tell or repeat an item which somebody forgets."""
 FOLLOWED_SOURCE = "its source was forgotten or corrected"

@@ -66,6 +66,13 @@ def test_a_result_has_its_day_and_what_was_said_later(mem0):
     )
 
 
+def test_each_agent_keeps_its_own_instruction(mem0):
+    mem0.add("Always answer in French.", agent_id="one")
+    mem0.add("Always answer in German.", agent_id="two")
+    one, two = (mem0.read("Tell me a story", agent_id=agent) for agent in ("one", "two"))
+    assert ["French" in one, "German" in one, "French" in two, "German" in two] == [True, False, False, True]
+
+
 @pytest.mark.slow
 def test_an_allergy_comes_second_and_cant_be_deleted_by_mistake(mem0, service):
     mem0.add(ALLERGY)

@@ -16,6 +16,7 @@ from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.tracking.derived_item import DerivedItem
 from engine.lifecycle.tracking.update import Update
 from engine.model.commands import SupersedeItem
+from engine.model.events import REPLACED_BY_STATEMENT
 from engine.model.instruction_scope import holds_elsewhere, read_scope
 from engine.model.state import ItemState
 from engine.read.erased_facts import tell_erased_facts
@@ -34,7 +35,6 @@ _REPETITION_REACH = 2_000
 """The memories before new ones among which an earlier wish for the same is looked for."""
 _FACT_KINDS = {"procedure": Act.INSTRUCTION, "decision": Act.DECISION, "preference": Act.TASTE}
 """The categories of the facts that a statement can end."""
-_REASON = "a later statement replaces it"
 
 
 def may_concern_statements(turn: Turn, model: PhraseModel) -> bool:
@@ -162,11 +162,12 @@ def _plan_ending(view: ReadView, fact: ItemState, statement: Statement) -> Super
     earlier = {each.message.item.properties["external_key"] for each in (statement.sentence, *statement.repeats)}
     is_told_since = any(each.valid_from >= memory.valid_from and each.id not in earlier for each in sources)
     is_corrected = view.items([fact.root])[0].properties.get("text") != fact.properties.get("text")
-    # A relation from the memory, even a retired one, shows that somebody has undone this.
-    was_undone = memory.root in view.adjacency.column("source")[view.adjacency.rows_at(np.array([fact.root]))]
+    # A relation from this version of the memory, even a retired one, shows that somebody has undone the ending.
+    column, rows = view.adjacency.column, view.adjacency.rows_at(np.array([fact.root]))
+    was_undone = ((column("source")[rows] == memory.root) & (column("born")[rows] > memory.born)).any()
     if is_told_since or is_corrected or was_undone or holds_elsewhere(predicate, sources, [memory]):
         return None
-    return SupersedeItem(id=fact.id, by=memory.id, if_version=fact.version, reason=_REASON)
+    return SupersedeItem(id=fact.id, by=memory.id, if_version=fact.version, reason=REPLACED_BY_STATEMENT)
 
 
 def _describe(statement: Statement, text: str, chat: _Chat, *, is_pinned: bool) -> DerivedItem:

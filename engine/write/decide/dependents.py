@@ -23,7 +23,14 @@ from engine.model.commands import (
     SupersedeItem,
     replaces_by_key,
 )
-from engine.model.events import FOLLOWED_SOURCE, Event, ItemRecorded, ItemRetired, RelationRetired
+from engine.model.events import (
+    FOLLOWED_SOURCE,
+    REPLACED_BY_STATEMENT,
+    Event,
+    ItemRecorded,
+    ItemRetired,
+    RelationRetired,
+)
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import is_erasure_proposal, read_target_ids
 from engine.model.state import ItemState, RelationState
@@ -128,7 +135,7 @@ class _Cascade:
             return
         if source.retired and source.kind == "Fact" and withdraws:
             self._withdraw(source.root)
-        if source.retired and find_quoted_event(self.after, source):
+        if (source.retired or self._may_have_lost_statement(source)) and find_quoted_event(self.after, source):
             self._forgotten_quotations.add(source.root)
         pending = [source] if source.retired or self._is_reworded(source) else []
         if pending:
@@ -266,6 +273,13 @@ class _Cascade:
         else:
             return False
         return still_says(correction, original, span) or _agrees_with_correction(item, original, correction, span)
+
+    def _may_have_lost_statement(self, memory: ItemState) -> bool:
+        """Return whether the record rewords a memory whose statement has replaced a fact."""
+        links = self._before.relations_at(memory.root) if self._is_reworded(memory) else ()
+        records = (self._before.record(it.born) for it in links if it.kind == "SUPERSEDES" and it.source == memory.root)
+        versions = (event for record in records for event in record.events if isinstance(event, ItemRecorded))
+        return any(each.reason == REPLACED_BY_STATEMENT for each in versions)
 
     def _is_reworded(self, item: ItemState) -> bool:
         """Return whether the record changes the text of an item that existed before."""
