@@ -47,7 +47,7 @@ def read_statement(sentence: Sentence, find_neighbour: FindNeighbour) -> Stateme
     annotation, subjects = sentence.annotation, list(sentence.labels.select(Subject))
     is_instruction = instructions.is_lasting(sentence) and is_stated(sentence, Act.INSTRUCTION)
     is_health = annotation[Act.HEALTH] >= SELECTION_WEIGHTS["standing health"] and is_stated(sentence, Act.HEALTH)
-    if is_health and not (is_instruction and annotation[Act.INSTRUCTION] > annotation[Act.HEALTH]):
+    if is_health and not (is_instruction and sentence.labels[Act.INSTRUCTION] > sentence.labels[Act.HEALTH]):
         return Statement(sentence, Act.HEALTH, "health", subjects)
     if is_instruction:
         return instructions.create_instruction(sentence)

@@ -9,7 +9,7 @@ from tests.harness.worlds.story import USERS, Story, find_markers
 
 SENTENCES = (
     "coeliac here, ever since {}",
-    "me and {} (wife) have two kids at school",
+    "welder here, at the shipyard in {}",
     "Going forward I want miles and Fahrenheit, as in {}.",
     "from now on i want very short answers, like {} gives",
     "from now on i want long detailed answers with the reasoning, like {} gives",
@@ -60,8 +60,9 @@ class ProfileStory(Story):
         """Return the ID of the message, and its statement."""
         marker, key = self.create_marker(actor), f"chat{len(self.markers)}"
         (event,) = self.client(actor).add(sentence.format(marker), conversation=key).ids
-        (row,) = (row for row in self.list_statements(actor) if marker in row["text"])
-        return event, row
+        rows = [row for row in self.list_statements(actor) if marker in row["text"]]
+        assert len(rows) == 1, (sentence, marker, self.client(actor).facts())
+        return event, rows[0]
 
     # The steps
 
@@ -80,7 +81,7 @@ class ProfileStory(Story):
     def replace(self, actor):
         _, old = self.tell(actor, SENTENCES[3])
         event, _ = self.tell(actor, SENTENCES[4])
-        assert old not in self.list_statements(actor)
+        assert old not in (rows := self.list_statements(actor)), (old, rows[-1])
         if self.rng.random() < 0.5:
             self.client(actor).forget(event)
         else:
