@@ -143,8 +143,8 @@ class Limits(BaseModel):
     """Memories of one owner and domain, the newest ones, that are read again for tasks, goals, amounts and threads
     after an older one has arrived or changed. That takes about half a second for each thousand."""
     tracking: bool = True
-    """Whether consolidation derives tasks, goals, amounts and threads from what people say. Turn it off if your agents
-    act on every task, whoever wrote it."""
+    """Whether consolidation derives tasks, goals, amounts, threads and statements from what people say. Turn it off
+    if your agents act on every task, whoever wrote it."""
     pleas_to_forget: bool = True
     """Whether a user's "please forget that" hides what it is about, and proposes its erasure. Turn it off if you must
     keep all that is said at hand, or if your agent forgets by a tool."""

@@ -7,6 +7,8 @@ from engine.text.annotation import Duration
 from engine.text.labels.labels import Act, Style, Subject
 
 _SURELY_LASTING = 0.95
+_FURTHER_STYLE = 0.4
+"""The share of its likeliest style's probability that a further one needs."""
 _MAX_STYLE_TERMS = 4
 """With more words of meaning, an instruction asks for more than a style."""
 _OPPOSITES = (
@@ -48,4 +50,5 @@ def asks_the_opposite(later: Sentence, earlier: Sentence) -> bool:
 def read_styles(instruction: Sentence) -> set[Style]:
     """Return the styles that an instruction asks for. One that names both opposites wants the likelier."""
     labels = instruction.labels
-    return {style for style in Style if labels[style] >= max(SELECTION_WEIGHTS["style"], labels[_OPPOSITE[style]])}
+    minimum = max(SELECTION_WEIGHTS["style"], _FURTHER_STYLE * labels.find_max(Style))
+    return {style for style in Style if labels[style] >= max(minimum, labels[_OPPOSITE[style]])}
