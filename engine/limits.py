@@ -227,7 +227,7 @@ class Limits(BaseModel):
     screened_characters: int = Field(500_000, ge=1)
     """Characters that one read classifies for withheld labels; each text is classified once while its tenant is open.
     The rest stays out of prompts until later reads have got to it. It also bounds a preview of labels."""
-    previewed_items: int = Field(3_000, ge=1)
+    previewed_items: int = Field(2_000, ge=1)
     """Derived items and ignored messages, the newest ones, that a preview of a tenant's labels examines."""
     read_ms: int = Field(10_000, ge=1)
     """Longest time that a read may take before it is stopped."""
