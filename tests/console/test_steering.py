@@ -97,3 +97,20 @@ def test_no_advice_is_given_while_the_examples_load(page: Page) -> None:
     expect(page.get_by_text("serve --demo")).to_have_count(0)
     page.unroute_all(behavior="wait")
     expect(page.get_by_text("serve --demo")).to_be_visible()
+
+
+def test_labels_are_applied_after_their_preview(page: Page, db: Database) -> None:
+    eve, settings = db.user("eve", name="Eve"), "{ catalog { settings { withheldLabels } } }"
+    eve.changes(eve.add("I am allergic to peanuts."))
+    page.goto(f"/operate?tenant={TENANT}&tab=memory")
+    page.get_by_label("Never in a prompt").fill("helth")
+    page.get_by_role("button", name="Preview").click()
+    expect(page.get_by_role("alert")).to_contain_text("health")
+    for labels, effect in ((["health"], "Eve is allergic to peanuts"), ([], "No stored item")):
+        page.get_by_label("Never in a prompt").fill(", ".join(labels))
+        page.get_by_role("button", name="Preview").click()
+        expect(page.get_by_role("dialog")).to_contain_text(effect)
+        assert db.graphql(settings)["catalog"]["settings"] != {"withheldLabels": labels}
+        page.get_by_role("button", name="Apply").click()
+        expect(page.get_by_role("main")).to_contain_text("Saved.")
+        assert db.graphql(settings)["catalog"]["settings"] == {"withheldLabels": labels}

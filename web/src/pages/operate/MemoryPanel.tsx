@@ -16,6 +16,7 @@ import { ConfirmButton } from "../../ui/ConfirmButton";
 import { TextField } from "../../ui/Field";
 import { ErrorPanel, Loaded } from "../../ui/States";
 import { findDaysProblem } from "./days";
+import { LabelsForm } from "./LabelsForm";
 import styles from "./operate.module.css";
 import { Table } from "./Table";
 import { text } from "./text";
@@ -33,6 +34,7 @@ export function MemoryPanel() {
       {({ catalog, memories }) => (
         <div className={styles.form}>
           <PeriodsForm settings={catalog.settings} />
+          <LabelsForm settings={catalog.settings} />
           <Instructions
             instructions={memories.nodes.filter((each) => each.domain === "AGENT" && !each.validTo)}
           />
