@@ -27,6 +27,7 @@ from engine.read.tracked_items import SentenceLink, read_sentence_links, read_ta
 from engine.text.labels.labels import Act
 from engine.text.sentences import find_sentences
 from engine.text.speakers import is_from_person
+from engine.withholding.prompt_view import withhold_labels
 from memql.catalog.catalog import FINISHED_STATUSES, PINNED, POSSIBLY_OUTDATED_BY
 from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER
@@ -63,6 +64,9 @@ def list_changes(view: ReadView, event_ids: Sequence[str]) -> list[TurnChange]:
         if event.kind == "Event" and not view.is_granted(event):
             for change in _Message(view, event).find_changes():
                 changes.setdefault((change.action, change.item.root), change)
+    if pinned := {root for action, root in changes if action == "pinned"}:  # A withheld item is in no prompt.
+        for root in pinned - {item.root for item in withhold_labels(view).last_known_items(pinned)}:
+            del changes["pinned", root]
     return sorted(changes.values(), key=lambda change: (change.event.root, get_args(Action).index(change.action)))
 
 

@@ -134,7 +134,7 @@ QUOTED_PROFILE = _query(
     f"profile(waitForMemories: $waitForMemories) "
     f"{{ {_PROFILE} sections {{ quotations {{ item {{ {_VERSION} }} }} }} }}",
 )
-"""A server of 0.5.0 accepts only `PROFILE`."""
+"""A server of 0.4.0 accepts only `PROFILE`."""
 PINNED = _query("Pinned", _WAIT, f"pinnedItems(waitForMemories: $waitForMemories) {{ nodes {{ {_VERSION} }} }}")
 CHANGES = _query(
     "Changes",

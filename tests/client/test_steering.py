@@ -74,6 +74,14 @@ def test_what_no_prompt_would_have_is_refused(memql_db, ann):
         ann.pin(note.id)
 
 
+def test_withheld_item_is_neither_listed_nor_pinned(memql_db, ann):
+    memql_db.graphql('mutation { configureTenant(input: {withheldLabels: ["health"]}) { __typename } }')
+    (change,) = tell(ann, "I am allergic to peanuts.")
+    assert ann.pinned() == []
+    with pytest.raises(ForbiddenError, match="withholds"):
+        ann.pin(change.item.id)
+
+
 def test_unpinning_a_memory_unpins_its_facts_in_one_record(ann):
     fact = ann.pin(pick(tell(ann, "I am allergic to peanuts."), "added").item.id)
     memory = ann.unpin(ann.memories()[0].id)

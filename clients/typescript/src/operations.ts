@@ -122,7 +122,7 @@ export const operations = {
     }`,
   ),
   profile: query("Profile", WAIT, `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`),
-  // A server of 0.5.0 accepts only `profile`.
+  // A server of 0.4.0 accepts only `profile`.
   quotedProfile: query(
     "Profile",
     WAIT,

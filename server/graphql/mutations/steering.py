@@ -15,6 +15,7 @@ from engine.read.lookup import find_last_items
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
+from engine.withholding.prompt_view import withhold_fiction, withhold_labels
 from memql.catalog.catalog import PINNABLE_KINDS, PINNED
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found
 from server.graphql.connections.listing import vector_stores
@@ -97,6 +98,9 @@ def _check_item(view: ReadView, input_: PinItemInput) -> None:
             message = f"`{item.id}` was forgotten or is no longer true"
             raise RefusedError(conflict("RETIRED", message, "id", "pin the item that replaced it"))
         _check_room(view, item.owner, lambda other: other.id == item.id, "id")
+        if not find_last_items(withhold_labels(view), [item.id]):
+            message = f"`{item.id}` has a label that this tenant withholds from all prompts"
+            raise RefusedError(forbidden("FORBIDDEN", message, "id", "ask an administrator about `withheldLabels`"))
 
 
 def _check_room(view: ReadView, owner: str, is_same: Callable[[ItemState], bool], place: str) -> None:
@@ -104,7 +108,7 @@ def _check_room(view: ReadView, owner: str, is_same: Callable[[ItemState], bool]
     if owner != view.scope.principal.id:
         message = "only your own items can be pinned to your prompts"
         raise RefusedError(forbidden("NOT_YOURS", message, place, "act as its owner, or remember a pinned copy"))
-    pinned, limit = list_pinned_items(view), view.limits.pinned_lines
+    pinned, limit = list_pinned_items(withhold_labels(withhold_fiction(view))), view.limits.pinned_lines
     if len(pinned) >= limit and not any(map(is_same, pinned)):
         message = f"{len(pinned):,} items are pinned already, and `pinned_lines` allows {limit:,}"
         problem = Problem("LIMIT_EXCEEDED", message, place, "unpin one first, or raise `limits.pinned_lines`")
@@ -115,7 +119,9 @@ async def _undo_change(info: ResolverInfo, input_: UndoChangeInput) -> UndoChang
     context = info.context
     options = replace(read_options(context, None, None, None, True), valid_at=None)
     try:
-        command, position = await context.read(lambda it: (_plan_undo(it.view, input_.id), it.view.position), options)
+        command, position = await context.read(
+            lambda it: (_plan_undo(it.view, input_.id), it.view.position), options, needs=("texts", "vectors")
+        )
     except RefusalError as error:
         return error.refusal
     if command is None:

@@ -9,8 +9,8 @@ import strawberry
 from engine.context.pinned_lines import list_pinned_items
 from engine.lifecycle.turn_changes import TEXT_CHARACTERS, list_changes
 from engine.refusals import RefusedError, unwrap
+from engine.withholding.prompt_view import withhold_fiction, withhold_labels
 from memql.errors import invalid, over_limit
-from server.graphql.connections.listing import vector_stores
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
@@ -77,7 +77,7 @@ async def read_pinned_items(
     fields = nested_fields(requested_fields(info._raw_info), "nodes")
 
     def read(builder: ResponseBuilder) -> PinnedItems:
-        view = builder.view
+        view = withhold_labels(withhold_fiction(builder.view))
         return PinnedItems(nodes=builder.items(list_pinned_items(view), fields), limit=view.limits.pinned_lines)
 
     options = read_options(info.context, as_of, valid_at, at_least, wait_for_memories)
@@ -110,4 +110,4 @@ async def read_turn_changes(
         return TurnChanges(nodes=nodes, total_count=len(changes))
 
     options = replace(read_options(info.context, None, None, at_least, wait_for_memories), valid_at=None)
-    return await info.context.read(read, options, needs=vector_stores(fields))
+    return await info.context.read(read, options, needs=("texts", "vectors"))

@@ -18,7 +18,8 @@ interface PinButtonProps {
 /** Put an item into every prompt of its owner, or take it out. Only the owner may send `pinItem`, and the audit log has
  * to name the caller, so this sets the property and checks the limit itself. */
 export function PinButton({ id, owner, title, emphasis = "quiet" }: PinButtonProps) {
-  const pins = useRead(Pins, {}, { user: owner }).data?.pinnedItems;
+  const read = useRead(Pins, {}, { user: owner });
+  const pins = read.data?.pinnedItems;
   const curate = useCurate();
   const notify = useNotify();
   const tenant = useTenant();
@@ -27,10 +28,17 @@ export function PinButton({ id, owner, title, emphasis = "quiet" }: PinButtonPro
   const { action, done } = isPinned ? text.unpin : text.pin;
   const Icon = isPinned ? PinOff : Pin;
   const report = (problem: string) => notify({ text: problem, tenant, positions: [], isLasting: true });
+  const confirmPin = async () => {
+    const { data } = await read.refetch();
+    if (data?.pinnedItems.nodes.every((item) => item.id !== id)) report(text.pinWithoutEffect);
+  };
   const toggle = () => {
     if (!isPinned && pins.nodes.length >= pins.limit) return report(text.tooManyPins(pins.limit));
     const writes = [{ correctItem: { id, set: { pinned: !isPinned } } }];
-    curate.mutate({ writes, done }, { onError: ({ message }) => report(message) });
+    curate.mutate(
+      { writes, done },
+      { onSuccess: () => void (isPinned || confirmPin()), onError: ({ message }) => report(message) },
+    );
   };
   return (
     <Button

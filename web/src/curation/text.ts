@@ -24,6 +24,8 @@ export const text = {
   } satisfies Record<Action, string>,
   pin: { action: "Pin", done: "Pinned: every prompt gets it." },
   unpin: { action: "Unpin", done: "Unpinned: only prompts that need it get it." },
+  pinWithoutEffect:
+    "It is pinned, but not in every prompt. The settings may keep its subject out of prompts.",
   tooManyPins: (limit: number) => `At most ${limit.toLocaleString()} lines can be pinned. Unpin one first.`,
   cancel: "Cancel",
   reason: "Reason",
