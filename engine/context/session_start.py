@@ -6,7 +6,7 @@ from itertools import accumulate, takewhile
 
 from engine.context.corpus import Corpus
 from engine.context.draft import Cause, Draft, Reason
-from engine.context.messages import Message
+from engine.context.messages import Message, find_terms
 from engine.context.pinned_lines import quote_statement
 from engine.context.selection import Selection
 from engine.context.state_lines import StateLine
@@ -20,7 +20,7 @@ from engine.text.roles import read_role
 from memql.syntax.quoting import quote_string
 
 _REQUEST_CHARACTERS, _REPLY_CHARACTERS = 200, 400
-_MIN_REQUEST_TERMS, _MIN_REPLY_TERMS = 4, 10
+_MIN_REQUEST_TERMS, _MIN_REPLY_TERMS = 4, 6
 """Words with a meaning below which a message says nothing without its session, such as "fix 4" and "Done"."""
 
 
@@ -39,10 +39,10 @@ def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements, max_bytes
         return
     reply, requests = messages[-1], [each for each in messages[-2:] if each.is_by_person]
     requests = [each for each in requests if len(each.terms) >= _MIN_REQUEST_TERMS]
-    if len(reply.terms.union(*(each.terms for each in requests))) < _MIN_REPLY_TERMS:
+    if len(find_terms(report := _shorten(reply, _REPLY_CHARACTERS))) < _MIN_REPLY_TERMS:
         return
     rows = [f"The user's last request: “{_shorten(each, _REQUEST_CHARACTERS)}”" for each in requests]
-    rows.append(f"The agent's last reply: “{_shorten(reply, _REPLY_CHARACTERS)}”")
+    rows.append(f"The agent's last reply: “{report}”")
     items = [each.item for each in (reply, *requests)]
     query = f"MATCH (m:Memory) WHERE m.id IN [{', '.join(quote_string(each.id) for each in items)}] RETURN m.text"
     heading = (
@@ -63,8 +63,8 @@ def _read_last_messages(corpus: Corpus, own: OwnStatements) -> Sequence[Message]
 
 
 def _shorten(message: Message, max_characters: int) -> str:
-    """Return the first whole sentences, without code."""
-    prose = [each.text for each in message.sentences if each.is_prose]
+    """Return the first whole sentences, without code and tables."""
+    prose = [each.text for each in message.sentences if each.is_prose and not each.text.startswith("|")]
     count = len(list(takewhile(lambda length: length <= max_characters, accumulate(map(len, prose)))))
     while count > 1 and prose[count - 1].rstrip("*").endswith(":"):
         count -= 1
