@@ -56,7 +56,6 @@ def load_models() -> tuple[ReplacementModel, Callable[[str], Sentence]]:
     @cache
     def read(text: str) -> Sentence:
         assert embedder
-        assert reader
         sentence = Sentence(Message(item, "user", text), 0, 0, len(text), text)
         sentence.message.annotation = reader.read(text, Surroundings())
         sentence.labels = load_classifier(embedder.model).classify(text, embed(text))
