@@ -220,3 +220,13 @@ async def test_events_and_streams_are_kept_out_of_memory(tmp_path: Path) -> None
 async def test_optional_arguments_have_plain_types() -> None:
     for tool in await create_mcp_server(None).list_tools():
         assert b'"null"' not in orjson.dumps(tool.input_schema), tool.name
+
+
+@pytest.mark.asyncio
+@pytest.mark.slow
+async def test_language_model_pins_and_unpins(tmp_path: Path) -> None:
+    async with start_application(tmp_path) as application:
+        note = (await application.call("remember", text="Desk 9"))["memory"]["id"]
+        for pinned in (True, False):
+            await application.call("pin", id=note, pinned=pinned)
+            assert ("Desk 9" in await application.call_for_text("search", text="Convert miles to km")) == pinned
