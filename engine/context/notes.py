@@ -48,7 +48,10 @@ def read_notes(view: ReadView, messages: Sequence[Message]) -> Mapping[Message, 
         for fact in (told[root] for root in sorted(told) if root != message.item.root):
             (first,) = view.items([fact.root])
             text, terms = str(fact.properties.get("text")), find_terms(str(first.properties.get("object") or ""))
-            sentences = [each for each in message.sentences if terms & each.terms] or message.sentences
+            sentences = [each for each in message.sentences if terms & each.terms]
+            if not sentences and message.item.kind == "Fact":  # They only come from the same message.
+                continue
+            sentences = sentences or message.sentences
             if now is not None and fact.valid_to <= now:
                 until = to_local(fact.valid_to, utc_offset(message.item)).date()
                 notes[message].append(Note(fact, f"{NO_LONGER_TRUE}: {text}, until {until}", sentences))

@@ -11,14 +11,15 @@ from engine.context.pinned_lines import quote_statement
 from engine.context.selection import Selection
 from engine.context.state_lines import StateLine
 from engine.context.statements.own_statements import OwnStatements
+from engine.model.documents import is_section, read_metadata
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.time_zones import to_zone
 from engine.read.edited_messages import sort_memories
-from engine.read.profile_items import Trait
 from engine.text.labels.labels import Act
 from engine.text.roles import read_role
 from memql.syntax.quoting import quote_string
 
+_READ_MEMORIES = 50
 _REQUEST_CHARACTERS, _REPLY_CHARACTERS = 200, 400
 _MIN_REQUEST_TERMS, _MIN_REPLY_TERMS = 4, 6
 """Words with a meaning below which a message says nothing without its session, such as "fix 4" and "Done"."""
@@ -37,7 +38,7 @@ def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements, max_bytes
     messages = _read_last_messages(corpus, own)
     if not messages or read_role(messages[-1].role) != "assistant" or "project" not in read_scope(messages[-1].item):
         return
-    reply, requests = messages[-1], [each for each in messages[-2:] if each.is_by_person]
+    reply, requests = messages[-1], [each for each in messages if each.is_by_person]
     requests = [each for each in requests if len(each.terms) >= _MIN_REQUEST_TERMS]
     if len(find_terms(report := _shorten(reply, _REPLY_CHARACTERS))) < _MIN_REPLY_TERMS:
         return
@@ -52,14 +53,12 @@ def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements, max_bytes
 
 
 def _read_last_messages(corpus: Corpus, own: OwnStatements) -> Sequence[Message]:
-    """Return the end of the conversation in which the user has spoken last."""
-    view, spoken = corpus.view, corpus.select(own.items.select(Trait.MESSAGE))
-    if not len(spoken):
-        return ()
-    streams = view.scope.columns.column("stream")
-    versions = own.items.versions[streams[own.items.versions] == streams[sort_memories(view, spoken)[-1]]]
-    memories = corpus.select(corpus.select_memories(versions, view.scope.principal.id))
-    return corpus.messages.read(sort_memories(view, memories)[-2:].tolist())
+    """Return the last two messages of the last conversation. The hook's accounts of commands are none."""
+    view = corpus.view
+    versions = corpus.select(corpus.select_memories(own.items.versions, view.scope.principal.id))
+    versions = sort_memories(view, versions[view.scope.columns.column("stream")[versions] > 0])[-_READ_MEMORIES:]
+    said = [each for each in view.items(versions) if not is_section(each) and "command" not in read_metadata(each)]
+    return corpus.messages.read([each.dense for each in said if each.stream == said[-1].stream][-2:])
 
 
 def _shorten(message: Message, max_characters: int) -> str:

@@ -78,6 +78,12 @@ def test_statement_follows_the_correction_of_its_memory(ann):
     assert [word in ann.context(UNRELATED).text for word in ("sesame", "coeliac")] == [True, False]
 
 
+def test_pinned_fact_about_somebody_else_comes_alone(ann):
+    say(ann, "I live in Porto. My brother Tom lives in Graz.", "I moved to Lisbon.")
+    ann.pin(next(each.id for each in ann.facts() if "Graz" in each.text))
+    assert [word in ann.context(UNRELATED).text for word in ("Graz", "Porto")] == [True, False]
+
+
 def test_marital_status_has_one_value(ann):
     say(ann, "I am married to Jon.", "I'm single now.")
     assert (list_texts(ann.facts()), ann.statements()) == (["Ann is single"], [])
@@ -88,6 +94,7 @@ def test_marital_status_has_one_value(ann):
     [
         ("Always give prices in euros.", "From now on give prices in dollars.", "euros", False),
         ("Always write code examples in Python.", "From now on, write code examples in Rust.", "Python", False),
+        ("Always end your answers with a joke.", "Stop ending your answers with a joke.", "Always", False),
         ("Never suggest meat.", "Never suggest fish.", "meat", True),
         ("Always use pnpm in this repo.", "Always use TypeScript in this repo.", "pnpm", True),
     ],
@@ -129,6 +136,12 @@ def test_session_starts_where_the_last_one_ended(ann):
     text = ann.context("", where={"metadata.project": "shop"}).text
     assert [word in text for word in ("Add retries", "still fails", "billing")] == [True, True, False]
     assert not ann.context("", where={"metadata.project": "blog"})
+    say(
+        ann,
+        ["ok", {"role": "assistant", "content": "I raised the limit of the timeout test, and the whole suite passes."}],
+        project="shop",
+    )
+    assert "suite passes" in ann.context("").text
 
 
 def test_context_says_that_it_has_left_out_pinned_lines(ann):

@@ -35,10 +35,11 @@ def is_lasting(sentence: Sentence) -> bool:
 
 
 def ask_the_same(one: Sentence, other: Sentence) -> bool:
-    styles = read_styles(one) - {Style.LANGUAGE, Style.ADDRESS}  # Only the words say which language it is.
-    has_same_words = bool(one.terms and other.terms) and (one.terms <= other.terms or other.terms <= one.terms)
-    is_only_style = bool(styles) and len(one.terms) <= _MAX_STYLE_TERMS
-    return (is_only_style and styles == read_styles(other)) or has_same_words
+    if one.terms and other.terms and (one.terms <= other.terms or other.terms <= one.terms):
+        return True
+    styles = read_styles(one) if len(one.terms) <= _MAX_STYLE_TERMS else set()
+    styles -= {Style.LANGUAGE, Style.ADDRESS}  # Only the words say which language it is.
+    return bool(styles) and styles == read_styles(other)
 
 
 def asks_the_opposite(later: Sentence, earlier: Sentence) -> bool:

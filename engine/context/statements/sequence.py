@@ -10,7 +10,7 @@ from engine.context.statements.replacement import ReplacementModel
 from engine.context.statements.statement import OTHER_TOPIC, SCOPED_KINDS, FindNeighbour, Statement
 from engine.model.instruction_scope import read_scope
 from engine.text.corrections import join_words
-from engine.text.english import cues
+from engine.text.english.instructions import PROHIBITION
 from engine.text.labels.labels import MIN_PROBABILITY, Act
 
 MAX_COMPARED = 500
@@ -104,10 +104,13 @@ def _repeats(later: Statement, earlier: Statement) -> bool:
     if later.kind is not earlier.kind or later.occasion or earlier.occasion:
         return False
     if later.repeats and instructions.ask_the_same(one, other):
-        return one.has(cues.NEGATION) == other.has(cues.NEGATION)
+        return one.has(PROHIBITION) == other.has(PROHIBITION)
     return one.terms == other.terms and join_words(one.text) == join_words(other.text)
 
 
 def _create_successor(sentence: Sentence, earlier: Statement) -> Statement | None:
     """What changes a rule or a decision takes its place, even if it is less clear by itself."""
+    is_new_rule = instructions.is_clear(sentence) or instructions.asks_the_opposite(sentence, earlier.sentence)
+    if earlier.kind is Act.INSTRUCTION and not is_new_rule:
+        return None
     return Statement(sentence, earlier.kind, earlier.topic, earlier.subjects) if earlier.kind in SCOPED_KINDS else None

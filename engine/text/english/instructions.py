@@ -1,4 +1,4 @@
-"""The forms of a standing instruction. Only the parser loads them."""
+"""The forms of a standing instruction."""
 
 import re
 
@@ -21,3 +21,9 @@ REPLACED = compile_lazily(
     r",? (?:not|instead of|rather than) (?:in |with )?(?P<old>.+)"
 )
 """An instruction without a circumstance that names the one that it replaces."""
+PROHIBITION = compile_lazily(
+    r"\b(?:no|not|never|\w+n't|dont|stop|quit|avoid|skip|drop|omit|without|leave (?:\w+ )?out)\b"
+)
+"""What turns a sentence against the thing that it names."""
+FRAME_WORDS = "always never not no now from going forward whenever please stop instead anymore actually use every time"
+"""Two instructions share these whatever they are about."""
