@@ -79,7 +79,7 @@ def fit(pairs: Sequence[Pair], model: ReplacementModel) -> dict[str, float]:
     labels, groups = np.array([each.is_replaced for each in related]), [each.earlier.text for each in related]
     regression = LogisticRegression(fit_intercept=False, max_iter=1_000)
     predicted = cross_val_predict(regression, rows, labels, groups=groups, cv=GroupKFold(), method="predict_proba")
-    is_found = predicted[:, 1] >= [find_min_probability(each.later, each.kind) for each in related]
+    is_found = predicted[:, 1] >= [find_min_probability(each.later, each.earlier, each.kind) for each in related]
     total = sum(each.is_replaced for each in pairs)
     print(f"replacements found: {(is_found & labels).sum()} of {total}")
     print(f"look-alikes taken for one: {(is_found & ~labels).sum()} of {len(pairs) - total}")

@@ -93,8 +93,8 @@ def select_describing(
 
     def is_needless(fact: ProfileStatement) -> bool:
         sentence, statement = fact.sentence, by_sentence.get(fact.sentence)
-        if statement and statement.kind is Act.TASTE and fact.line.section is Section.PREFERENCES:
-            return bool(read_things(sentence).given_up)
+        if statement and statement.kind is Act.TASTE:
+            return fact.line.section is not Section.PLANS and bool(read_things(sentence).given_up)
         is_quoted = statement is not None and find_terms(str(fact.line.fact.properties.get("object"))) & find_terms(
             statement.text
         )

@@ -23,6 +23,7 @@ _MAX_QUOTED_CHARACTERS = 300
 _MIN_ANNOUNCEMENT, _ANNOUNCEMENT_REACH = 0.7, 8
 """The probability from which a sentence introduces the words of others, and the sentences after it that it covers."""
 _LIKELY, _CLEAR, _CLEAR_DESCRIPTION, _CERTAIN = 0.5, 0.85, 0.92, 0.97
+_CLEAR_IN_CHAT = 0.75
 _AGREEMENT = 0.6
 """The probability that suffices if the reader and the linear classifier both give it."""
 _MAX_BARE_TERMS, _OCCASION_REACH = 5, 8
@@ -110,8 +111,10 @@ def _describes_speaker(sentence: Sentence, act: Act) -> bool:
     # Without "I", it is more often a line of a text to work on.
     is_own = sentence.is_about_speaker or sentence.message.is_note or find_language(sentence.text) is not None
     is_own |= annotation[act] >= _CERTAIN and annotation[Attribution.SELF] >= _CERTAIN and not sentence.is_question
-    is_agreed = min(annotation[act], sentence.labels[act]) >= _AGREEMENT and not sentence.asks
-    return is_own and (annotation[act] >= _CLEAR_DESCRIPTION or is_agreed)
+    is_agreed = min(annotation[act], sentence.labels[act]) >= _AGREEMENT
+    if sentence.message.is_short:  # It has no room for a text to work on.
+        is_agreed |= annotation[act] >= _CLEAR_IN_CHAT or min(annotation[act], sentence.labels[act]) >= _LIKELY
+    return is_own and (annotation[act] >= _CLEAR_DESCRIPTION or (is_agreed and not sentence.asks))
 
 
 def _find_topic(sentence: Sentence) -> str:

@@ -45,11 +45,12 @@ class ReplacementModel:
     embed: Callable[[str], Vector]
 
     def replaces(self, later: Sentence, earlier: Sentence, kind: Act) -> bool:
-        if not self.are_related(later, earlier):
+        minimum = find_min_probability(later, earlier, kind)
+        if minimum > 1 or not self.are_related(later, earlier):
             return False
         weights = load_weights()
         score = sum(weights.get(name, 0) * value for name, value in self.read_signals(later, earlier, kind).items())
-        return 1 / (1 + math.exp(-score)) >= find_min_probability(later, kind)
+        return 1 / (1 + math.exp(-score)) >= minimum
 
     def are_related(self, one: Sentence, other: Sentence) -> bool:
         """Without a common word, these signals can't tell a replacement from an addition."""
@@ -97,8 +98,15 @@ class ReplacementModel:
         return signals
 
 
-def find_min_probability(later: Sentence, kind: Act) -> float:
-    return _MIN_FOR_RULES if kind is Act.INSTRUCTION and later.annotation.is_lasting_instruction else _MIN_PROBABILITY
+def find_min_probability(later: Sentence, earlier: Sentence, kind: Act) -> float:
+    """Return what a replacement needs. With few words in common, the weights are wrong about as often as right."""
+    old_terms, terms = earlier.terms - _FRAME, later.terms - _FRAME
+    shared_count = len(old_terms & terms)
+    if not shared_count or 2 * shared_count < len(old_terms):
+        return math.inf
+    is_rule = kind is Act.INSTRUCTION and later.annotation.is_lasting_instruction
+    has_same_form = 2 * shared_count >= len(terms) and later.has(PROHIBITION) == earlier.has(PROHIBITION)
+    return _MIN_FOR_RULES if is_rule and has_same_form else _MIN_PROBABILITY
 
 
 @cache

@@ -17,7 +17,7 @@ SUBJECTS = (
     Subject.HOBBIES, Subject.EXERCISE, Subject.CLOTHES,
 )  # fmt: skip
 TASTE_TERMS = find_terms(" ".join(english.TASTE_WORDS))
-_MIN_TASTE, _LIKELY_TASTE, _CLEAR_TASTE, _CERTAIN_TASTE = 0.2, 0.45, 0.6, 0.9
+_MIN_TASTE, _LIKELY_TASTE, _CLEAR_TASTE, _CERTAIN_TASTE = 0.2, 0.45, 0.6, 0.75
 _POSSIBLE_SUBJECT, _MIN_SUBJECT, _MEDIUM = 0.11, 0.25, 0.3
 _NAMING_TERMS = 3
 """After so many terms, a pronoun may mean one of them."""
