@@ -37,6 +37,26 @@ def test_only_what_no_fact_tells_is_a_statement(ann):
     assert [ann.profile().text.count(word) for word in ("jazz", "greyhounds", "Porto")] == [1, 1, 0]
 
 
+@pytest.mark.parametrize(
+    "sentence",
+    [
+        "My daughter is allergic to sesame.",
+        "I'm vegetarian, and Isla is allergic to sesame.",
+        "I am allergic to nuts and my son is allergic to sesame.",
+    ],
+)
+def test_allergy_in_the_household_is_pinned_until_its_fact_is_forgotten(ann, sentence):
+    say(ann, sentence)
+    assert "sesame" in ann.context(UNRELATED).text
+    ann.forget(next(each.id for each in ann.facts() if "sesame" in each.text), echoes=False)
+    assert "sesame" not in ann.context(UNRELATED).text
+
+
+def test_remark_beside_a_fact_makes_no_statement(ann):
+    say(ann, "I work at Harbourside Clinic now, and nobody has asked me to do a weekend yet.")
+    assert ann.profile().text.count("Harbourside") == 1
+
+
 def test_user_without_facts_has_a_profile(ann):
     say(ann, COELIAC)
     assert (ann.facts(), COELIAC in ann.profile().text) == ([], True)

@@ -28,6 +28,7 @@ WEIGHTS_FILE = Path(__file__).with_name("replacement.json")
 _MIN_PROBABILITY, _MIN_FOR_RULES = 0.75, 0.5
 """The first is high, since a context shows both sentences with their days if neither has ended. But two lasting
 instructions that contradict each other would be in every prompt."""
+_MIN_FOR_OTHER_WORDS = 0.9
 _MIN_COSINE, _FRAME = 0.3, find_terms(FRAME_WORDS)
 _ACTS = Act.CHANGE, Act.INSTRUCTION, Act.DECISION, Act.ABOUT, Act.EVENT, Act.GOAL, Act.CORRECTION, Act.FORGET
 _MEANINGS = Duration.LASTING, Attribution.SELF, Attribution.OTHER
@@ -45,12 +46,11 @@ class ReplacementModel:
     embed: Callable[[str], Vector]
 
     def replaces(self, later: Sentence, earlier: Sentence, kind: Act) -> bool:
-        minimum = find_min_probability(later, earlier, kind)
-        if minimum > 1 or not self.are_related(later, earlier):
+        if not self.are_related(later, earlier):
             return False
         weights = load_weights()
         score = sum(weights.get(name, 0) * value for name, value in self.read_signals(later, earlier, kind).items())
-        return 1 / (1 + math.exp(-score)) >= minimum
+        return 1 / (1 + math.exp(-score)) >= find_min_probability(later, earlier, kind)
 
     def are_related(self, one: Sentence, other: Sentence) -> bool:
         """Without a common word, these signals can't tell a replacement from an addition."""
@@ -99,11 +99,11 @@ class ReplacementModel:
 
 
 def find_min_probability(later: Sentence, earlier: Sentence, kind: Act) -> float:
-    """Return what a replacement needs. With few words in common, the weights are wrong about as often as right."""
+    """Return what a replacement needs. With few words in common, the weights err far more often."""
     old_terms, terms = earlier.terms - _FRAME, later.terms - _FRAME
     shared_count = len(old_terms & terms)
-    if not shared_count or 2 * shared_count < len(old_terms):
-        return math.inf
+    if 2 * shared_count < len(old_terms):
+        return _MIN_FOR_OTHER_WORDS
     is_rule = kind is Act.INSTRUCTION and later.annotation.is_lasting_instruction
     has_same_form = 2 * shared_count >= len(terms) and later.has(PROHIBITION) == earlier.has(PROHIBITION)
     return _MIN_FOR_RULES if is_rule and has_same_form else _MIN_PROBABILITY

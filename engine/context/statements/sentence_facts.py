@@ -14,9 +14,10 @@ from engine.profiles.sections import Section, has_clear_object, is_health_claim,
 from engine.read.ignored_facts import tell_unignored_facts
 from engine.read.read_view import ReadView
 from engine.text.english.circumstances import UNCLEAR_OBJECT
-from engine.text.english.grammar import BEFORE_SUBJECT, FIRST_PERSON
+from engine.text.english.grammar import BETWEEN_CLAUSES, FIRST_PERSON
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
+from engine.text.speakers import find_speaker, is_unnamed_speaker, list_user_names
 
 _TOLD_SHARE, _TOLD_SHARE_OF_TASTE = 0.6, 0.8
 """The share of a clause's words that its facts must have to make it needless."""
@@ -31,6 +32,8 @@ class SentenceFact:
 
     first: ItemState
     last: ItemState
+    is_about_other: bool
+    """Whether it is in another profile than the speaker's, as their daughter's allergy is."""
 
     @cached_property
     def terms(self) -> frozenset[str]:
@@ -40,6 +43,11 @@ class SentenceFact:
         """Return whether it has ended by a time, or was corrected or forgotten."""
         is_corrected = self.first.properties.get("text") != self.last.properties.get("text")
         return self.last.retired or self.last.valid_to <= time or is_corrected
+
+    @property
+    def has_changed(self) -> bool:
+        """Whether it was withdrawn, or has got an end that it didn't have at first."""
+        return self.is_withdrawn(self.first.valid_to - 1)
 
     def can_tell(self, kind: Act) -> bool:
         """Return whether a profile or context shows it where it would show a statement of this kind."""
@@ -71,7 +79,7 @@ class SentenceFacts:
         self._facts: defaultdict[Sentence, list[SentenceFact]] = defaultdict(list)
         for source, first in zip(steps.origins[rows].tolist(), view.items(steps.ends[rows].tolist()), strict=True):
             for message in by_source[source] if first.root in last else ():
-                self._add(view, message, SentenceFact(first, last[first.root]))
+                self._add(view, message, SentenceFact(first, last[first.root], _is_about_other(view, first, message)))
 
     def _add(self, view: ReadView, message: Message, fact: SentenceFact) -> None:
         item = message.item
@@ -88,17 +96,30 @@ class SentenceFacts:
         return [] if kind is Act.ABOUT and is_passing else facts
 
 
+def _is_about_other(view: ReadView, fact: ItemState, message: Message) -> bool:
+    if fact.properties.get("category") == "relationship":
+        return False
+    names = list_user_names(view.index.item(str(fact.properties.get("subject"))))
+    speaker = (find_speaker(message.item) or "").casefold()
+    return not any(name.casefold() == speaker or is_unnamed_speaker(name) for name in names)
+
+
 def find_untold(text: str, kind: Act, facts: Sequence[SentenceFact]) -> str:
     """Return the clauses of a statement that its facts don't tell, without a request before or after them."""
-    terms = frozenset(term for each in facts for term in each.terms)
+    foreign = [it for it in facts if kind in (Act.HEALTH, Act.ABOUT) and it.is_about_other and not it.has_changed]
+    terms = frozenset(term for each in facts if each not in foreign for term in each.terms)
     if kind is Act.TASTE:
         return "" if _is_told(text, terms, _TOLD_SHARE_OF_TASTE) else text
-    edges = [0, *(edge for match in BEFORE_SUBJECT.finditer(text) for edge in match.span()), len(text)]
+    edges = [0, *(edge for match in BETWEEN_CLAUSES.finditer(text) for edge in match.span()), len(text)]
     clauses = list(pairwise(edges))[::2]
-    if kind in (Act.HEALTH, Act.INSTRUCTION):  # A part of these could lose a condition or an exception.
-        others = [text[start:end] for start, end in clauses if terms.isdisjoint(find_terms(text[start:end]))]
-        has_more = len(others) == len(clauses) or any(kind in load_word_classifier().classify(it) for it in others)
-        return text if has_more else ""
+    if kind in (Act.HEALTH, Act.INSTRUCTION):
+        terms = terms.difference(*(each.terms for each in foreign))
+        others = [each for each in clauses if terms.isdisjoint(find_terms(text[slice(*each)]))]
+        further = [each for each in others if foreign or kind in load_word_classifier().classify(text[slice(*each)])]
+        if further and foreign and len(others) < len(clauses):
+            return text[further[0][0] : further[-1][1]]
+        # A part of these could lose a condition or an exception.
+        return text if further or foreign or len(others) == len(clauses) else ""
     untold = [each for each in clauses if not _is_told(text[slice(*each)], terms, _TOLD_SHARE)]
     if len(untold) < len(clauses):
         untold = [each for each in untold if _stands_alone(text[slice(*each)], kind)]

@@ -61,6 +61,7 @@ def _read_report(view: ReadView, item: ItemState) -> Sequence[ItemState]:
 
 
 def _has_expired(view: ReadView, memory: ItemState) -> bool:
+    memory = memory if memory.retired else view.find_last_revision(memory)
     if memory.erased or (memory.version == 1 and not memory.retired):
         return False
     change = (read_endings if memory.retired else read_creations)(view.index.db, [memory])[memory.dense]

@@ -104,6 +104,8 @@ BEFORE_SUBJECT = compile_lazily(
     r"(?:,? (?:and|but|so|because|cause)|[,;:]| [-–—]) (?=(?:I|i|we|my|it|s?he|they|you|can|what|how|[A-Z]\w+ \w+ed)\b)"
 )
 """What separates a clause from one with a subject of its own."""
+BETWEEN_CLAUSES = compile_lazily(rf"{BEFORE_SUBJECT.pattern}|, (?:and|but|so) (?=(?:\S+ ){{3}})")
+"""It also separates a clause that is known by its comma and its length."""
 PHRASE_END = compile_lazily(r"[,;(]|\A for ")
 CLAUSE_START = compile_lazily(r",\s|\s(?:and|but|so|because|while|when|if)\s")
 """What separates a time from the verb before it. A subject need not follow."""
