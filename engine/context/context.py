@@ -98,9 +98,7 @@ def write_context(
     history = histories.read(view.scope.principal.id)
     candidates = [] if request.is_overview else find_candidates(corpus, request, ranking, history)
     is_whole = not is_own_profile or request.asks_about_user
-    statements = (
-        find_profile_statements(corpus, None if is_whole else request, profile, request.scope) if profile else []
-    )
+    statements = find_profile_statements(corpus, None if is_whole else request, profile) if profile else []
     own = general = OwnStatements(corpus, profile if is_own_profile else None)
     if is_own_profile and request.unscoped_mask is not None:
         general = OwnStatements(corpus.with_mask(request.unscoped_mask), profile)

@@ -9,9 +9,9 @@ import numpy as np
 from engine.context.corpus import Corpus
 from engine.context.messages import NEGATIONS, Sentence
 from engine.context.profile_facts import ProfileStatement, find_profile_statements
-from engine.context.statements.instructions import asks_the_opposite
+from engine.context.statements.instructions import asks_the_opposite, read_styles
 from engine.context.statements.own_statements import OwnStatement, OwnStatements
-from engine.model.instruction_scope import RequestedScope, holds_elsewhere, is_in_scope, read_scope
+from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.profiles.own_profile import read_own_profile
@@ -42,9 +42,8 @@ def list_pinned_items(view: ReadView) -> list[ItemState]:
     """Return the principal's own pinned facts, statements and memories. The view needs the texts and the vectors."""
     corpus, profile = Corpus(view, view.scope.visible_of_kinds("Memory"), NO_PASSAGE_QUERY), read_own_profile(view)
     facts = find_profile_statements(corpus, None, profile) if profile else []
-    return list(
-        {each.item.root: each.item for each in find_pinned_lines(OwnStatements(corpus, profile), facts, {})}.values()
-    )
+    lines = find_pinned_lines(OwnStatements(corpus, profile), facts, {})
+    return list({each.item.root: each.item for each in lines}.values())
 
 
 def find_pinned_lines(own: OwnStatements, facts: Sequence[ProfileStatement], scope: RequestedScope) -> list[PinnedLine]:
@@ -56,12 +55,14 @@ def find_pinned_lines(own: OwnStatements, facts: Sequence[ProfileStatement], sco
             lines.append(_describe_statement(own.corpus, statement))
     known_terms = frozenset(term for each in facts if each.is_always for term in each.terms)
     lines += _find_chosen(own, {each.item.root for each in lines}, scope)
-    instructions = [each for each in lines if each.is_instruction]
+    styles = [it for it in lines if it.is_instruction and read_styles(it.sentences[0])][
+        : own.corpus.view.limits.pinned_lines
+    ]
     lines = [
         line
         for line in lines
         if line.fact or line.is_chosen or line.is_instruction or not line.sentences[0].terms <= known_terms
-        if not (line.is_instruction and any(_overrides(each, line, scope) for each in instructions))
+        if not (line in styles and any(_overrides(each, line, scope) for each in styles))
     ]
     return sorted(lines, key=lambda line: (not line.is_chosen, line.is_instruction))
 
@@ -112,14 +113,11 @@ def may_reverse(later: Sentence, earlier: Sentence) -> bool:
     too, so it isn't enough that both are about a child, or about anything medical."""
     if later.labels[Act.CHANGE] < _MIN_CHANGE or _are_other_people(later.message.author, earlier.message.author):
         return False
-    if earlier.labels[Act.INSTRUCTION] > earlier.labels[Act.HEALTH] and holds_elsewhere(
-        "rule", [earlier.message.item], [later.message.item]
-    ):
+    is_rule = earlier.labels[Act.INSTRUCTION] > earlier.labels[Act.HEALTH]
+    if is_rule and read_scope(earlier.message.item) != read_scope(later.message.item):
         return False
-    if any(
-        min(later.labels[act], earlier.labels[act]) >= SELECTION_WEIGHTS[f"standing {act}"]
-        for act in (Act.HEALTH, Act.INSTRUCTION)
-    ):
+    acts = Act.HEALTH, Act.INSTRUCTION
+    if any(min(later.labels[act], earlier.labels[act]) >= SELECTION_WEIGHTS[f"standing {act}"] for act in acts):
         return True
     shares_subject = any(subject in later.labels and subject in earlier.labels for subject in _NARROW_SUBJECTS)
     return shares_subject or not (later.terms - later.names - NEGATIONS).isdisjoint(earlier.terms)

@@ -8,15 +8,12 @@ from engine.context.corpus import Corpus
 from engine.context.messages import Message, Sentence, find_terms
 from engine.context.request import Request
 from engine.context.text import format_dated_line
-from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.key_scopes import item_scope
-from engine.model.state import ItemState
 from engine.model.time_zones import shown_offset
 from engine.profiles.pins import PREDICATE_SUBJECTS, propose_pin
 from engine.profiles.profile import Profile, ProfileLine
 from engine.profiles.sections import Section
 from engine.read.profile_items import read_pin
-from engine.read.read_view import ReadView
 from engine.text.event_attachments import TRANSCRIPTION, read_reading_category
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act, Ask, Subject
@@ -33,13 +30,11 @@ class ProfileStatement:
     is_always: bool
 
 
-def find_profile_statements(
-    corpus: Corpus, request: Request | None, profile: Profile, scope: RequestedScope | None = None
-) -> list[ProfileStatement]:
+def find_profile_statements(corpus: Corpus, request: Request | None, profile: Profile) -> list[ProfileStatement]:
     """Return the pinned lines, and those that a request needs and no sentence would bring; without one, all."""
     statements, name_terms = [], find_terms(str(profile.entity.properties.get("name")))
     view, labels = corpus.view, corpus.view.catalog.settings.pinned_labels
-    for line in (each for each in profile.lines if not scope or _holds_in(view, each.fact, scope)):
+    for line in profile.lines:
         terms, pin = find_terms(line.text), read_pin(view, line.fact)
         is_about_entity = line.section is not Section.CONNECTIONS
         is_always = is_about_entity and propose_pin(line.fact.properties, labels) if pin is None else pin
@@ -54,14 +49,6 @@ def find_profile_statements(
             if is_always or not request or is_possible:
                 statements.append(ProfileStatement(line, text, terms, sentence, is_always))
     return statements
-
-
-def _holds_in(view: ReadView, fact: ItemState, scope: RequestedScope) -> bool:
-    """Return False for an instruction or decision that was only given elsewhere."""
-    if fact.properties.get("category") not in ("procedure", "decision"):
-        return True
-    events = () if read_scope(fact) else view.sources([fact.root]).get(fact.root, ())
-    return any(is_in_scope(each, scope) for each in [it for it in events if not it.retired] or [fact])
 
 
 def _is_relevant(line: ProfileLine, terms: frozenset[str], request: Request) -> bool:

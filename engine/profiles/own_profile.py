@@ -9,6 +9,7 @@ from dataclasses import replace
 import numpy as np
 
 from engine.model.commands import Principal
+from engine.model.instruction_scope import RequestedScope
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
 from engine.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
@@ -24,10 +25,10 @@ _UNNAMED_EVENTS = 40
 """The last events without an author among which another person is looked for. Most are the assistant's."""
 
 
-def read_own_profile(view: ReadView) -> Profile | None:
+def read_own_profile(view: ReadView, scope: RequestedScope | None = None) -> Profile | None:
     """Return the profile of the principal; None if no entity is known to stand for it."""
     entities = _find_user_entities(view)
-    return read_profile(view, entities, owner=view.scope.principal.id) if entities else None
+    return read_profile(view, entities, owner=view.scope.principal.id, scope=scope) if entities else None
 
 
 def find_user_names(view: ReadView, owner: str) -> list[str]:

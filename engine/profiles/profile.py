@@ -7,6 +7,7 @@ from datetime import datetime
 
 import numpy as np
 
+from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState, RelationState
 from engine.profiles.sections import Candidate, Choice, Section, choose_facts
@@ -67,7 +68,9 @@ class Profile:
         return {section: lines for section, lines in sections.items() if lines}
 
 
-def read_profile(view: ReadView, entities: Sequence[ItemState], *, owner: str | None = None) -> Profile:
+def read_profile(
+    view: ReadView, entities: Sequence[ItemState], *, owner: str | None = None, scope: RequestedScope | None = None
+) -> Profile:
     """Return the profile of the first entity, with the facts of all: they stand for one person in several domains.
     With `owner`, only the facts of this owner count, without what others in a group chat say about them. Raise
     `RefusedError` if it reads too many relations."""
@@ -80,12 +83,20 @@ def read_profile(view: ReadView, entities: Sequence[ItemState], *, owner: str | 
     candidates = [
         _create_candidate(view, fact, fact.root in subject_roots, sources[fact.root])
         for fact in view.items(view.scope.visible_versions(roots).tolist())
-        if not fact.erased and not _is_past_plan(view, fact)
+        if not fact.erased and not _is_past_plan(view, fact) and (not scope or _holds_in(view, fact, scope))
     ]
     choices = {choice.candidate.fact.root: choice for choice in choose_facts(candidates, view.limits)}
     doubts = read_doubts(view, choices)
     lines = [_create_line(view, choice, sources[root], doubts.get(root, ())) for root, choice in choices.items()]
     return Profile(entities[0], lines, len(as_subject) + len(as_object))
+
+
+def _holds_in(view: ReadView, fact: ItemState, scope: RequestedScope) -> bool:
+    """Return False for an instruction or decision that was only given elsewhere."""
+    if fact.properties.get("category") not in ("procedure", "decision"):
+        return True
+    events = () if read_scope(fact) else view.sources([fact.root]).get(fact.root, ())
+    return any(is_in_scope(each, scope) for each in [it for it in events if not it.retired] or [fact])
 
 
 def _find_facts(view: ReadView, entities: Sequence[ItemState], relation_kind: str, owner: str | None) -> Numbers:

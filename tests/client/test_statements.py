@@ -142,6 +142,12 @@ def test_rule_holds_in_its_scope_beside_the_general_ones(ann, key):
     assert [word for word in words if word in blog] == ["Enterprise", "never use", "German"]
 
 
+def test_rules_of_other_projects_take_no_place_in_the_profile(ann):
+    for number in range(32):
+        say(ann, f"Always use port {8000 + number} in this repo.", project=f"p{number}")
+    assert "port 8000" in ann.context(UNRELATED, where={"metadata.project": "p0"}).text
+
+
 def test_rest_of_the_filter_applies_to_quotations(ann):
     say(ann, COELIAC, visibility="private")
     assert not ann.context(UNRELATED, where={"metadata.project": "shop", "metadata.visibility": "shared"})

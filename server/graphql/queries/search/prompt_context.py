@@ -13,6 +13,7 @@ from engine.context.draft import Reason
 from engine.context.omissions import Omission
 from engine.context.request import Request, complete_request
 from engine.context.tokens import estimate_prompt_tokens
+from engine.model.instruction_scope import RequestedScope
 from engine.model.local_time import to_local
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.time_zones import to_zone
@@ -155,7 +156,9 @@ async def create_prompt_context(
             options.now, zone,
         )  # fmt: skip
         request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
-        profile = _find_profile(view, options.profile_of) if options.profile or options.profile_of else None
+        profile = (
+            _find_profile(view, options.profile_of, request.scope) if options.profile or options.profile_of else None
+        )
         is_own_profile = options.profile and not options.profile_of
         written = write_context(view, request, search.mask, search.ranking, profile, is_own_profile=is_own_profile)
         result = _build_context(builder, written, search.ranking, query_checksum(query_key_of(builder, input_)), fields)
@@ -202,16 +205,18 @@ def _restrict_view(view: ReadView, input_: SearchInput) -> ReadView:
     return withhold_labels(withhold_fiction(view, (stream.root for stream in streams if stream)))
 
 
-def _find_profile(view: ReadView, reference: ItemReferenceInput | None) -> profiles.Profile | None:
+def _find_profile(
+    view: ReadView, reference: ItemReferenceInput | None, scope: RequestedScope
+) -> profiles.Profile | None:
     """Return the profile of that entity, or else the caller's. Raise `RefusedError` if there is no such entity."""
     if reference is None:
-        return read_own_profile(view)
+        return read_own_profile(view, scope)
     context = ReferenceContext("profileOf", ("Entity",))
     entity_reference = read_reference(reference, context.place)
     entity = find_visible_item(view, entity_reference, context)
     if entity is None:
         raise RefusedError(not_found("entity", entity_reference.text, context.place))
-    return profiles.read_profile(view, [entity])
+    return profiles.read_profile(view, [entity], scope=scope)
 
 
 def _build_context(
