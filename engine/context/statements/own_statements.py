@@ -154,7 +154,8 @@ class OwnStatements:
         history, rows = Histories(self.corpus.with_mask(mask), kinds).read(self._owner), set[int]()
         for kind in [*kinds, *([Act.CHANGE] if Act.TASTE in kinds else [])]:
             likelihood = np.maximum(history.read_annotations(kind), history.read_probabilities(kind))
-            count = min(int(np.count_nonzero(likelihood >= MIN_PROBABILITY)), _MAX_NOTE_SENTENCES)
+            minimum = 0 if kind is Act.DECISION else MIN_PROBABILITY  # Some decisions are known by their wording.
+            count = min(int(np.count_nonzero(likelihood >= minimum)), _MAX_NOTE_SENTENCES)
             rows.update(history.sort_rows(likelihood)[:count].tolist() if count else ())
         own = [each for each in history.read_sentences(rows) if each and self.is_own(each.message.item)]
         own.sort(key=lambda each: (each.message.order, each.number))

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from itertools import takewhile
 
-from engine.context.messages import Sentence
+from engine.context.messages import Sentence, find_terms
 from engine.context.statements import instructions, tastes
 from engine.context.statements.statement import KINDS, OTHER_TOPIC, FindNeighbour, Statement
 from engine.search.weights import SELECTION_WEIGHTS
@@ -13,7 +13,7 @@ from engine.text.announcements import can_instruct
 from engine.text.english import circumstances as english
 from engine.text.english import cues
 from engine.text.english.sincerity import CONDITION
-from engine.text.english.statements import DECISION, HEALTH
+from engine.text.english.statements import CHOICE, DECISION, HEALTH
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Subject
 from engine.text.languages.detection import find_language
@@ -40,7 +40,9 @@ def may_matter(sentence: Sentence) -> bool:
     """Return whether a sentence may be a statement or replace one. This is a quick test."""
     acts = *KINDS, Act.CHANGE
     probability = max(sentence.annotation.find_max(acts), sentence.labels.find_max(acts))
-    return sentence.annotation.is_asserted and (probability >= MIN_PROBABILITY or tastes.may_tell_taste(sentence))
+    return sentence.annotation.is_asserted and (
+        probability >= MIN_PROBABILITY or tastes.may_tell_taste(sentence) or _chooses_by_name(sentence)
+    )
 
 
 def read_statement(sentence: Sentence, find_neighbour: FindNeighbour) -> Statement | None:
@@ -97,7 +99,16 @@ def _is_decision(sentence: Sentence) -> bool:
     is_clear |= sentence.has(DECISION) and max(read, labelled) >= (
         _CLEAR if sentence.message.annotation else MIN_PROBABILITY
     )
+    is_clear |= _chooses_by_name(sentence)
     return is_clear and not (sentence.is_question or sentence.has(cues.REFERENCE))
+
+
+def _chooses_by_name(sentence: Sentence) -> bool:
+    """Both classifiers take the terse choice of a named tool for a single command."""
+    choice = CHOICE.search(sentence.lower) if sentence.names else None
+    return choice is not None and not sentence.names.isdisjoint(
+        find_terms("".join(sentence.lower[choice.end() :].split()[:1]))
+    )
 
 
 def _describes_speaker(sentence: Sentence, act: Act) -> bool:

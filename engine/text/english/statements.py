@@ -57,8 +57,9 @@ INSTRUCTION = compile_lazily(
     rf" (?:{'|'.join(sorted(_COMMANDS))})\b(?! (?:up|it|that|this|your\w*)\b)"
     r"|keep (?:your |the |all )?(?:answers|replies|responses)\b)"
 )
+CHOICE = compile_lazily(r"\b(?:we|we'll|we're|let'?s) (?:\w+ )?(?:use|using|switch\w*|drop\w*|pin\w*|keep|migrat\w+)\b")
 DECISION = compile_lazily(
     r"\b(?:decided|decision|chose|agreed|settled on|(?:go|going|stick|sticking) with|instead of|must"
-    r"|(?:we|we'll|we're|let'?s) (?:\w+ )?(?:use|using|switch\w*|drop\w*|pin\w*|keep|migrat\w+))\b"
+    rf"|{CHOICE.pattern})\b"
     rf"|{OPENING}(?:actually\W+)?(?:use|switch|drop|pin|don'?t (?:use|touch|ever))\b"
 )

@@ -6,6 +6,7 @@ import pytest
 
 from engine.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, EventInput, RecordEvents, Relate, RetireItem, ReviseItem, Undo
+from engine.model.tracked_items import is_tracked
 from engine.refusals import unwrap
 from tests.harness.chat_api import chat_response
 from tests.harness.embedding_api import status_response
@@ -56,7 +57,7 @@ def use_model(world, api, create_extractor):
 
 def read(world, kind="Insight", principal=ADA):
     items = unwrap(world.tenant.read_sync(lambda view: view.page([kind], limit=200), principal))
-    return [item for item in items if kind != "Insight" or item.stream]
+    return [item for item in items if kind != "Insight" or (item.stream and not is_tracked(item))]
 
 
 def update(world):
