@@ -23,7 +23,7 @@ from tests.harness.servers.serve_command import run_server
 
 DESCRIPTIONS = (DESCRIPTION, MEM0_DESCRIPTION)
 CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"
-CASE_NUMBERS = itertools.count()
+CASE_NUMBERS, ADDITIVES = itertools.count(), itertools.count(100)
 RANDOM_KEY_EVERY, VALID_BODY_EVERY = 20, 4
 KEPT_FIELDS = {
     "messages",
@@ -45,14 +45,23 @@ def add_memory() -> str:
     return httpx.post(f"{os.environ['FUZZED_URL']}/memories", json=body, timeout=60).json()["results"][0]["id"]
 
 
+def post_for_ann(route: str, **fields):
+    return httpx.post(f"{os.environ['FUZZED_URL']}/api/{route}", json={"user": "ann", **fields}, timeout=60).json()
+
+
 def create_valid_fields(path: str) -> dict[str, object]:
     """Return fields that a route of ours accepts. Random ones hardly ever name an item, or are a query."""
+    if path in ("/api/changes", "/api/undo"):
+        ids = post_for_ann("messages", messages=f"I am allergic to E{next(ADDITIVES)}.")["ids"]
+        changes = post_for_ann("changes", ids=ids)["changes"]
+        return {"ids": ids} if path == "/api/changes" else {"id": changes[0]["id"] if changes else ids[0]}
     item_id = add_memory().partition(".")[0]
     return {
         "messages": {"messages": "I like tea."}, "context": {"question": "Tea?"}, "search": {"text": "tea"},
         "answers": {"text": "Tea [1]", "given_items": [{"id": item_id, "version": 1, "label": "1"}]},
         "memories": {"text": "Likes tea"}, "forget": {"id": item_id}, "erase": {}, "query": {"query": "RETURN 1 AS n"},
-        "documents": {"key": "notes", "text": "Tea is hot."},
+        "documents": {"key": "notes", "text": "Tea is hot."}, "pin": {"id": item_id}, "unpin": {"id": item_id},
+        "update": {"id": item_id, "text": "Green tea"},
     }[path.removeprefix("/api/")]  # fmt: skip
 
 
