@@ -177,6 +177,7 @@ class Profile:
         sections = {
             section["title"]: tuple(Item.parse(line["fact"]) for line in section["lines"])
             for section in profile["sections"]
+            if section["lines"]
         }
         quoted = {it["item"]["id"]: it["item"] for each in profile["sections"] for it in each.get("quotations", ())}
         return cls(profile["text"], sections, tuple(map(Item.parse, quoted.values())))
