@@ -40,9 +40,11 @@ def test_summary_is_found_on_request_and_changes_no_context_or_default_search(me
     before = ask()
     memql_db.graphql("mutation { updateInsights(input: {}) { __typename } }")
     assert ask() == before
-    (hit,) = ann.search("Redis", kinds=["Insight"], where={"conversation": "queue"})
+    (hit,) = ann.search("Redis", kinds=["Insight"], where={"conversation": "queue", "category": "conversation"})
     assert TALK[4] in [event.text for event in hit.sources]
-    rows = ann.query("MATCH (i:Insight) WHERE i.stream.external_key = 'queue' RETURN i.id AS id")
+    rows = ann.query(
+        "MATCH (i:Insight {category: 'conversation'}) WHERE i.stream.external_key = 'queue' RETURN i.id AS id"
+    )
     assert [row["id"] for row in rows] == [hit.id]
     ann.share("bob", conversation="queue", sources=True)
     assert not memql_db.user("bob").query(METHODS)

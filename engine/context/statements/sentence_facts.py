@@ -109,7 +109,9 @@ def find_untold(text: str, kind: Act, facts: Sequence[SentenceFact]) -> str:
     foreign = [it for it in facts if kind in (Act.HEALTH, Act.ABOUT) and it.is_about_other and not it.has_changed]
     terms = frozenset(term for each in facts if each not in foreign for term in each.terms)
     if kind is Act.TASTE:
-        return "" if _is_told(text, terms, _TOLD_SHARE_OF_TASTE) else text
+        parts = BETWEEN_CLAUSES.split(text) if terms else ()
+        liking = " ".join(each for each in parts if terms & find_terms(each) or not _is_circumstance(each))
+        return "" if _is_told(liking, terms, _TOLD_SHARE_OF_TASTE) else text
     edges = [0, *(edge for match in BETWEEN_CLAUSES.finditer(text) for edge in match.span()), len(text)]
     clauses = list(pairwise(edges))[::2]
     if kind in (Act.HEALTH, Act.INSTRUCTION):
@@ -131,6 +133,11 @@ def find_untold(text: str, kind: Act, facts: Sequence[SentenceFact]) -> str:
 def _is_told(text: str, terms: frozenset[str], share: float) -> bool:
     own = find_terms(text)
     return bool(own & terms) and len(own & terms) >= min(share * len(own), len(own) - 1)
+
+
+def _is_circumstance(clause: str) -> bool:
+    labels = load_word_classifier().classify(clause)
+    return Act.ABOUT in labels and Act.TASTE not in labels
 
 
 def _stands_alone(clause: str, kind: Act) -> bool:

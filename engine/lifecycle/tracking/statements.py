@@ -154,9 +154,11 @@ def _plan_ending(view: ReadView, fact: ItemState, statement: Statement) -> Super
         return None
     if _FACT_KINDS.get(str(fact.properties.get("category"))) is not statement.kind:
         return None
-    # A later word on a taste may confirm it.
-    liked = find_terms(str(fact.properties.get("object")))
-    if statement.kind is Act.TASTE and (statement.is_given_up or not liked <= tastes.read_things(later).given_up):
+    # A later word on a taste may confirm it, or give up only a part: "coffee after lunch".
+    liked, told = (find_terms(str(fact.properties.get(name))) for name in ("object", "text"))
+    if statement.kind is Act.TASTE and (
+        statement.is_given_up or not liked <= tastes.read_things(later).given_up <= told
+    ):
         return None
     memory, sources = later.message.item, _read_sources(view, [fact])
     earlier = {each.message.item.properties["external_key"] for each in (statement.sentence, *statement.repeats)}
