@@ -11,7 +11,6 @@ _I = r"\b(?:i|we|im|i'm|ive|i've|weve|we've|we're)\b(?: \w+){0,2}? "
 
 _OCCUPATIONS = read_words("words.people.occupations") | read_words("words.people.jobs")
 _OCCUPATION = rf"(?:(?!(?:my|the|our|dont|to) )[\w-]+ ){{0,2}}(?:{'|'.join(sorted(_OCCUPATIONS))})"
-WORK_WORDS = _OCCUPATIONS | {"work", "job", "retired", "employed"}
 WORK = compile_lazily(
     rf"{_I}(?:work(?:ing)? (?:at|as|for|in|from|nights|part|full)|teach|run an?|own an?|retired|freelanc\w+)\b"
     r"|\b(?:my (?:job|employer|company|business|firm)|(?:(?<!his )(?<!her )new|got the|quit my|lost my) job"
@@ -19,7 +18,6 @@ WORK = compile_lazily(
     rf"|\b(?:i am|im|i'm|as) an? {_OCCUPATION}\b|\b(?:i am|im|i'm) [^.]{{1,30}}, (?:an? )?{_OCCUPATION}\b"
     rf"|\A\W*{_OCCUPATION} (?:at|in|on|here)\b"
 )
-HOME_WORDS = frozenset(["live", "stay", "based", "moved", "relocated", "settled", "rent", "town"])
 HOME = compile_lazily(
     rf"{_I}(?:live|living|stay|based|moved|relocated|settled|rent|bought an? (?:house|flat|place))"
     r" (?:in|to|near|outside|just|an?)\b|\b(?:here in|based in|my (?:home ?town|town|city|village) is)\b"
@@ -27,7 +25,6 @@ HOME = compile_lazily(
 _ROLES = f"{ROLES['partner']} {ROLES['pet']} spouse son daughter kid children baby toddler twins".split()
 _ROLES += ["roommate", "flatmate", "housemate", "other half"]
 _ROLE = rf"(?:{'|'.join(sorted(_ROLES))})s?"
-HOUSEHOLD_WORDS = frozenset([*_ROLES, "live", "share", "divorced", "married", "widowed"])
 HOUSEHOLD = compile_lazily(
     rf"\b(?:my|our) (?:[\w-]*[^\Ws] ){{0,2}}?{_ROLE}\b|\((?:my |the )?{_ROLE}\b"
     rf"|{_I}(?:have|got|adopted) (?:an?|one|two|three|four|\d) (?:[\w-]+ ){{0,2}}?{_ROLE}\b"
