@@ -8,8 +8,8 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from engine.lifecycle.backfill import plan_missing_facts, write_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext, write_state
+from engine.lifecycle.fact_steps import plan_missing_facts, write_facts
 from engine.lifecycle.ignored_sentences import digest_spans, find_ignored
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.keeping.fact_changes import (

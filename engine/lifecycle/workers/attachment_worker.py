@@ -12,8 +12,8 @@ import numpy as np
 import structlog
 
 from engine.embedding.passage_embedding import embed_accepted_texts
-from engine.lifecycle.backfill import plan_missing_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
+from engine.lifecycle.fact_steps import plan_missing_facts
 from engine.lifecycle.pipeline import write_memories
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import RetryingWorker

@@ -8,9 +8,9 @@ take turns, so that one whose events have to wait doesn't hold up the others.
 from collections.abc import Sequence
 from dataclasses import replace
 
-from engine.lifecycle.backfill import plan_missing_facts, write_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.doubts.arbitration import Arbitration
+from engine.lifecycle.fact_steps import plan_missing_facts, write_facts
 from engine.lifecycle.ignored_sentences import find_ignored
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import RetryingWorker
