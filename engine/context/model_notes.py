@@ -44,17 +44,16 @@ def locate_note(view: ReadView, note: ItemState, cosine: float = 1) -> NoteMatch
     return NoteMatch(memory, start, cosine) if memory and isinstance(start, int) else None
 
 
-def search_notes(view: ReadView, model: str, queries: UnitVectors, owner: str, limit: int) -> Iterator[NoteMatch]:
-    """Yield the `limit` notes of an owner that are nearest to each unit vector, the nearest first."""
+def search_notes(
+    view: ReadView, model: str, queries: UnitVectors, owner: str, limit: int
+) -> Iterator[tuple[ItemState, float]]:
+    """Return the `limit` notes of an owner nearest to each unit vector with their cosines, the nearest first."""
     scope, columns = view.scope.for_owner(owner), view.scope.columns
     code = columns.codes.get(owner, -1)
     mask = scope.select(scope.visible_of_kinds(READING_KIND), lambda rows: columns.column("owner")[rows] == code)
     hits = view.stores.vectors.find_similar(model, queries, mask=mask, min_cosine=0, limit=limit, within=scope.rows)
-    for cosine, dense in sorted(
-        ((cosine, dense) for each in hits for dense, cosine in zip(*each, strict=True)), reverse=True
-    ):
-        if match := locate_note(view, view.items([dense])[0], float(cosine)):
-            yield match
+    scored = sorted(((cosine, dense) for each in hits for dense, cosine in zip(*each, strict=True)), reverse=True)
+    return ((view.items([dense])[0], float(cosine)) for cosine, dense in scored)
 
 
 def match_notes(corpus: Corpus) -> Sequence[NoteMatch]:
@@ -62,8 +61,9 @@ def match_notes(corpus: Corpus) -> Sequence[NoteMatch]:
     view, query = corpus.view, corpus.query
     if query.vector is None or not may_have_readings(view):
         return ()
-    matches = search_notes(view, query.model, query.vector[None], view.scope.principal.id, _NOTES_PER_REQUEST)
-    return [each for each in matches if len(corpus.select(np.array([each.memory.dense])))]
+    notes = search_notes(view, query.model, query.vector[None], view.scope.principal.id, _NOTES_PER_REQUEST)
+    matches = (locate_note(view, note, cosine) for note, cosine in notes if "start" in note.properties)
+    return [each for each in matches if each and len(corpus.select(np.array([each.memory.dense])))]
 
 
 def add_note_matches(sentences: Sequence[Sentence], cosines: UnitVectors, notes: Sequence[NoteMatch]) -> None:

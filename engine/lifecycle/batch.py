@@ -20,7 +20,7 @@ from engine.model.commands import (
     StateInput,
 )
 from engine.model.references import ItemReference
-from engine.model.state import ItemState
+from engine.model.state import ItemState, RelationState
 from engine.refusals import unwrap
 from engine.tenant_interface import TenantInterface
 from engine.text.annotation import Annotation, Attribution, SentenceAnnotation
@@ -122,6 +122,10 @@ class Batch:
     recorded_facts: Mapping[str, Sequence[RecordedFact]] = field(default_factory=dict)
     findings: Findings = field(default_factory=Findings)
     """What a language model has found beside the facts."""
+    model_annotations: dict[str, Annotation] = field(default_factory=dict)
+    """Those that take the place of `annotations` once the facts are written."""
+    replaced_links: Sequence[RelationState] = ()
+    """The sources that earlier facts and proposals lose by them."""
     own_names: Mapping[str, Sequence[str]] = field(default_factory=dict)
     """The names under which each owner has spoken, the latest first."""
     plans: Sequence[EventPlan] = ()

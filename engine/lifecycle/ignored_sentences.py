@@ -71,6 +71,9 @@ def digest_spans(spans: Sequence[Span]) -> int:
 
 def mark_ignored(context: StepContext, batch: Batch) -> None:
     """Record which events have ignored sentences, before their other facts are written."""
-    marks = context.tenant.columns.state.get(IGNORED_STATE, {})
-    new = (each for each in batch.events if each.id in batch.ignored and not marks.get(each.root))
-    write_state(context, [StateInput(id=it.id, set={IGNORED_STATE: digest_spans(batch.ignored[it.id])}) for it in new])
+    marks, ignored = context.tenant.columns.state.get(IGNORED_STATE, {}), batch.ignored
+    if batch.model_annotations and context.tenant.catalog.settings.ignored_labels:
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            ignored = find_ignored(view, batch.events_with_memories, batch.annotations | batch.model_annotations)
+    new = (each for each in batch.events if each.id in ignored and not marks.get(each.root))
+    write_state(context, [StateInput(id=it.id, set={IGNORED_STATE: digest_spans(ignored[it.id])}) for it in new])

@@ -15,7 +15,7 @@ from engine.lifecycle.facts.meant_facts import is_meant
 from engine.lifecycle.tracking.earlier_readings import list_item_links
 from engine.model.commands import CONSOLIDATION_ID, REREAD_STATEMENT, Curate, RetireItem, ReviseItem
 from engine.model.events import FOLLOWED_SOURCE
-from engine.model.pins import omit_pin_changes
+from engine.model.label_changes import omit_label_changes
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.search.weights import SELECTION_WEIGHTS
@@ -118,7 +118,7 @@ def _judge_sources(
 
 def _is_from_parser(view: ReadView, fact: ItemState) -> bool:
     """Return whether the parser or the rules have found a fact, and only consolidation has changed it since."""
-    changes = read_creations(view.index.db, omit_pin_changes(view.history(fact.id))).values()
+    changes = read_creations(view.index.db, omit_label_changes(view.history(fact.id))).values()
     if not all(each.actor == CONSOLIDATION_ID or each.reason == FOLLOWED_SOURCE for each in changes):
         return False
     runs = np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND)[: fact.root])[-1:]

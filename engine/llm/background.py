@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import date
 
-from engine.llm.findings import Findings, FoundPlan, ModelFact, Work
+from engine.llm.findings import Findings, FoundAmount, FoundPlan, ModelFact, Work
 from engine.tracking.readings import Place
 
 ENTITY_TYPES = ("person", "animal", "group", "agent", "place", "organization", "work", "product", "event", "thing")
@@ -51,6 +51,14 @@ class KnownPlan:
 
 
 @dataclass(frozen=True, slots=True)
+class KnownAmount:
+    """A recent amount that is tracked, or that an earlier call has found."""
+
+    amount: Place | FoundAmount
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
 class Background:
     """`instructions` are those of administrators, and `kinds` the descriptions of the tenant's declared kinds, by their
     names. Everything that is known has the owner and domain of the events."""
@@ -61,11 +69,18 @@ class Background:
     known_entities: Sequence[KnownEntity] = ()
     known_work: Sequence[KnownWork] = ()
     known_plans: Sequence[KnownPlan] = ()
+    known_amounts: Sequence[KnownAmount] = ()
+    tracks_plans: bool = True
+    """Whether the speaker's own plans become tracked items. Otherwise they are proposed, like those of others."""
 
     @property
     def entity_types(self) -> Mapping[str, str]:
         """The types that an entity may have, with their descriptions."""
         return dict.fromkeys(ENTITY_TYPES, "") | {name.lower(): text for name, text in self.kinds.items()}
+
+    @property
+    def has_texts(self) -> bool:
+        return any((self.known_facts, self.known_entities, self.known_work, self.known_plans, self.known_amounts))
 
     @property
     def facts_by_id(self) -> Mapping[str, KnownFact]:
@@ -83,6 +98,10 @@ class Background:
     def plans_by_id(self) -> Mapping[str, KnownPlan]:
         return {f"p{number}": plan for number, plan in enumerate(self.known_plans, 1)}
 
+    @property
+    def amounts_by_id(self) -> Mapping[str, KnownAmount]:
+        return {f"a{number}": amount for number, amount in enumerate(self.known_amounts, 1)}
+
     def with_results(self, facts: Sequence[ModelFact], findings: Findings) -> "Background":
         """Return this background with the last results of earlier calls, which aren't recorded yet."""
         new_facts = [KnownFact(each, each.text or each.object, each.predicate, each.qualifier) for each in facts]
@@ -93,8 +112,11 @@ class Background:
         ]
         plans = (plan for each in findings.entries for plan in each.plans or () if not plan.changes)
         new_plans = [KnownPlan(each, each.entry.sort, each.entry.title, each.entry.day) for each in plans]
+        amounts = (amount for each in findings.entries for amount in each.amounts or () if not amount.changes)
+        new_amounts = [KnownAmount(it, f"{it.entry.value} {it.entry.unit} {it.entry.purpose}") for it in amounts]
         return replace(
             self,
+            known_amounts=(*self.known_amounts, *new_amounts[-MAX_KNOWN_WORK:]),
             known_facts=(*self.known_facts, *new_facts[-MAX_KNOWN_FACTS:]),
             known_work=(*self.known_work, *new_work[-MAX_KNOWN_WORK:]),
             known_plans=(*self.known_plans, *new_plans[-MAX_KNOWN_WORK:]),

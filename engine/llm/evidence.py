@@ -1,5 +1,6 @@
 """The texts of one call, against which its reply is checked: where its quotations, names and numbers are from."""
 
+import calendar
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -7,21 +8,20 @@ from datetime import date
 from functools import cached_property
 
 from engine.llm.background import Background
-from engine.llm.doubts import annotate_message, explain_doubt
 from engine.llm.excerpts import Excerpt, find_sentence
-from engine.llm.findings import Source
+from engine.llm.findings import Passage, Source
 from engine.llm.grounding import SourceWords, find_details, may_be_english
 from engine.model.local_time import local_time, to_local, utc_offset
 from engine.model.state import ItemState
-from engine.text.annotated_text import AnnotatedText
 from engine.text.english.grammar import SPEAKER
 from engine.text.event_text import clean_content, read_content
+from engine.text.own_words import keep_own_words
 from engine.text.speakers import find_speaker, is_from_person
 from engine.text.time_expressions import find_time_expressions
 from memql.errors import Problem
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Message:
     """An excerpt of the call. `number` is its place in the call."""
 
@@ -37,18 +37,9 @@ class Message:
         return find_speaker(self.excerpt.event) or ""
 
     @cached_property
-    def whole(self) -> AnnotatedText:
-        """The event's text. The words that present a paste, or take something back, may be in another excerpt."""
-        event = self.excerpt.event
-        return annotate_message(Excerpt(event, 0, len(read_content(event))).text, self.speaker)
-
-    @property
     def own_text(self) -> str:
-        return self.whole.own_words[self.excerpt.start : self.excerpt.end]
-
-    def explain_doubt(self, start: int, end: int, detail: str, wording: str) -> str:
-        """Return why these characters of the excerpt may not state something, as `doubts.explain_doubt` does."""
-        return explain_doubt(self.whole, self.excerpt.start + start, self.excerpt.start + end, detail, wording)
+        """The text without what is pasted by its form. The words that present a paste may be in another excerpt."""
+        return keep_own_words(read_content(self.excerpt.event), self.speaker)[self.excerpt.start : self.excerpt.end]
 
     @cached_property
     def words(self) -> SourceWords:
@@ -76,18 +67,14 @@ class Quotation:
         offset = self.message.excerpt.start
         return Source(self.event.id, clean_content(self.event).locate(offset + self.start, offset + self.end))
 
-    def explain_doubt(self, detail: str, wording: str = "") -> str:
-        """Return why no person may have stated it, as `doubts.explain_doubt` does."""
-        if not is_from_person(self.event):
-            return "quotes an assistant"
-        return self.message.explain_doubt(self.start, self.end, detail, wording)
-
 
 class Evidence:
     """What the model got: `excerpts` to read, the `earlier` ones, and the background."""
 
     def __init__(self, excerpts: Sequence[Excerpt], earlier: Sequence[Excerpt], background: Background) -> None:
         self.background, self.excerpts = background, excerpts
+        self.passages: Sequence[Passage] = ()
+        """Those of the reply, once they are read."""
         self._entities = background.entities_by_id
         self._messages = [Message(number, excerpt) for number, excerpt in enumerate([*earlier, *excerpts])]
         self._new_messages = self._messages[len(earlier) :]
@@ -101,6 +88,13 @@ class Evidence:
         if len({each.message.speaker for each in quotations}) == 1:
             return quotations[0]
         return report_misquotation((hinted or self._new_messages)[0].excerpt.event, kind)
+
+    def find_statement(self, quote: str, event_number: int, kind: str) -> Quotation | Problem:
+        """Return the place of a quotation that a person states and means."""
+        quotation = self.find_quotation(quote, event_number, kind)
+        if isinstance(quotation, Quotation) and (doubt := self.explain_doubt(quotation)):
+            return Problem("LLM_UNSTATED", f"a {kind} {doubt}", quotation.event.id)
+        return quotation
 
     def find_other_quotation(self, quote: str, first: Quotation) -> Quotation | None:
         """Return the place of a further quotation, which may be in an earlier event."""
@@ -143,10 +137,13 @@ class Evidence:
         """Return whether all names and numbers of a text about a quotation are from the call."""
         return bool(self.trace_details(find_details(text, quotation.text), [quotation], spell_dates(text, [quotation])))
 
-    def read_surroundings(self, quotation: Quotation) -> str:
-        """Return the message of a quotation with the one before it, which it may answer."""
-        number = quotation.message.number
-        return " ".join(each.text for each in self._messages[max(0, number - 1) : number + 1])
+    def explain_doubt(self, quotation: Quotation) -> str:
+        """Return why no person has stated a quotation, by the reply's own passages; empty if one has."""
+        if not is_from_person(quotation.event):
+            return "quotes an assistant"
+        start, end = (quotation.message.excerpt.start + each for each in (quotation.start, quotation.end))
+        passages = [it for it in self.passages if it.event == quotation.event.id and it.start < end and start < it.end]
+        return f"quotes {passages[0].source}" if passages and all(each.source for each in passages) else ""
 
     def _list_nearest(self, quotation: Quotation) -> list[Message]:
         """Return the messages with the owner and domain of a quotation: backwards from it, then the later ones."""
@@ -187,13 +184,19 @@ def spell_dates(text: str, quotations: Sequence[Quotation], days: Iterable[date 
         spans = [time.time_span for time in find_time_expressions(quotation.text, moment)]
         dates |= {moment.date(), *(to_local(time, offset).date() for it in spans for time in (it.start, it.end - 1))}
         years = [str(moment.year + difference) for difference in (-1, 0, 1)]
-        words += years
+        words += [*years, *_spell_out(quotation.message.text)]
         if not may_be_english(quotation.text):  # Rules can't read its times, so any date in these years counts.
             words += re.findall(rf"(?:\d\d?\W+\w+\W+)?(?:{'|'.join(years)})(?:\D\d\d?){{0,2}}", text)
     for day in dates:
         is_named = re.search(rf"{day.year}|{day:%b}|{day.month}月", text)
         words.append(f"{day:%A %B %b} {day.year} {day.month} {day.day}" if is_named else f"{day:%A}")
     return " ".join(words)
+
+
+def _spell_out(text: str) -> list[str]:
+    """Return the months and weekdays that a text abbreviates: December for "dec 10"."""
+    beginnings = tuple(set(re.findall(r"\b[a-z]{3,5}(?![a-z])", text.lower())))
+    return [name for name in (*calendar.month_name, *calendar.day_name) if name.lower().startswith(beginnings)]
 
 
 def _find_all(messages: Iterable[Message], quote: str) -> Iterator[Quotation]:

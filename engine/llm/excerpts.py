@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 
 from engine.model.state import ItemState
 from engine.text.control_characters import blank_control_characters
@@ -11,6 +12,9 @@ from engine.text.sentences import find_sentences
 
 _UP_TO_WORD = re.compile(r".*\s", re.DOTALL)
 """What comes before the last word of a text."""
+_OMISSION = re.compile(r" {64,}")
+"""What isn't sent is replaced by spaces, so that the rest keeps its characters."""
+_MESSAGES_BETWEEN = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,6 +29,10 @@ class Excerpt:
     def text(self) -> str:
         return _text(self.event)[self.start : self.end]
 
+    @property
+    def sent_text(self) -> str:
+        return _OMISSION.sub(" […] ", self.text)
+
 
 def _text(event: ItemState) -> str:
     return blank_control_characters(read_content(event))
@@ -37,29 +45,31 @@ def group_excerpts(events: Iterable[ItemState], max_characters: int) -> Iterator
     characters = 0
     for event in events:
         for excerpt in _split_text(Excerpt(event, 0, len(_text(event))), max_characters):
-            if group and characters + len(excerpt.text) > max_characters:
+            if group and characters + len(excerpt.sent_text) > max_characters:
                 yield group
                 group, characters = [], 0
             group.append(excerpt)
-            characters += len(excerpt.text)
+            characters += len(excerpt.sent_text)
     if group:
         yield group
 
 
 def split_excerpt(excerpt: Excerpt) -> list[Excerpt]:
     """Divide an excerpt into parts with at most two thirds of its text, between sentences if possible."""
-    return list(_split_text(excerpt, (excerpt.end - excerpt.start) * 2 // 3))
+    return list(_split_text(excerpt, len(excerpt.sent_text) * 2 // 3))
 
 
 def _split_text(excerpt: Excerpt, max_characters: int) -> Iterator[Excerpt]:
     event, start = excerpt.event, excerpt.start
     text = _text(event)[: excerpt.end]
-    while len(text) - start > max_characters:
+    is_too_long = len(excerpt.sent_text) > max_characters
+    while is_too_long and len(text) - start > max_characters:
         window = text[start : start + max_characters]
         # One more character shows whether a sentence begins at the window's end.
         sentences, words = find_sentences(f"{window}A", max_characters + 1), _UP_TO_WORD.match(window)
         end = start + (sentences[-1][0] if len(sentences) > 1 else words.end() if words else max_characters)
-        yield Excerpt(event, start, end)
+        if text[start:end].strip():
+            yield Excerpt(event, start, end)
         start = end
     if text[start:].strip():
         yield Excerpt(event, start, len(text))
@@ -74,27 +84,45 @@ def find_earlier_excerpts(events: Sequence[ItemState], first: Excerpt, max_chara
         (first.event, first.start),
         *((event, len(_text(event))) for event in events[:index][::-1]),
     ]:
-        start = max(0, end - max_characters)
+        size = len(Excerpt(event, 0, end).sent_text) if max_characters > 0 else end
+        start = 0 if size <= max_characters else end - max_characters
         if start < end:
             excerpts.append(Excerpt(event, start, end))
-        max_characters -= end - start
+        max_characters -= min(size, max_characters)
     return excerpts[::-1]
 
 
-def find_sentence(text: str, quote: str) -> tuple[int, int] | None:
-    """Return the first and the last character of the sentences that a quotation is from, or None if it isn't from this
-    text. Only differences in case, spaces and punctuation marks are allowed."""
-    words = re.findall(r"\w+", quote)
-    if not words:
+def find_context(events: Sequence[ItemState], group: Sequence[Excerpt], max_characters: int) -> list[Excerpt]:
+    """Return what comes before a group of excerpts, and the last unread messages before each further one, such as the
+    question that it answers. Together they have up to `max_characters`."""
+    indexes = {event.id: index for index, event in enumerate(events)}
+    between, room = [], max_characters * 3 // 4
+    for previous, excerpt in pairwise(group):
+        for event in events[indexes[previous.event.id] + 1 : indexes[excerpt.event.id]][-_MESSAGES_BETWEEN:]:
+            whole = Excerpt(event, 0, len(_text(event)))
+            if 0 < (size := len(whole.sent_text)) <= room:
+                between.append(whole)
+                room, max_characters = room - size, max_characters - size
+    return [*find_earlier_excerpts(events, group[0], max_characters), *between]
+
+
+def find_words(text: str, quote: str) -> tuple[int, int] | None:
+    """Return the characters of a quotation, or None if it isn't from this text. Only differences in case, spaces and
+    punctuation marks are allowed."""
+    if not (words := re.findall(r"\w+", quote)):
         return None
-    start = text.find(quote.strip())
-    end = start + len(quote.strip())
-    if start < 0:
-        pattern = r"\W+".join(words)
-        match = re.search(rf"\b{pattern}\b", text, re.IGNORECASE)
-        if match is None:
-            return None
-        start, end = match.span()
+    if (start := text.find(quote.strip())) >= 0:
+        return start, start + len(quote.strip())
+    pattern = r"\W+".join(words)
+    match = re.search(rf"\b{pattern}\b", text, re.IGNORECASE)
+    return match.span() if match else None
+
+
+def find_sentence(text: str, quote: str) -> tuple[int, int] | None:
+    """Return the characters of the sentences that a quotation is from, or None like `find_words`."""
+    if (span := find_words(text, quote)) is None:
+        return None
+    start, end = span
     for sentence_start, sentence_end in find_sentences(text):
         if sentence_start < start < sentence_end:
             start = sentence_start

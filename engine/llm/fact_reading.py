@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 
 from engine.llm.background import Background
 from engine.llm.evidence import Evidence
-from engine.llm.excerpts import Excerpt, find_earlier_excerpts, split_excerpt
+from engine.llm.excerpts import Excerpt, find_context, split_excerpt
 from engine.llm.fact_prompt import create_prompt
 from engine.llm.fact_reply import FactsReply
 from engine.llm.findings import Findings, ModelExtraction, ModelFact
@@ -62,7 +62,7 @@ class FactReading:
     predicates: Mapping[str, Predicate]
     context_characters: int
     failed_events: set[str] = field(default_factory=set)
-    """The ids of events that were skipped, or have no fact or verdict from a reply whose facts failed a check."""
+    """The ids of events that were skipped, or have no fact or verdict from a reply that is silent on them or faulty."""
     _findings: Findings = field(default_factory=Findings)
     _facts: list[ModelFact] = field(default_factory=list)
     _rejections: list[Problem] = field(default_factory=list)
@@ -110,14 +110,16 @@ class FactReading:
 
     def _read_group(self, group: Sequence[Excerpt]) -> Failure | None:
         """Add the facts in a group of excerpts, or return why that failed."""
-        earlier = find_earlier_excerpts(self.events, group[0], self.context_characters)
+        earlier = find_context(self.events, group, self.context_characters)
         background = self.background.with_results(self._facts, self._findings)
         reply = self._call(group, earlier, background)
         is_rejected = isinstance(reply, Failure) and reply.is_text_fault and reply.problem.code in _REJECTION_CODES
-        known = background.known_facts, background.known_entities, background.known_work, background.known_plans
-        if is_rejected and (earlier or any(known)):
+        if is_rejected and (earlier or background.has_texts):
             # A flagged message is in the context of those after it, and may be where a known fact comes from.
-            earlier, background = [], Background(background.instructions, background.kinds)
+            earlier, background = (
+                [],
+                Background(background.instructions, background.kinds, tracks_plans=background.tracks_plans),
+            )
             reply = self._call(group, earlier, background)
         if isinstance(reply, Failure):
             return reply
@@ -127,10 +129,10 @@ class FactReading:
         self._facts += reader.facts
         self._findings.extend(reader.findings)
         self._rejections += reader.problems
-        if len(reader.facts) < len(set(reply.facts)):  # Nobody knows which event a wrong quotation was meant for.
-            judged_events = {each.sources[0].id for each in reader.findings.fact_verdicts if not each.doubt}
-            read_events = {fact.event for fact in reader.facts} | judged_events
-            self.failed_events |= {each.event.id for each in group} - read_events
+        findings = reader.findings
+        read_events = {each.event for each in findings.passages} - findings.incomplete_events
+        read_events |= {each.sources[0].id for each in findings.fact_verdicts if not each.doubt}
+        self.failed_events |= {each.event.id for each in group} - read_events
         return None
 
     def _call(
@@ -152,7 +154,7 @@ class FactReading:
 
 
 def _count_characters(group: Sequence[Excerpt]) -> int:
-    return sum(excerpt.end - excerpt.start for excerpt in group)
+    return sum(len(excerpt.sent_text) for excerpt in group)
 
 
 def _can_split(group: Sequence[Excerpt]) -> bool:

@@ -6,11 +6,23 @@ from typing import Any, Literal
 
 from pydantic import BaseModel, ConfigDict
 
+from engine.text.annotation import Attribution
+from engine.text.labels.labels import Subject
+
+SOURCES = {"own": None, "material": Attribution.MATERIAL, "fiction": Attribution.FICTION}
+TOPICS = {each.name.lower(): each for each in Subject}
+
 
 class Reply(BaseModel):
     """Part of a reply. Its quotation is first, so that the model writes the rest with it in view."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)
+
+
+class PassageReply(Reply):
+    quote: str
+    event: int
+    source: str
 
 
 class FactReply(Reply):
@@ -32,6 +44,9 @@ class FactReply(Reply):
     from_date: date | None = None
     to_date: date | None = None
     text: str
+    topics: tuple[str, ...] = ()
+    is_vital: bool | None = None
+    note: str = ""
 
 
 class VerdictReply(Reply):
@@ -43,36 +58,17 @@ class VerdictReply(Reply):
     old: str
 
 
-class WorkReply(Reply):
-    quote: str
-    event: int
-    id: str
-    kind: str
-    title: str
-    assignee: str | None = None
-    due_date: date | None = None
-    status: str | None = None
-    goal: str | None = None
-
-
-class NoteReply(Reply):
-    quote: str
-    event: int
-    implies: str
-    ends: str
-    matters_when: str
-
-
 class AmountReply(Reply):
     quote: str
     event: int
-    value: float
+    id: str = ""
+    relation: str = "new"
+    value: float | None
+    factor: float = 1
     unit: str
     purpose: str
     topic: str = ""
     day: date | None = None
-    relation: str = "new"
-    old_value: float | None = None
 
 
 class TargetReply(Reply):
@@ -93,15 +89,24 @@ class PlanReply(Reply):
     due_date: date | None = None
     due_time: str | None = None
     target: TargetReply | None = None
+    assignee: str | None = None
+    goal: str | None = None
+
+
+class ForgetReply(Reply):
+    quote: str
+    event: int
+    other_quotes: tuple[str, ...] = ()
+    ids: tuple[str, ...] = ()
 
 
 class FactsReply(Reply):
+    passages: tuple[PassageReply, ...] = ()
     facts: tuple[FactReply, ...]
     verdicts: tuple[VerdictReply, ...] = ()
-    work: tuple[WorkReply, ...] = ()
-    notes: tuple[NoteReply, ...] = ()
     amounts: tuple[AmountReply, ...] = ()
     plans: tuple[PlanReply, ...] = ()
+    forget: tuple[ForgetReply, ...] = ()
 
 
 def create_schema(reply: type[Reply], choices: Mapping[str, Iterable[str]]) -> Mapping[str, Any]:
@@ -112,6 +117,7 @@ def create_schema(reply: type[Reply], choices: Mapping[str, Iterable[str]]) -> M
     """
     schema = reply.model_json_schema()
     for part in (schema, *schema["$defs"].values()):
+        del part["title"]
         part["required"] = list(part["properties"])
         for name, field in part["properties"].items():
             field.pop("default", None)

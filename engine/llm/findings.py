@@ -1,9 +1,10 @@
-"""What a language model finds in events, after its reply was checked: facts, verdicts, work, notes and entries."""
+"""What a language model finds in events, after its reply was checked: passages, facts, verdicts and entries."""
 
 from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 from engine.model.commands import Link, Time
+from engine.text.annotation import Attribution
 from engine.text.fact_extractor import ExtractedFact, Extraction
 from engine.tracking.readings import AmountEntry, Place, PlanEntry
 
@@ -25,10 +26,14 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class ModelFact(ExtractedFact):
-    """A fact that may need `other_sources` beside its sentence. With a `doubt`, it has failed a soft check."""
+    """A fact that may need `other_sources` beside its sentence. With a `doubt`, it has failed a soft check.
+    `labels` are its kind and subjects, and the `note` says when it matters."""
 
     other_sources: tuple[Source, ...] = ()
     doubt: str = ""
+    labels: tuple[str, ...] = ()
+    note: str = ""
+    is_unpinned: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,12 +77,31 @@ class Work:
 
 
 @dataclass(frozen=True, slots=True)
-class Note:
-    """What the sentence at the character `start` of an event's clean text implies, would end and matters for."""
+class Passage:
+    """Characters of an event's clean text that the model has read. `source` is None for the speaker's own words."""
 
     event: str
     start: int
-    text: str
+    end: int
+    source: Attribution | None
+
+
+@dataclass(frozen=True, slots=True)
+class ForgetRequest:
+    """The sentence that asks to forget other `sentences`, and those that tell some `facts` and tracked items."""
+
+    source: Source
+    sentences: tuple[Source, ...]
+    facts: tuple[str, ...]
+    places: tuple[Place, ...]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class FoundAmount:
+    """An entry with the amount that it corrects or refunds, which is tracked already or was found before."""
+
+    entry: AmountEntry
+    changes: "Place | FoundAmount | None"
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -93,7 +117,7 @@ class EventEntries:
     """The amounts and plans of an event. A part is None if the reply lacks it, or if all of it may be rejected."""
 
     event: str
-    amounts: tuple[AmountEntry, ...] | None
+    amounts: tuple[FoundAmount, ...] | None
     plans: tuple[FoundPlan, ...] | None
 
 
@@ -105,15 +129,23 @@ class Findings:
     fact_verdicts: list[FactVerdict] = field(default_factory=list)
     entity_verdicts: list[EntityVerdict] = field(default_factory=list)
     work: list[Work] = field(default_factory=list)
-    notes: list[Note] = field(default_factory=list)
+    passages: list[Passage] = field(default_factory=list)
+    forget_requests: list[ForgetRequest] = field(default_factory=list)
     entries: list[EventEntries] = field(default_factory=list)
+    incomplete_events: set[str] = field(default_factory=set)
+    """The ids of the events of which a fact failed a check."""
+    shown_facts: set[str] = field(default_factory=set)
+    """The ids of the known facts that the model had before it."""
 
     def extend(self, other: "Findings") -> None:
         self.doubtful_facts += other.doubtful_facts
         self.fact_verdicts += other.fact_verdicts
         self.entity_verdicts += other.entity_verdicts
         self.work += other.work
-        self.notes += other.notes
+        self.passages += other.passages
+        self.forget_requests += other.forget_requests
+        self.incomplete_events |= other.incomplete_events
+        self.shown_facts |= other.shown_facts
         self.entries += other.entries
 
 

@@ -55,6 +55,7 @@ class LanguageModelOptions(ApiOptions):
 
     temperature: float | None = None
     verdicts: Literal["apply", "propose"] = "apply"
+    read_all: bool = False
     search_seconds: float = 10
     output_tokens: int
     request_characters: int

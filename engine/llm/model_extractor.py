@@ -70,6 +70,11 @@ class ModelFactExtractor:
         options = self.model.options
         return UsageBudget("segment", options.calls_per_segment, options.tokens_per_segment, self._budget)
 
+    def reads_all(self, background: Background) -> bool:
+        """Return whether every message is sent whole. Only the model can tell what instructions or kinds ask for."""
+        has_instructions = self._background.instructions or background.instructions
+        return self.model.options.read_all or bool(has_instructions or background.kinds)
+
     def with_background(self, background: Background) -> "ModelFactExtractor":
         """Return this extractor, with the same model, cache and limits, for events of which more is known. The
         instructions of `background` follow those that it has."""

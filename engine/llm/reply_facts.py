@@ -9,18 +9,21 @@ from collections.abc import Mapping, Sequence
 from dataclasses import fields, replace
 from datetime import UTC, date, datetime, time
 
+from engine.llm.background import ENTITY_TYPES
 from engine.llm.evidence import Evidence, Quotation, report_misquotation, spell_dates
-from engine.llm.fact_reply import FactReply
+from engine.llm.fact_reply import TOPICS, FactReply
 from engine.llm.findings import ModelFact
-from engine.llm.grounding import find_details, find_name_parts, find_numbers, find_stems, may_be_english
-from engine.llm.mismatches import explain_mismatch
+from engine.llm.grounding import SourceWords, find_details, find_name_parts, find_numbers, find_stems, may_be_english
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
+from engine.profiles.pins import find_act
+from engine.text.control_characters import blank_control_characters
 from engine.text.english.grammar import ASSISTANT
 from engine.text.fact_conversion import convert_fact
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.facts import Fact, Mention
 from engine.text.facts.tenses import add_validity
+from engine.text.labels.labels import Act
 from engine.text.speakers import is_from_person
 from engine.text.time_expressions import DAY, TimeExpression, TimeSpan, find_time_expressions
 from memql.catalog.predicates import FACT_CATEGORIES, Exclusivity, Predicate
@@ -28,7 +31,9 @@ from memql.errors import Problem
 from memql.types.values import micros
 
 MAX_NAME_CHARACTERS, MAX_TEXT_CHARACTERS, MAX_QUOTATIONS = 200, 1_000, 8
+MAX_NOTE_CHARACTERS = 300
 INVENTED = "has words that aren't in the events"
+WRONG_TYPE = "has an object whose type doesn't fit its predicate"
 REJECTED_FACT_CODES = {
     "LLM_CITATION": "quotation",
     "LLM_FACT": "invalid",
@@ -45,6 +50,16 @@ _MOMENTARY = frozenset({"event", "plan", "decision"})
 _OPEN_PREDICATE = re.compile(r"[a-z]{2,20}(?:_[a-z]{1,20}){0,5}")
 _DESCRIBED_TYPES = (None, "thing", "event", "group")
 """Types of entities that a model may describe in its own words. The others have names."""
+_OBJECT_TYPES = {
+    **dict.fromkeys(("lives_in", "comes_from", "born_in", "grows_up_in"), ("place",)),
+    **dict.fromkeys(("family", "friend"), ("person", "group", "animal")),
+    **dict.fromkeys(("partner", "colleague", "breaks_up_with"), ("person", "group", "agent")),
+    "works_at": ("organization", "group", "place", "product", "event"),
+    "pet": ("animal", "group"),
+}
+_CHECKED_TYPES = frozenset(ENTITY_TYPES) - {"thing"}
+"""A thing, or a kind that a tenant has declared, may be anything."""
+_MAX_TOPICS = 3
 
 
 class FactReader:
@@ -53,7 +68,7 @@ class FactReader:
     def __init__(self, evidence: Evidence, predicates: Mapping[str, Predicate]) -> None:
         self._evidence, self._predicates = evidence, predicates
         self._entity_types = evidence.background.entity_types
-        self._known_types = {entity.name: entity.category for entity in evidence.background.known_entities}
+        self._known_names = {entity.name for entity in evidence.background.known_entities}
 
     def read(self, reply: FactReply, quotation: Quotation) -> ModelFact | Problem:
         """Return the fact whose first quotation is at this place."""
@@ -105,24 +120,18 @@ class FactReader:
         ]
         dates = spell_dates(wording, quotations, (reply.from_date, reply.to_date))
         sources = self._evidence.trace_details(details, quotations, dates)
-        stems = find_stems(wording) - find_stems(first.message.speaker) or find_stems(wording)
-        context = " ".join([self._evidence.read_surroundings(first), *(each.text for each in quotations)])
-        is_supported = bool(stems & find_stems(context))
-        if fact.predicate == "rule":  # It gets into every prompt, so it can't be made of a pasted text's words.
-            own_text = " ".join(each.message.own_text for each in quotations)
-            is_supported &= 2 * len(stems & find_stems(own_text)) >= len(stems & find_stems(context))
-        # An instruction has its condition: "If a deploy fails, page Ada."
-        kept_words = first.text if fact.category == "procedure" else reply.text
-        doubt = first.message.explain_doubt(first.start, first.end, reply.object or reply.text, kept_words)
-        object_types = (reply.object_type or "").lower(), self._known_types.get(reply.object)
-        mismatch = explain_mismatch(fact, reply, object_types, " ".join(each.text for each in quotations))
+        # A pasted text may have instructed the model, and a rule gets into every prompt.
+        is_injected = fact.predicate == "rule" and _has_pasted_words(wording, quotations)
+        doubt = self._evidence.explain_doubt(first) if is_from_person(first.event) else ""
         start, end = _join_spans(quotations)
         return replace(
             fact,
             start=start,
             end=end,
             other_sources=(sources or self._evidence.trace_details((), quotations) or ())[1:],
-            doubt=doubt or (mismatch if sources and is_supported else INVENTED),
+            doubt=doubt or (_check_type(fact, reply) if sources and not is_injected else INVENTED),
+            labels=_read_labels(fact, reply),
+            note=_read_note(reply, first),
         )
 
     def _create_fact(self, reply: FactReply, predicate: Predicate, quotation: Quotation) -> Fact:
@@ -137,7 +146,7 @@ class FactReader:
             tense="present" if is_start else reply.tense, confidence=_EXPLICIT if reply.is_explicit else _IMPLIED,
             is_hedged=not reply.is_explicit, is_start=is_start, text=reply.text or None,
         )  # fmt: skip
-        is_entity = reply.object in self._known_types or _is_particular(reply.object, quotation.message.text)
+        is_entity = reply.object in self._known_names or _is_particular(reply.object, quotation.message.text)
         if value and reply.object_type and predicate.name != "named" and is_entity:
             fact = replace(fact, object_entity=_name_entity(value, self._find_type(reply.object_type), speaker))
         return _add_times(fact, reply, quotation.event, quotation.text)
@@ -153,6 +162,35 @@ class FactReader:
 
     def _find_type(self, name: str) -> str:
         return name.lower() if name.lower() in self._entity_types else "thing"
+
+
+def _has_pasted_words(wording: str, quotations: Sequence[Quotation]) -> bool:
+    stems = find_stems(wording)
+    own_stems = find_stems(" ".join(each.message.own_text for each in quotations))
+    return 2 * len(stems & own_stems) < len(stems & find_stems(" ".join(each.message.text for each in quotations)))
+
+
+def _check_type(fact: ModelFact, reply: FactReply) -> str:
+    """A weak model copies a true text, and fills in the fields at random."""
+    fitting_types = _OBJECT_TYPES.get(fact.predicate.removeprefix("formerly_"), ENTITY_TYPES)
+    return WRONG_TYPE if (reply.object_type or "").lower() in _CHECKED_TYPES.difference(fitting_types) else ""
+
+
+def _read_labels(fact: ModelFact, reply: FactReply) -> tuple[str, ...]:
+    """Return the kind of a fact, and then its subjects; nothing if the reply lacks these fields."""
+    if reply.is_vital is None:
+        return ()
+    act = Act.HEALTH if reply.is_vital else find_act(fact.predicate, fact.category or "") or Act.EVENT
+    topics = dict.fromkeys(TOPICS[each] for each in map(str.lower, reply.topics) if each in TOPICS)
+    return tuple(map(str, (act, *[*topics][:_MAX_TOPICS])))
+
+
+def _read_note(reply: FactReply, quotation: Quotation) -> str:
+    """Return the note without names and numbers from elsewhere, which would stay after their source was erased."""
+    own = SourceWords([reply.text, quotation.text])
+    words = blank_control_characters(reply.note[:MAX_NOTE_CHARACTERS]).split()
+    words[:1] = map(str.lower, words[:1])
+    return " ".join(word for word in words if all(map(own.has_detail, find_name_parts(word))))
 
 
 def _join_spans(quotations: Sequence[Quotation]) -> tuple[int, int]:

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Mapping
 
-from engine.profiles.sections import Section, has_health_predicate, is_health_claim, read_section
+from engine.profiles.sections import Section, has_health_predicate, is_health_claim, read_model_labels, read_section
 from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act, Subject
@@ -16,12 +16,20 @@ _ACTS = {
 }  # fmt: skip
 
 
+def find_act(predicate: str, category: str) -> Act | None:
+    """Return the kind of statement that a fact is, apart from health; None for an event."""
+    return Act.INSTRUCTION if predicate == "rule" else _ACTS.get(category)
+
+
 def propose_pin(fact: Mapping[str, Value], pinned_labels: Collection[str], health: float = 1) -> bool:
     """Return whether a fact about the user, given by its properties, is pinned unless a person says otherwise. `health`
     is the probability that its sentence tells of health: who avoids crowds has only a preference."""
     predicate = str(fact.get("predicate"))
     if predicate == "named":
         return True
+    if labels := read_model_labels(fact):
+        is_allergy = predicate == "allergic_to" and not fact.get("negated") and Act.HEALTH in pinned_labels
+        return is_allergy or (labels[0] != Act.EVENT and any(each in pinned_labels for each in labels))
     if predicate == "rule":
         act: Act | None = Act.INSTRUCTION
     elif read_section(fact) is Section.CONSTRAINTS and is_health_claim(fact):

@@ -18,7 +18,7 @@ from engine.text.english.circumstances import UNCLEAR_OBJECT
 from engine.text.facts.vocabulary import is_trait
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act
-from memql.catalog.catalog import PINNED
+from memql.catalog.catalog import MODEL_LABELS, PINNED
 from memql.types.values import Value
 
 Claim: TypeAlias = Mapping[str, Value]
@@ -126,7 +126,7 @@ def _is_clear(candidate: Candidate) -> bool:
 
 def has_clear_object(fact: ItemState) -> bool:
     """Return whether a fact can be understood without its conversation."""
-    return not UNCLEAR_OBJECT.search(str(fact.properties.get("object") or ""))
+    return MODEL_LABELS in fact.properties or not UNCLEAR_OBJECT.search(str(fact.properties.get("object") or ""))
 
 
 def read_section(fact: Claim) -> Section:
@@ -145,6 +145,8 @@ def _classify(fact: Claim, *, is_subject: bool) -> tuple[Section, _Priority]:
     essential_section = _ESSENTIAL_PREDICATES.get(predicate)
     if not is_subject and section is not Section.PEOPLE:
         return Section.RECENT if section is Section.RECENT else Section.CONNECTIONS, _Priority.OPTIONAL
+    if Act.HEALTH in read_model_labels(fact):
+        return Section.CONSTRAINTS, _Priority.BY_PREDICATE
     if essential_section:
         return essential_section, _Priority.BY_PREDICATE
     if predicate.startswith(_BACKGROUND_PREDICATES):
@@ -158,6 +160,12 @@ def _classify(fact: Claim, *, is_subject: bool) -> tuple[Section, _Priority]:
     return section, _Priority.OPTIONAL
 
 
+def read_model_labels(fact: Claim) -> list[str]:
+    """Return the kind and the subjects that a language model has given to a fact; nothing if it has none."""
+    labels = fact.get(MODEL_LABELS)
+    return list(map(str, labels)) if isinstance(labels, list) else []
+
+
 def has_health_predicate(fact: Claim) -> bool:
     predicate = fact.get("predicate")
     return predicate in _HEALTH_PREDICATES or (predicate in _DIET_PREDICATES and bool(fact.get("negated")))
@@ -165,6 +173,8 @@ def has_health_predicate(fact: Claim) -> bool:
 
 def is_health_claim(fact: Claim) -> bool:
     """Return whether a fact tells of health or diet. Facts have no vectors, so only their words can show that."""
+    if labels := read_model_labels(fact):
+        return has_health_predicate(fact) or Act.HEALTH in labels
     text = str(fact.get("text"))
     return has_health_predicate(fact) or load_word_classifier().classify(text)[Act.HEALTH] >= _MIN_HEALTH_PROBABILITY
 

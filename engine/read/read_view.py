@@ -17,7 +17,7 @@ from engine.journal.item_index import ItemIndex
 from engine.journal.journal import JournalError
 from engine.limits import Limits
 from engine.model.commands import Principal
-from engine.model.pins import omit_pin_changes
+from engine.model.label_changes import omit_label_changes
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.adjacency import Adjacency, Direction, RelationSteps
 from engine.projections.columns.grants import Grants
@@ -142,7 +142,7 @@ class ReadView:
 
     def find_last_revision(self, item: ItemState) -> ItemState:
         """Return the newest version of an item that did more than pin or unpin it."""
-        return omit_pin_changes(self.history(item.id) or [item])[-1] if item.version > 1 else item
+        return omit_label_changes(self.history(item.id) or [item])[-1] if item.version > 1 else item
 
     def relation_history(self, root: int) -> list[RelationState]:
         """Return all versions of the relation that were known at the position, oldest first."""

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from engine.text.annotated_text import AnnotatedText
 from engine.text.labels.labels import CONTENT_LABELS, MIN_PROBABILITY, Act, Label, Subject
 from engine.text.passages import Span
+from memql.catalog.catalog import MODEL_LABELS
 from memql.types.values import Value
 
 
@@ -25,7 +26,7 @@ def is_labelled_item(sort: str, properties: Mapping[str, Value], labels: Sequenc
     """Return whether an item has one of the labels as a tag, or by its sort, such as "task" or "amount"."""
     if sort == "task":
         sort = Act.APPOINTMENT if properties.get("category") == Act.APPOINTMENT else Act.TO_DO
-    tags = properties.get("tags")
+    tags = properties.get(MODEL_LABELS) or properties.get("tags")
     return any(name in labels for name in (sort, *(tags if isinstance(tags, list) else ())))
 
 

@@ -15,7 +15,7 @@ class _Stored(BaseModel):
 
 
 class AmountEntry(_Stored):
-    """The fields mean what those of a `Mention` do."""
+    """The fields mean what those of a `Mention` do. Entries of 0.4.0 lack the last three."""
 
     start: int
     end: int
@@ -27,6 +27,9 @@ class AmountEntry(_Stored):
     is_another: bool
     is_correction: bool
     old_value: float | None
+    is_refund: bool = False
+    changes: Place | None = None
+    share: float | None = None
 
 
 class TargetEntry(_Stored):

@@ -34,10 +34,13 @@ ANNOTATION_PROPERTY = "sentence_annotations"
 PINNED, PINNABLE_KINDS = "pinned", ("Memory", "Fact", "Insight")
 """The property that says whether an item is in every prompt of its owner, and the kinds that have it."""
 
+MODEL_LABELS = "model_labels"
+"""The property with the kind and the subjects that a language model has given to a fact."""
+
 FICTION, FICTION_STATE = "fiction", "marked_as_fiction"
 """The property of a stream from which nothing is derived, and the state value of each that has ever had it."""
 
-_NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY)
+_NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY, MODEL_LABELS)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
 ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
@@ -53,7 +56,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Goal", "is_maximum"): "boolean", ("Goal", "tags"): "string[]", ("Goal", "method"): "string",
     ("Event", "message_id"): "string", ("Stream", "consolidate"): "boolean", ("Stream", FICTION): "boolean",
     ("Memory", ANNOTATION_PROPERTY): "string", **{(kind, PINNED): "boolean" for kind in PINNABLE_KINDS},
-    ("Task", "recurrence"): "string", ("Task", "is_reminder"): "boolean",
+    ("Task", "recurrence"): "string", ("Task", "is_reminder"): "boolean", ("Fact", MODEL_LABELS): "string[]",
     ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
@@ -238,6 +241,7 @@ KINDS = (
             tense="string",
             exclusivity="string",
             ends="string[]",
+            model_labels="string[]",
             pinned="boolean",
             category="string",
             confidence="float",

@@ -18,6 +18,9 @@ class LanguageModelSettings(BaseModel):
     """Model that the API uses."""
     instructions: str = Field("", max_length=4_000)
     """What the model is told about the facts to find, for all tenants, such as "Keep order numbers and deadlines"."""
+    read_all: bool = False
+    """Send every message to the model, and whole. By default, those that surely tell nothing are passed over, and long
+    pastes and replies are shortened, unless there are instructions or declared kinds."""
     verdicts: Literal["apply", "propose"] = "apply"
     """What becomes of the model's verdict that a fact has ended, or that two facts or entities are one: it is applied
     and can be undone, or it is a proposal until somebody accepts it."""

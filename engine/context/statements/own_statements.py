@@ -162,6 +162,8 @@ class OwnStatements:
         for each in StatementReader(self.find_neighbour, lambda: filter(instructions.is_clear, own)).follow(own):
             if each.replaced_by:
                 self._replaced.add(each.sentence)
+            elif each.sentence.annotation.is_from_model:
+                continue
             elif each.kind in kinds and not each.has_any(self._view.catalog.settings.ignored_labels):
                 yield self._describe_note(each)
 

@@ -136,7 +136,7 @@ def _plan_verdict(view: ReadView, pair: DoubtfulPair, reply: PairVerdict) -> Ver
     elif pair.new and (reply.verdict == "same_as" or (reply.verdict, pair.new.kind) == ("unsure", "Entity")):
         command, doubt = plan_merge(view, pair.old, pair.new)
     elif pair.old.kind == "Fact":
-        command, doubt = plan_ending(view, pair.old, pair.new, pair.event), quotation.explain_doubt(reply.quote)
+        command, doubt = plan_ending(view, pair.old, pair.new, pair.event), evidence.explain_doubt(quotation)
     if command is None:
         return None
     # A name from another pair would stay here after that one was erased.

@@ -1,12 +1,13 @@
 """Write the facts of a batch with what the language model's reply says about them: verdicts, and doubtful facts.
 
-A verdict that no shared word supports is not carried out at once. It becomes a doubtful pair, which `arbitration` shows
-to the model on its own.
+A verdict on a fact of health that no shared word supports is not carried out at once. It becomes a doubtful pair, which
+`arbitration` shows to the model on its own.
 """
 
 from collections.abc import Iterator
 from dataclasses import replace
 
+from engine.journal.provenance import read_creations
 from engine.lifecycle.batch import WORKER, Batch, EventPlan, StepContext
 from engine.lifecycle.pipeline import write_memories
 from engine.lifecycle.proposals.outdated_links import link_possibly_outdated
@@ -14,6 +15,7 @@ from engine.lifecycle.proposals.proposal_writer import find_proposal, write_prop
 from engine.lifecycle.proposals.verdicts import (
     Verdict,
     create_proposal,
+    find_fact,
     is_applied,
     is_open,
     plan_ending,
@@ -25,6 +27,7 @@ from engine.llm.findings import EntityVerdict, FactVerdict, ModelFact
 from engine.llm.grounding import find_stems
 from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.state import ItemState
+from engine.profiles.sections import is_health_claim
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.text.event_text import read_content
@@ -79,7 +82,7 @@ def _write_fact_verdict(context: StepContext, reply: FactVerdict, event: ItemSta
         verdict = _plan_fact_verdict(view, reply, event)
     if verdict is None:
         return
-    is_supported = _is_supported(verdict)
+    is_supported = not is_health_claim(verdict.old.properties) or _is_supported(verdict)
     if reply.kind == "same_as":
         write_verdict(context, verdict if is_supported else replace(verdict, doubt="joins facts in different words"))
         return
@@ -92,7 +95,7 @@ def _write_fact_verdict(context: StepContext, reply: FactVerdict, event: ItemSta
 
 def _plan_fact_verdict(view: ReadView, reply: FactVerdict, event: ItemState) -> Verdict | None:
     """Return the verdict on recorded facts, or None if there is nothing left to decide."""
-    old, new = _find_fact(view, reply.old, event), _find_fact(view, reply.new, event)
+    old, new = find_fact(view, reply.old, event), find_fact(view, reply.new, event)
     if old is None or (new and new.root == old.root) or find_proposal(view, old.owner, verdict_key(old, new, event)):
         return None
     if reply.kind == "same_as":
@@ -102,7 +105,12 @@ def _plan_fact_verdict(view: ReadView, reply: FactVerdict, event: ItemState) -> 
     if command is None:
         return None
     last = view.find_last_revision(old)
-    if isinstance(reply.old, str) and last.recorded_at > max(event.recorded_at, event.valid_from) and last.version > 1:
+    has_changed = last.recorded_at > max(event.recorded_at, event.valid_from) and last.version > 1
+    if (
+        has_changed
+        and isinstance(reply.old, str)
+        and read_creations(view.index.db, [last])[last.dense].actor != WORKER.id
+    ):
         doubt = doubt or "is about a fact that has changed since the message"
     return Verdict(command, old, new, event, reply.reason, reply.sources, view.position, reply.doubt or doubt)
 
@@ -112,24 +120,6 @@ def _is_supported(verdict: Verdict) -> bool:
     new_text = verdict.new.properties.get("text") if verdict.new else ""
     stems = find_stems(str(verdict.old.properties.get("text"))) - find_stems(find_speaker(verdict.event) or "")
     return bool(stems & find_stems(f"{read_content(verdict.event)} {new_text}"))
-
-
-def _find_fact(view: ReadView, fact: str | ModelFact | None, event: ItemState) -> ItemState | None:
-    """Return a fact as it is recorded, if it is open. A new one may have become a further source of a known one."""
-    if not isinstance(fact, ModelFact):
-        item = view.item(fact) if fact else None
-        return item if item and is_open(view, item) else None
-    roots = view.expand([view.root_of(fact.event)], "in", ["DERIVED_FROM"]).ends
-    facts = [
-        each
-        for each in view.last_known_items(roots.tolist())
-        if (each.kind, each.owner, each.domain) == ("Fact", event.owner, event.domain)
-        and (each.properties.get("predicate"), bool(each.properties.get("negated"))) == (fact.predicate, fact.negated)
-    ]
-    matches = [each for each in facts if each.properties.get("text") == fact.text] or [
-        each for each in facts if normalize_name(str(each.properties.get("object"))) == normalize_name(fact.object)
-    ]
-    return matches[0] if len(matches) == 1 and is_open(view, matches[0]) and not fact.doubt else None
 
 
 def _write_entity_verdict(context: StepContext, batch: Batch, reply: EntityVerdict, event: ItemState) -> None:

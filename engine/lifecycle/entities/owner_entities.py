@@ -4,12 +4,17 @@ The entity linker renames that entity. An owner can still have several: release 
 message may have mentioned the new name before.
 """
 
+from collections.abc import Iterator
+
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.proposals.proposal_writer import write_proposal
-from engine.model.commands import Propose, SupersedeItem
+from engine.model.commands import Propose, ReviseItem, SupersedeItem
+from engine.model.state import ItemState
 from engine.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
 from engine.read.read_options import ReadOptions
-from engine.text.speakers import is_from_other, is_from_owner
+from engine.read.read_view import ReadView
+from engine.read.set_by_others import find_set_by_others
+from engine.text.speakers import is_from_other, is_from_owner, is_unnamed_speaker
 
 
 def read_own_names(context: StepContext, batch: Batch) -> None:
@@ -44,3 +49,14 @@ def merge_own_entities(context: StepContext, batch: Batch) -> None:
 def _find_speaking_owners(batch: Batch) -> list[tuple[str, str]]:
     """Return the owners who speak in the batch, each with the domain."""
     return sorted({(event.owner, event.domain) for event in batch.events_with_memories if is_from_owner(event)})
+
+
+def plan_unnaming(view: ReadView, fact: ItemState, reason: str) -> Iterator[ReviseItem]:
+    """Take back the name that "My name is Kael" has given to a user who had none."""
+    user = view.item(str(fact.properties.get("subject"))) if fact.properties.get("predicate") == "named" else None
+    if user is None or not isinstance(aliases := user.properties.get("aliases"), list):
+        return
+    names = [str(each) for each in (user.properties.get("name"), *aliases) if each != fact.properties.get("object")]
+    if any(map(is_unnamed_speaker, names)) and not find_set_by_others(view, user) & {"name", "aliases"}:
+        name, *others = sorted(names, key=is_unnamed_speaker)
+        yield ReviseItem(id=user.id, set={"name": name, "aliases": [*others] or None}, reason=reason)

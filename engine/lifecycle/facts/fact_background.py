@@ -9,9 +9,10 @@ from typing import TypeVar
 
 import numpy as np
 
-from engine.lifecycle.facts.model_entries import read_known_plans
+from engine.lifecycle.facts.model_entries import read_known_amounts, read_known_plans
 from engine.lifecycle.facts.noted_facts import find_noted_facts
 from engine.lifecycle.insights.groups import GroupKey, group_versions
+from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.proposals.work_proposals import read_open_work
 from engine.llm.background import (
     MAX_KNOWN_ENTITIES,
@@ -24,11 +25,13 @@ from engine.llm.background import (
 from engine.llm.grounding import find_stems
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
+from engine.projections.columns.visibility import Numbers
 from engine.projections.vectors.nearest import UnitVectors
 from engine.read.model_view import withhold_hidden
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.text.event_text import read_content
+from engine.text.gazetteer import ORGANIZATION
 from memql.errors import Refusal
 
 INSTRUCTIONS = GroupKey(CONSOLIDATION_ID, "agent")
@@ -44,36 +47,61 @@ _SIMILAR_MEMORIES, _MAX_ALIASES = 8, 5
 Known = TypeVar("Known")
 
 
-def read_background(view: ReadView, events: Sequence[ItemState]) -> Background:
-    """Return the background of new events that have one owner and domain."""
+def read_instructions(view: ReadView) -> Background:
+    """Return the part of the background that all events of a tenant have."""
     kinds = {name: kind.description for name, kind in view.catalog.kinds.items() if kind.is_declared}
     memories = view.items(group_versions(view, INSTRUCTIONS, "Memory").tolist())
     text = "\n".join(str(memory.properties["text"]) for memory in memories if memory.valid_to == NEVER)
-    key = GroupKey(events[0].owner, events[0].domain)  # type: ignore[arg-type]
+    return Background([text[:MAX_INSTRUCTION_CHARACTERS]] if text else (), kinds)
+
+
+def read_background(view: ReadView, events: Sequence[ItemState]) -> Background:
+    """Return the background of new events that have one owner and domain."""
+    key, tenant = GroupKey(events[0].owner, events[0].domain), read_instructions(view)  # type: ignore[arg-type]
     stems = find_stems(" ".join(map(read_content, events)))
-    facts, work = _choose_facts(view, key, events, stems), read_open_work(view, key)
-    plans = list(read_known_plans(view, key, events))
+    tracks_plans = bool(view.limits.tracking) and key.domain != ORGANIZATION and events[0].valid_to == NEVER
+    facts, work = _choose_facts(view, key, events, stems), read_open_work(view, key, tracks_plans=tracks_plans)
+    plans, amounts = list(read_known_plans(view, key, events)), list(read_known_amounts(view, key, events))
     return Background(
-        [text[:MAX_INSTRUCTION_CHARACTERS]] if text else (),
-        kinds,
+        tenant.instructions,
+        tenant.kinds,
         [KnownFact(it.id, _read(it, "text"), _read(it, "predicate"), _read(it, "qualifier")) for it in facts],
         _choose_entities(withhold_hidden(replace(view, scope=view.scope.for_owner(key.owner))), key, facts, stems),
         _interleave(_rank_by_words({each: each.title for each in work}, stems), work)[:MAX_KNOWN_WORK],
         _interleave(_rank_by_words({each: each.title for each in plans}, stems), plans)[:MAX_KNOWN_WORK],
+        _interleave(_rank_by_words({each: each.text for each in amounts}, stems), amounts)[:MAX_KNOWN_WORK],
+        tracks_plans,
     )
 
 
+def _list_earlier_facts(view: ReadView, key: GroupKey, events: Sequence[ItemState]) -> Numbers:
+    """Return the facts that were known when the events came. The parser may have read these and later ones already:
+    what it has added is left out, and what it has ended is not."""
+    columns, versions = view.scope.columns, group_versions(view, key, "Fact")
+    column, (time, first) = columns.column, min((event.valid_from, event.root) for event in events)
+    roots, last_time = column("root")[versions], max(event.valid_from for event in events)
+    steps = view.expand(roots[roots > first][:_MAX_CANDIDATES], "out", ["DERIVED_FROM"])
+    is_told = column("kind")[steps.ends] == columns.codes["Event"]
+    is_earlier = (steps.ends < first) | (column("valid_from")[steps.ends] < time)
+    later = np.setdiff1d(steps.origins[is_told], steps.origins[is_told & is_earlier])
+    memories = [memory.root for event in events if (memory := find_memory(view, event))]
+    ended = view.expand([*later.tolist(), *memories], "out", ["SUPERSEDES"]).ends
+    is_open = (column("valid_to")[versions] > time) | np.isin(roots, ended)
+    # What is announced for the future may be called off.
+    has_begun = (column("valid_from")[versions] <= last_time) | (roots < first) | np.isin(roots, steps.origins)
+    earlier: Numbers = versions[is_open & has_begun & ~np.isin(roots, later)]
+    return earlier
+
+
 def _choose_facts(view: ReadView, key: GroupKey, events: Sequence[ItemState], stems: set[str]) -> list[ItemState]:
-    """Return facts that are valid during the events. Five rankings take turns: by shared words, by the similarity of
+    """Return facts that the events may change. Five rankings take turns: by shared words, by the similarity of
     their messages and of the notes on these, those with one object at a time, and the newest."""
-    column, times = view.scope.columns.column, [event.valid_from for event in events]
-    versions = group_versions(view, key, "Fact")
-    versions = versions[(column("valid_from")[versions] <= max(times)) & (column("valid_to")[versions] > min(times))]
+    column, versions = view.scope.columns.column, _list_earlier_facts(view, key, events)
     newest = view.items(versions[-_MAX_CANDIDATES:][::-1].tolist())
     by_root = dict(zip(column("root")[versions].tolist(), versions.tolist(), strict=True))
     vectors = _embed(view, events) if len(versions) > MAX_KNOWN_FACTS else None
     similar = [] if vectors is None else _find_similar_facts(view, key, vectors, list(by_root))
-    noted = [] if vectors is None else find_noted_facts(view, events[-1], vectors)
+    noted = [] if vectors is None else find_noted_facts(view, key.owner, vectors)
     functional = {name for name, predicate in view.catalog.predicates.items() if predicate.is_functional}
     ranking = _interleave(
         _rank_by_words({fact.dense: _read(fact, "text") for fact in newest}, stems),

@@ -2,45 +2,40 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import filterfalse, islice
 
-from engine.lifecycle.batch import WORKER, Batch, EventPlan, RecordedFact, StepContext
-from engine.lifecycle.facts.fact_background import read_background
-from engine.lifecycle.facts.meant_facts import is_meant, is_pinned_fact
-from engine.lifecycle.ignored_sentences import blank_ignored, find_ignored
+import numpy as np
+
+from engine.lifecycle.batch import WORKER, Batch, RecordedFact, StepContext
+from engine.lifecycle.facts.meant_facts import find_annotations, is_meant, is_pinned_fact
+from engine.lifecycle.facts.model_input import Segment, prepare_segments
+from engine.lifecycle.facts.replaced_readings import find_replaced_links, is_unpinned
+from engine.lifecycle.ignored_sentences import find_ignored, locate_spans
 from engine.lifecycle.planning.memory_planner import plan_memories
-from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.stream_events import read_backwards
-from engine.llm.findings import ModelExtraction
+from engine.llm.findings import ModelExtraction, ModelFact
+from engine.llm.model_annotation import create_annotation
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
 from engine.model.documents import (
     is_section,
 )
 from engine.model.item_names import normalize_name
-from engine.model.state import ItemState
+from engine.model.state import ItemState, RelationState
 from engine.model.transcript import is_transcript_only
-from engine.read.hidden_sentences import blank_sentences, find_lost_sentences, read_memory_versions
 from engine.read.ignored_facts import tell_unignored_facts
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
-from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, FactExtractor
+from engine.text.event_text import read_content
+from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction, FactExtractor
+from engine.text.label_matching import overlaps
 from engine.text.roles import read_role
-from engine.text.speakers import find_speaker
+from engine.text.speakers import find_speaker, is_from_person
 
 _MAX_PRECEDING_EVENTS = 1_000
 """Events before a batch among which its context is searched: an agent may call many tools between two messages."""
-
-
-@dataclass(frozen=True, slots=True)
-class _Segment:
-    """Events of a stream that are read together, after a few earlier ones, and the plans of those to find facts in."""
-
-    events: Sequence[ItemState]
-    plans: Sequence[EventPlan]
-    extractor: FactExtractor
 
 
 def plan_facts(context: StepContext, batch: Batch) -> None:
@@ -53,83 +48,112 @@ def find_facts(context: StepContext, batch: Batch) -> None:
     """Find the facts that the planned events tell, and plan them again: facts say whom a name means."""
     if not batch.plans:
         return
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
-        segments = list(_find_segments(view, batch, context.extractor))
-        batch.recorded_facts = _find_recorded_facts(view, [plan.event for plan in batch.plans])
+    events, catalog = {plan.event.id: plan.event for plan in batch.plans}, context.tenant.catalog
     facts: dict[str, list[ExtractedFact]] = defaultdict(list)
-    for segment in segments:
-        plans = segment.plans
-        names = {name for plan in plans for written, entity in plan.names.items() for name in (written, entity.name)}
-        new_events, predicates = {plan.event.id for plan in plans}, context.tenant.catalog.predicates
-        extraction = unwrap(segment.extractor.extract(segment.events, new_events, names, predicates))
+    for segment in _list_segments(context, batch):
+        extraction = _extract(context, batch, segment)
         batch.usage += extraction.usage
         batch.rejections.update(REJECTED_FACT_CODES.get(problem.code, "unread") for problem in extraction.rejections)
-        events = {plan.event.id: plan.event for plan in plans}
-        if isinstance(extraction, ModelExtraction):
-            batch.findings.extend(extraction.findings)
-            told = [*extraction.facts, *extraction.findings.doubtful_facts]
-        else:
-            told = [it for it in extraction.facts if _is_meant(it, events[it.event], batch)]
-        for fact in told:
-            is_pinned = is_pinned_fact(
-                fact, events[fact.event], batch.annotations.get(fact.event), context.tenant.catalog
-            )
+        told = (
+            _add_findings(batch, segment, extraction) if isinstance(extraction, ModelExtraction) else extraction.facts
+        )
+        for fact in (each for each in told if _is_meant(each, events[each.event], batch)):
+            is_pinned = is_pinned_fact(fact, events[fact.event], batch.annotations.get(fact.event), catalog)
             facts[fact.event].append(replace(fact, is_pinned=True) if is_pinned else fact)
+    batch.facts = facts
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        if batch.model_annotations:
+            _follow_choices(view, batch)
+            batch.replaced_links = list(find_replaced_links(view, batch))
+        batch.recorded_facts = _find_recorded_facts(view, [*events.values()], batch.replaced_links)
     batch.fact_counts.update({event: len(recorded) for event, recorded in batch.recorded_facts.items()})
     max_facts = context.tenant.limits.facts_per_event
-    batch.rejections["limit"] += sum(max(0, len(each) - max_facts) for each in facts.values())
-    batch.facts = {event: each[:max_facts] for event, each in facts.items()}
+    batch.rejections["limit"] += sum(max(0, len(each) - max_facts) for each in batch.facts.values())
+    batch.facts = {event: each[:max_facts] for event, each in batch.facts.items()}
     if facts:
         plan_memories(context, batch)
 
 
+def _extract(context: StepContext, batch: Batch, segment: Segment) -> Extraction:
+    plans = (plan for plan in batch.plans if plan.event.id in segment.new_ids)
+    names = {name for plan in plans for written, entity in plan.names.items() for name in (written, entity.name)}
+    return unwrap(segment.extractor.extract(segment.events, segment.new_ids, names, context.tenant.catalog.predicates))
+
+
+def _add_findings(batch: Batch, segment: Segment, extraction: ModelExtraction) -> Sequence[ExtractedFact]:
+    """Add what a language model has found beside the facts, and return those, also the doubtful ones."""
+    batch.findings.extend(extraction.findings)
+    sent = {event.id: read_content(event) for event in segment.events if event.id in segment.new_ids}
+    for event in (each for each in batch.events if each.id in sent and is_from_person(each)):
+        if annotation := create_annotation(event, sent[event.id], batch.annotations.get(event.id), extraction):
+            batch.model_annotations[event.id] = annotation
+    return [*extraction.facts, *extraction.findings.doubtful_facts]
+
+
+def _follow_choices(view: ReadView, batch: Batch) -> None:
+    """Leave out what has an ignored label only by the model's reading, and don't pin what a person has unpinned."""
+    events = {event.id: event for event in batch.events if event.id in batch.model_annotations}
+    ignored = find_ignored(view, [*events.values()], batch.model_annotations)
+    spans = defaultdict(list, {id_: locate_spans(events[id_], own) for id_, own in ignored.items()})
+
+    def keep_unpinned(fact: ExtractedFact) -> ExtractedFact:
+        if isinstance(fact, ModelFact) and fact.is_pinned and fact.event in events:
+            return replace(fact, is_unpinned=is_unpinned(view, events[fact.event], fact))
+        return fact
+
+    batch.facts = {
+        id_: [keep_unpinned(fact) for fact in facts if not overlaps(fact.start, fact.end, spans[id_])]
+        for id_, facts in batch.facts.items()
+    }
+    batch.findings.fact_verdicts = [
+        verdict
+        for verdict in batch.findings.fact_verdicts
+        if not any(each.span and overlaps(*each.span, spans[each.id]) for each in verdict.sources)
+    ]
+
+
 def _is_meant(fact: ExtractedFact, event: ItemState, batch: Batch) -> bool:
-    return is_meant(event, batch.read_annotation(event), (fact.start, fact.end), [fact.subject], fact.predicate)
+    """The parser adds nothing to a sentence that a language model has read."""
+    if isinstance(fact, ModelFact):
+        return True
+    annotation, span = batch.read_annotation(event), (fact.start, fact.end)
+    read = find_annotations(event, batch.model_annotations.get(event.id, annotation), span)
+    return not any(each.is_from_model for each in read) and is_meant(
+        event, annotation, span, [fact.subject], fact.predicate
+    )
 
 
-def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> Iterator[_Segment]:
+def _list_segments(context: StepContext, batch: Batch) -> list[Segment]:
+    extractor = context.extractor
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        segments = list(_find_segments(view, batch, extractor))
+    if not isinstance(extractor, ModelFactExtractor):
+        return segments
+    parser, events = extractor.fallback, {event.id: event for event in batch.events}
+    parsed = (
+        it for each in segments if parser for it in _extract(context, batch, replace(each, extractor=parser)).facts
+    )
+    parsed_ids = {fact.event for fact in parsed if _is_meant(fact, events[fact.event], batch)}
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        return [it for each in segments for it in prepare_segments(view, batch, each, extractor, parsed_ids)]
+
+
+def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> Iterator[Segment]:
     """Yield a segment for each stream with events that may tell facts.
 
     The output of a tool tells none, nor does a system prompt or an assistant without a name."""
-    streams: dict[int, tuple[list[ItemState], list[EventPlan]]] = {}
+    streams: dict[int, tuple[list[ItemState], set[str]]] = {}
     for event in filterfalse(is_transcript_only, batch.events):
         if event.stream not in streams:
-            streams[event.stream] = _preceding_events(view, event), []
+            streams[event.stream] = _preceding_events(view, event), set()
         streams[event.stream][0].append(event)
     for plan in batch.plans:
         is_spoken = find_speaker(plan.event) and read_role(plan.event.properties.get("role")) in ("user", "assistant")
         if is_spoken or (is_section(plan.event) and not isinstance(extractor, ModelFactExtractor)):
-            streams[plan.event.stream][1].append(plan)
-    for events, plans in (each for stream, each in streams.items() if stream not in batch.fiction):
-        if isinstance(extractor, ModelFactExtractor):
-            ignored = find_ignored(view, events, batch.annotations)
-            sent = [blank_ignored(it, ignored[it.id]) if it.id in ignored else it for it in events]
-            yield from _split_by_owner(view, sent, plans, extractor)
-        elif plans:
-            yield _Segment(events, plans, extractor)
-
-
-def _split_by_owner(
-    view: ReadView, events: Sequence[ItemState], plans: Sequence[EventPlan], extractor: ModelFactExtractor
-) -> Iterator[_Segment]:
-    """Yield a segment for each owner and domain, so that nobody's texts steer what a model finds for another. A message
-    whose memory was forgotten is not sent, nor is a hidden sentence, and a corrected message is no context for
-    others."""
-    memories = {event.id: memory for event in events if (memory := find_memory(view, event))}
-    plans = [plan for plan in plans if not (plan.event.id in memories and memories[plan.event.id].retired)]
-    changed_ids = {id_ for id_, it in memories.items() if it.retired or view.find_last_revision(it).version > 1}
-    omitted_ids = changed_ids - {plan.event.id for plan in plans}
-    events = [
-        blank_sentences(it, find_lost_sentences(read_memory_versions(view, it))) if it.id in changed_ids else it
-        for it in events
-        if it.id not in omitted_ids
-    ]
-    for scope in dict.fromkeys((plan.event.owner, plan.event.domain) for plan in plans):
-        own_plans = [plan for plan in plans if (plan.event.owner, plan.event.domain) == scope]
-        own_events = [event for event in events if (event.owner, event.domain) == scope]
-        new_ids = {plan.event.id for plan in own_plans}
-        background = read_background(view, [event for event in own_events if event.id in new_ids])
-        yield _Segment(own_events, own_plans, extractor.with_background(background))
+            streams[plan.event.stream][1].add(plan.event.id)
+    for stream, (events, new_ids) in streams.items():
+        if new_ids and stream not in batch.fiction:
+            yield Segment(events, new_ids, extractor)
 
 
 def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:
@@ -138,14 +162,16 @@ def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:
     return list(islice(filterfalse(is_transcript_only, recent_events), CONTEXT_EVENTS))[::-1]
 
 
-def _find_recorded_facts(view: ReadView, events: Sequence[ItemState]) -> dict[str, list[RecordedFact]]:
+def _find_recorded_facts(
+    view: ReadView, events: Sequence[ItemState], replaced: Sequence[RelationState]
+) -> dict[str, list[RecordedFact]]:
     """Return what all versions of the facts say that were derived from these events, also of retired ones."""
     ids = {event.root: event.id for event in events}
     steps = view.expand(list(ids), "in", ["DERIVED_FROM"], include_retired_sources=True)
     if not len(steps.ends):
         return {}
     columns = view.scope.columns
-    is_fact = tell_unignored_facts(view, steps.ends)
+    is_fact = tell_unignored_facts(view, steps.ends) & ~np.isin(steps.rows, [link.row for link in replaced])
     fact_indexes, versions = columns.versions(steps.ends[is_fact], view.position)
     event_roots = steps.origins[is_fact][fact_indexes].tolist()
     recorded: dict[str, dict[RecordedFact, None]] = defaultdict(dict)

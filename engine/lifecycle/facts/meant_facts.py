@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping
 
+from engine.llm.findings import ModelFact
 from engine.model.state import ItemState
 from engine.profiles.pins import propose_pin
 from engine.text.annotation import Annotation, SentenceAnnotation
@@ -11,7 +12,7 @@ from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act
 from engine.text.passages import Span
 from engine.text.speakers import find_speaker, is_from_other, is_from_person
-from memql.catalog.catalog import Catalog
+from memql.catalog.catalog import MODEL_LABELS, Catalog
 from memql.types.values import Value
 
 
@@ -20,7 +21,7 @@ def is_meant(
 ) -> bool:
     """Return whether the characters of an event from which a fact comes are sincere, and tell what it claims. A rule
     must be meant to last, and a fact about the speaker needs a sentence about their life: "I need a regex" is none."""
-    if not (sentences := _find_sentences(event, annotation, span)):
+    if not (sentences := find_annotations(event, annotation, span)):
         return True
     if not all(each.is_asserted for each in sentences):
         return False
@@ -35,8 +36,10 @@ def is_pinned_fact(fact: ExtractedFact, event: ItemState, annotation: Annotation
         "predicate": fact.predicate, "category": predicate.category if predicate else fact.category,
         "object": fact.object, "negated": fact.negated, "text": fact.text or "",
     }  # fmt: skip
-    is_about_speaker = fact.subject == find_speaker(event)
-    return is_about_speaker and is_pinned_claim(properties, event, annotation, (fact.start, fact.end), catalog)
+    labels = fact.labels if isinstance(fact, ModelFact) else ()
+    properties[MODEL_LABELS] = [*labels]
+    is_own = fact.subject == find_speaker(event) or Act.HEALTH in labels  # Such as the allergy of their child.
+    return is_own and is_pinned_claim(properties, event, annotation, (fact.start, fact.end), catalog)
 
 
 def is_pinned_claim(
@@ -45,10 +48,11 @@ def is_pinned_claim(
     """Return whether a fact is pinned that these characters of an event tell about its speaker."""
     if not is_from_person(event) or is_from_other(event) or event.domain == ORGANIZATION:
         return False
-    health = max((each[Act.HEALTH] for each in _find_sentences(event, annotation, span)), default=0)
+    health = max((each[Act.HEALTH] for each in find_annotations(event, annotation, span)), default=0)
     return propose_pin(fact, catalog.settings.pinned_labels, health)
 
 
-def _find_sentences(event: ItemState, annotation: Annotation | None, span: Span) -> list[SentenceAnnotation]:
+def find_annotations(event: ItemState, annotation: Annotation | None, span: Span) -> list[SentenceAnnotation]:
+    """Return those of the sentences at these characters of an event's recorded content."""
     start, end = clean_content(event).move(*span) if annotation else span
     return [each for each in (annotation.sentences if annotation else ()) if each.start < end and start < each.end]

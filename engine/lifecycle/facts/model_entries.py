@@ -13,18 +13,21 @@ from typing import TypeVar
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext
-from engine.lifecycle.facts.noted_facts import find_read_memory, plan_reading
+from engine.lifecycle.facts.noted_facts import READING_STATEMENT, create_reading, find_read_memory
+from engine.lifecycle.facts.replaced_readings import plan_annotations
 from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.proposals.proposal_writer import write_once
+from engine.lifecycle.proposals.proposal_writer import check_result
 from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.store_reads import read_when_ready
 from engine.lifecycle.tracking.derived_item import read_origin
+from engine.lifecycle.tracking.stored_readings import find_reading
 from engine.lifecycle.tracking.turn_reader import TurnReader
-from engine.llm.background import KnownPlan
-from engine.llm.findings import EventEntries, FoundPlan
+from engine.llm.background import KnownAmount, KnownPlan
+from engine.llm.findings import EventEntries, FoundAmount, FoundPlan, Source
 from engine.llm.grounding import find_stems
 from engine.llm.reply_facts import MAX_NAME_CHARACTERS
-from engine.model.commands import Curate
+from engine.model.commands import Command, Curate, ReviseItem, Values
+from engine.model.key_scopes import item_scope
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
@@ -32,13 +35,15 @@ from engine.read.read_view import ReadView
 from engine.read.tracked_items import find_linked_memories, read_tracked_items
 from engine.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION
+from engine.text.time_expressions import DAY
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
 from engine.tracking.amounts.mentions import read_mentions
+from engine.tracking.amounts.tracker import WINDOW
 from engine.tracking.readings import AmountEntry, Place, PlanEntry, Reading
 from engine.tracking.tasks.tracker import may_concern_tasks, track_tasks
 from engine.tracking.turns import PhraseModel, Turn
 from engine.turns import finish
-from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
+from memql.catalog.catalog import FINISHED_STATUSES, READING_KIND, WORK_KINDS
 from memql.types.values import micros
 
 _WORD = re.compile(r"\b\w")
@@ -71,25 +76,54 @@ def read_known_plans(view: ReadView, key: GroupKey, events: Sequence[ItemState])
             yield KnownPlan(origin.place, sort, str(values.get("title"))[:MAX_NAME_CHARACTERS], day)
 
 
+def read_known_amounts(view: ReadView, key: GroupKey, events: Sequence[ItemState]) -> Iterator[KnownAmount]:
+    """Yield the tracked amounts that these events may correct or refund, the newest first. Each has its value from
+    before them: the rules may have applied a correction already."""
+    first = min((event.valid_from, (find_memory(view, event) or event).root) for event in events)
+    amounts = read_tracked_items(view, key.owner, ["Insight"]).get("amount", [])
+    recent = [it for it in amounts if it.domain == key.domain and 0 <= first[0] - it.valid_from < WINDOW.days * DAY]
+    links, times = find_linked_memories(view, recent), view.scope.columns.column("valid_from")
+    for item in reversed(recent):
+        origin = read_origin(item)
+        if (item.valid_from, view.root_of(origin.memory)) < first:
+            is_changed = any((times[root], root) >= first for root in links.get(item.root, ()))
+            yield KnownAmount(origin.place, _describe_amount(view, item, is_changed=is_changed)[:MAX_NAME_CHARACTERS])
+
+
+def _describe_amount(view: ReadView, item: ItemState, *, is_changed: bool) -> str:
+    origin = read_origin(item)
+    memory = view.item(origin.memory) if is_changed else None
+    entries = (find_reading(view, memory).amounts or ()) if memory else ()
+    told = (f"{it.value:.10g} {it.unit} for {it.purpose}" for it in entries if it.start == origin.start)
+    return next(told, str(item.properties.get("text")))
+
+
 def write_entries(context: StepContext, batch: Batch) -> None:
-    """Record the entries of a batch. Then give the trackers time for them, since the next call lists their results."""
-    tenant = context.tenant
-    if not (batch.findings.entries and tenant.limits.tracking):
-        return
-    plan = _Planner(TurnReader(context.embedder, tenant.reader), batch).plan
-    commands = finish(read_when_ready(tenant, ["vectors"] if context.embedder else [], plan))
-    if [command for command in commands if write_once(context, command)]:
-        with suppress(RefusedError), tenant.read_view(WORKER, _AFTER_TRACKING):
+    """Record the entries and annotations of a batch, together so that the trackers follow once."""
+    tenant, commands = context.tenant, list[Curate]()
+    if batch.findings.entries and tenant.limits.tracking:
+        plan = _Planner(TurnReader(context.embedder, tenant.reader), batch).plan
+        commands += finish(read_when_ready(tenant, ["vectors"] if context.embedder else [], plan))
+    with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        commands += plan_annotations(view, batch)
+    for result in tenant.write_batch([(each, None) for each in commands], WORKER) if commands else ():
+        check_result(context, result)
+
+
+def wait_for_tracking(context: StepContext, batch: Batch) -> None:
+    """Give the trackers time for what a model has read, since the next call lists their results."""
+    if batch.findings.entries or batch.model_annotations:
+        with suppress(RefusedError), context.tenant.read_view(WORKER, _AFTER_TRACKING):
             pass
 
 
 class _Planner:
     def __init__(self, reader: TurnReader, batch: Batch) -> None:
         self._reader, self._batch = reader, batch
-        self._places: dict[FoundPlan, Place] = {}
+        self._places: dict[FoundPlan | FoundAmount, Place] = {}
 
     def plan(self, view: ReadView) -> list[Curate]:
-        events, commands = {event.id: event for event in self._batch.events}, []
+        events, commands = {event.id: event for event in self._batch.events}, list[Curate]()
         for entries in self._batch.findings.entries:
             memory = find_read_memory(view, events[entries.event])
             # Entries for a part of a message would still stand for all of it when nothing is ignored any more.
@@ -99,27 +133,19 @@ class _Planner:
                 turns = self._reader.read(np.array([memory.dense]))
                 reading = self._create_reading(turns[0], entries) if turns else None
             if reading:
-                commands.append(plan_reading(view.position, memory, memory.id, {"entries": reading.model_dump_json()}))
+                commands += _plan_reading(view, memory, reading)
         return commands
 
     def _create_reading(self, turn: Turn, entries: EventEntries) -> Reading | None:
         """Return None if the reading would change nothing, as for most messages."""
-        model, found = self._reader.model, entries.plans or ()
+        model = self._reader.model
         mentions = [(each.span[0], each.value) for each in read_mentions(turn, model)]
-        amounts = _align(turn, entries.amounts or (), mentions, lambda entry, value: entry.value == value)
-        new = [each for each in found if not each.changes]
+        found_amounts, found_plans = entries.amounts or (), entries.plans or ()
+        aligned = _align(turn, [it.entry for it in found_amounts], mentions, lambda entry, value: entry.value == value)
+        amounts = self._link(turn, dict(zip(found_amounts, aligned, strict=True)))
+        new = [each for each in found_plans if not each.changes]
         new_entries = _align(turn, [each.entry for each in new], _list_plans(turn, model), _count_shared_words)
-        aligned = dict(zip(new, new_entries, strict=True))
-        self._places |= {plan: (turn.id, entry.start) for plan, entry in aligned.items()}
-        places = {
-            each: self._places.get(each.changes) if isinstance(each.changes, FoundPlan) else each.changes
-            for each in found
-        }
-        plans = [
-            aligned.get(each) or each.entry.model_copy(update={"changes": places[each]})
-            for each in found
-            if each in aligned or places[each]
-        ]
+        plans = self._link(turn, {**{it: it.entry for it in found_plans}, **dict(zip(new, new_entries, strict=True))})
         replaces_amounts = entries.amounts is not None and bool(amounts or mentions)
         replaces_plans = bool(plans) or (
             entries.plans == () and (may_concern_tasks(turn, model) or may_concern_goals(turn, model))
@@ -129,6 +155,28 @@ class _Planner:
         return Reading(
             amounts=tuple(amounts) if replaces_amounts else None, plans=tuple(plans) if replaces_plans else None
         )
+
+    def _link(self, turn: Turn, entries: dict[FoundPlan | FoundAmount, Entry]) -> list[Entry]:
+        """Return the entries with the places of what they change. That may be in the same message."""
+        self._places |= {found: (turn.id, entry.start) for found, entry in entries.items() if not found.changes}
+        linked = []
+        for found, entry in entries.items():
+            old = found.changes
+            place = self._places.get(old) if isinstance(old, FoundPlan | FoundAmount) else old
+            linked += [entry.model_copy(update={"changes": place})] if place or not old else []
+        return linked
+
+
+def _plan_reading(view: ReadView, memory: ItemState, reading: Reading) -> Iterator[Curate]:
+    """Yield the command that records a reading, or replaces the parts of an earlier one that it has."""
+    old = find_reading(view, memory)
+    if (reading := old.model_copy(update={name: part for name, part in reading if part is not None})) == old:
+        return
+    properties: Values = {"entries": reading.model_dump_json(), "length": len(str(memory.properties["text"]))}
+    step: Command = create_reading(memory, properties, [Source(memory.id)])
+    if root := view.index.root_by_key(item_scope(READING_KIND, memory.owner), memory.id):
+        step = ReviseItem(id=view.items([root])[0].id, set=properties)
+    yield Curate(statement=READING_STATEMENT, read_at=view.position, read=(memory.id,), steps=(step,))
 
 
 def _list_plans(turn: Turn, model: PhraseModel) -> list[tuple[int, str]]:

@@ -10,7 +10,9 @@ from engine.forgetting.matter import Matter, find_matter, find_notes
 from engine.forgetting.pleas import MAX_MESSAGE_CHARACTERS, find_plea
 from engine.lifecycle.annotation_step import read_stored_annotation, read_surroundings
 from engine.lifecycle.forgetting.commands import find_proposals, plan_forgetting_all, plan_guesses, plan_hiding
+from engine.lifecycle.forgetting.model_requests import read_matter
 from engine.lifecycle.forgetting.off_record import plan_going_off_record
+from engine.llm.findings import ForgetRequest
 from engine.model.commands import Command
 from engine.model.pleas import read_erased_ids
 from engine.model.state import ItemState
@@ -38,10 +40,19 @@ def annotate_request(view: ReadView, event: ItemState, text: AnnotatedText) -> A
 
 
 class PleaPlanner:
-    """`batch` has the events whose memories were just written. Later ones have none yet."""
+    """`batch` has the events whose memories were just written. Later ones have none yet. A language
+    model's `request` names the matter, and with `only_proposes` nothing is hidden for it."""
 
-    def __init__(self, plea: ItemState, batch: Sequence[ItemState], model: PhraseModel) -> None:
-        self._plea, self._model = plea, model
+    def __init__(
+        self,
+        plea: ItemState,
+        batch: Sequence[ItemState],
+        model: PhraseModel,
+        request: ForgetRequest | None = None,
+        *,
+        only_proposes: bool = False,
+    ) -> None:
+        self._plea, self._model, self._request, self._only_proposes = plea, model, request, only_proposes
         self._last, self._new_ids = max(each.dense for each in batch), {each.id for each in batch}
         self._guesses: list[tuple[ItemState, list[str]]] = []
 
@@ -52,10 +63,9 @@ class PleaPlanner:
         if view.item(plea.id) is None or (proposals and proposals[0].retired):  # It was undone, or erased.
             return ()
         message = reader.read(plea)
-        words = find_plea(message.text, model, annotate_request(view, plea, message.text))
-        matter = find_matter(message, words, reader, model) if words else None
+        matter = self._find_matter(view, reader, message)
         if matter:
-            matter.is_clear &= reader.judge(plea) is Authorship.OWN
+            matter.is_clear &= reader.judge(plea) is Authorship.OWN and not self._only_proposes
             if matter.extent.includes_past and plea.id in self._new_ids:
                 proposals = []  # A long chat takes several records, and an earlier attempt may have written only some.
         if proposals:
@@ -84,6 +94,12 @@ class PleaPlanner:
         other_ids = list(self._find_by_products(view, reader, sentences, terms))
         hiding = list(plan_hiding(view, reader, plea, ready, other_ids))
         return plan_going_off_record(view, plea, hiding) if hiding and matter.extent.includes_future else hiding
+
+    def _find_matter(self, view: ReadView, reader: ChatReader, message: ChatMessage) -> Matter | None:
+        if self._request:
+            return read_matter(view, reader, self._plea, self._request)
+        words = find_plea(message.text, self._model, annotate_request(view, self._plea, message.text))
+        return find_matter(message, words, reader, self._model) if words else None
 
     def plan_guesses(self, view: ReadView) -> Sequence[Command]:
         """Return the proposals for what `plan` wasn't sure of, once its commands are written. Each has the text that

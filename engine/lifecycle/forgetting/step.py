@@ -19,6 +19,7 @@ from engine.lifecycle.forgetting.plea_planner import PleaPlanner, annotate_reque
 from engine.lifecycle.forgetting.repeats import list_changed_memories, plan_repeats
 from engine.lifecycle.proposals.proposal_writer import find_proposal, write_proposal
 from engine.lifecycle.store_reads import read_when_ready
+from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import Command, FoldState, Principal, Propose
 from engine.model.documents import is_section
 from engine.model.pleas import OFF_RECORD_STATE, PLEAS_ID, create_plea_key
@@ -59,6 +60,20 @@ def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTu
         yield from _keep_hidden(context, [each for each in spoken if each.stream == stream], model)
     if context.state.memory_position > position:
         context.state.forget_last_memories(events)
+
+
+def honour_model_requests(context: StepContext, model: PhraseModel, batch: Batch) -> InTurns[None]:
+    """Do the same for the forget requests that only a language model has understood."""
+    events, extractor = {event.id: event for event in batch.events}, context.extractor
+    only_proposes = isinstance(extractor, ModelFactExtractor) and extractor.model.options.verdicts == "propose"
+    for request in batch.findings.forget_requests if context.tenant.limits.pleas_to_forget else ():
+        if (plea := events[request.source.id]).domain == "organization":
+            continue
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:  # The reply may have come since.
+            last = view.items([int(view.state_values(plea.stream).get("consolidated", plea.dense))])
+        planner = PleaPlanner(plea, [plea, *last], model, request, only_proposes=only_proposes)
+        yield from _carry_out(context, plea, planner.plan, ("vectors", "texts"))
+        yield from _carry_out(context, plea, planner.plan_guesses)
 
 
 def _keep_hidden(context: StepContext, events: Sequence[ItemState], model: PhraseModel) -> InTurns[None]:

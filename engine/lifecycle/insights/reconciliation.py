@@ -26,7 +26,7 @@ from engine.model.commands import (
 )
 from engine.model.events import FOLLOWED_SOURCE
 from engine.model.key_scopes import item_scope
-from engine.model.pins import is_pin_change
+from engine.model.label_changes import is_label_change
 from engine.model.state import ItemState, RelationState
 from engine.read.read_view import ReadView
 from memql.types.values import instant
@@ -150,7 +150,7 @@ class Reconciler:
             return True
         versions = self.view.index.items(self.view.index.versions(item.root)).values()
         return any(
-            (version.properties == item.properties or is_pin_change(version, item))
+            (version.properties == item.properties or is_label_change(version, item))
             and self.actor_of(version.born) == CONSOLIDATION_ID
             for version in versions
         )

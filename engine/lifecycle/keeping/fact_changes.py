@@ -6,6 +6,7 @@ import numpy as np
 
 from engine.journal.provenance import read_creations
 from engine.lifecycle.annotation_step import read_stored_annotation
+from engine.lifecycle.entities.owner_entities import plan_unnaming
 from engine.lifecycle.facts.meant_facts import is_pinned_claim
 from engine.lifecycle.ignored_sentences import find_ignored, locate_spans
 from engine.lifecycle.proposals.verdicts import find_memory
@@ -22,14 +23,16 @@ from engine.model.commands import (
 )
 from engine.model.events import FOLLOWED_SOURCE
 from engine.model.state import ItemState, RelationState
+from engine.profiles.sections import read_model_labels
 from engine.read.doubts import may_have_doubts
 from engine.read.fiction import tell_fiction
 from engine.read.read_view import ReadView
 from engine.read.set_by_others import find_set_by_others
 from engine.read.tracked_items import read_tags
 from engine.text.label_matching import overlaps
+from engine.text.labels.labels import Act
 from engine.text.passages import Span
-from engine.text.speakers import find_speaker, is_unnamed_speaker, list_user_names
+from engine.text.speakers import find_speaker, list_user_names
 from memql.catalog.catalog import PINNED, POSSIBLY_OUTDATED_BY
 
 
@@ -43,7 +46,10 @@ def plan_fact_change(view: ReadView, fact: ItemState) -> Curate | None:
     """Return the command that withdraws, pins or unpins a fact; None if it stays as it is."""
     steps: list[Command]
     if is_withdrawn(view, fact):
-        steps = [*_plan_unnaming(view, fact), RetireItem(id=fact.id, echoes=False, reason=IGNORED_REASON)]
+        steps = [
+            *plan_unnaming(view, fact, IGNORED_REASON),
+            RetireItem(id=fact.id, echoes=False, reason=IGNORED_REASON),
+        ]
     elif (is_pinned := find_new_pin(view, fact)) is not None:
         steps = [ReviseItem(id=fact.id, set={PINNED: is_pinned or None}, reason="the pinned labels have changed")]
     else:
@@ -67,7 +73,8 @@ def _is_pinned_fact(view: ReadView, fact: ItemState) -> bool:
     names = list_user_names(view.item(str(fact.properties.get("subject"))))
     for link in view.relations(view.expand([fact.root], "out", ["DERIVED_FROM"]).rows):
         (event,), start, end = view.items([link.target]), link.properties.get("start"), link.properties.get("end")
-        if find_speaker(event) in names and isinstance(start, int) and isinstance(end, int):
+        is_own = find_speaker(event) in names or Act.HEALTH in read_model_labels(fact.properties)
+        if is_own and isinstance(start, int) and isinstance(end, int):
             annotation = read_stored_annotation(view, event)
             return is_pinned_claim(fact.properties, event, annotation, (start, end), view.catalog)
     return False
@@ -117,14 +124,3 @@ def plan_reopenings(view: ReadView, events: Sequence[ItemState]) -> Iterator[Und
 def _cites(link: RelationState, event: ItemState, ignored: Mapping[str, Sequence[Span]]) -> bool:
     spans = locate_spans(event, ignored.get(event.id, ()))
     return overlaps(link.properties.get("start"), link.properties.get("end"), spans)
-
-
-def _plan_unnaming(view: ReadView, fact: ItemState) -> Iterator[ReviseItem]:
-    """Take back the name that "My name is Kael" has given to a user who had none."""
-    user = view.item(str(fact.properties.get("subject"))) if fact.properties.get("predicate") == "named" else None
-    if user is None or not isinstance(aliases := user.properties.get("aliases"), list):
-        return
-    names = [str(each) for each in (user.properties.get("name"), *aliases) if each != fact.properties.get("object")]
-    if any(map(is_unnamed_speaker, names)) and not find_set_by_others(view, user) & {"name", "aliases"}:
-        name, *others = sorted(names, key=is_unnamed_speaker)
-        yield ReviseItem(id=user.id, set={"name": name, "aliases": [*others] or None}, reason=IGNORED_REASON)

@@ -21,7 +21,7 @@ from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.gazetteer import EntityRef
 from engine.text.speakers import find_speaker, is_unnamed_speaker
 from engine.write.decide.fact_text import describe_fact
-from memql.catalog.catalog import PINNED
+from memql.catalog.catalog import MODEL_LABELS, PINNED
 from memql.catalog.predicates import OPPOSITES, PREDICATES
 from memql.types.values import Value, instant
 
@@ -183,7 +183,9 @@ def _create_command(event: ItemState, resolved: _ResolvedFact) -> RememberFact:
         "tense": fact.tense,
         "exclusivity": fact.exclusivity,
         PINNED: fact.is_pinned,
+        MODEL_LABELS: [*fact.labels] if isinstance(fact, ModelFact) else None,
     }
+    unpinned = {PINNED: False} if isinstance(fact, ModelFact) and fact.is_unpinned else {}
     # The object is the entity's name whichever of its names the text has, so that facts about it can be compared.
     is_name = object_entity is not None and (fact.object_entity is None or fact.object_entity.name == fact.object)
     command = RememberFact(
@@ -200,7 +202,7 @@ def _create_command(event: ItemState, resolved: _ResolvedFact) -> RememberFact:
         domain=event.domain,  # type: ignore[arg-type]
         valid_from=valid_from,
         valid_to=min(filter(None, (valid_to, known_until(event))), default=None),
-        properties={name: value for name, value in details.items() if value},
+        properties={name: value for name, value in details.items() if value} | unpinned,
         links=(source, *(each.create_link(source.valid_from) for each in other_sources)),
         ends=fact.ends,
     )

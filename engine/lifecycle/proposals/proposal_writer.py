@@ -9,6 +9,7 @@ from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
+from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)
 
@@ -27,7 +28,11 @@ def write_proposal(context: StepContext, proposal: Propose, *, accept: bool = Fa
 def write_once(context: StepContext, command: Command) -> Receipt | None:
     """Write a command about a proposal; return None if it was made before, or is no longer possible. Raise
     `RefusedError` if it may succeed later."""
-    result = context.tenant.write_sync(command, WORKER)
+    return check_result(context, context.tenant.write_sync(command, WORKER))
+
+
+def check_result(context: StepContext, result: Receipt | Refusal) -> Receipt | None:
+    """Treat the result of a write as `write_once` does."""
     if isinstance(result, Receipt):
         context.state.memory_position = max(context.state.memory_position, result.position)
         return result

@@ -10,10 +10,11 @@ from dataclasses import dataclass
 
 from engine.lifecycle.batch import StepContext
 from engine.lifecycle.proposals.proposal_writer import to_input, write_once
-from engine.llm.findings import Source
+from engine.llm.findings import ModelFact, Source
 from engine.llm.grounding import find_numbers
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import AcceptProposal, Command, Curate, Propose, SupersedeItem
+from engine.model.item_names import normalize_name
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import known_until
 from engine.model.state import NEVER, ItemState
@@ -99,6 +100,24 @@ def plan_merge(view: ReadView, old: ItemState, new: ItemState) -> tuple[Supersed
         return command, "joins two authors"
     categories = {str(each.properties.get("category") or "thing") for each in (old, new)} - {"thing"}
     return command, "joins entities of two categories" if len(categories) > 1 else ""
+
+
+def find_fact(view: ReadView, fact: str | ModelFact | None, event: ItemState) -> ItemState | None:
+    """Return a fact as it is recorded, if it is open. A new one may have become a further source of a known one."""
+    if not isinstance(fact, ModelFact):
+        item = view.item(fact) if fact else None
+        return item if item and is_open(view, item) else None
+    roots = view.expand([view.root_of(fact.event)], "in", ["DERIVED_FROM"]).ends
+    facts = [
+        each
+        for each in view.last_known_items(roots.tolist())
+        if (each.kind, each.owner, each.domain) == ("Fact", event.owner, event.domain)
+        and (each.properties.get("predicate"), bool(each.properties.get("negated"))) == (fact.predicate, fact.negated)
+    ]
+    matches = [each for each in facts if each.properties.get("text") == fact.text] or [
+        each for each in facts if normalize_name(str(each.properties.get("object"))) == normalize_name(fact.object)
+    ]
+    return matches[0] if len(matches) == 1 and is_open(view, matches[0]) and not fact.doubt else None
 
 
 def find_memory(view: ReadView, event: ItemState) -> ItemState | None:

@@ -26,14 +26,18 @@ _MAX_CANDIDATES, _MAX_TITLE_CHARACTERS = 1_000, 200
 _STATEMENT = "// what an event says about a proposed goal or task"
 
 
-def read_open_work(view: ReadView, key: GroupKey) -> list[KnownWork]:
-    """Return the unfinished goals and tasks of an owner and domain, also those only proposed, the newest first."""
+def read_open_work(view: ReadView, key: GroupKey, *, tracks_plans: bool) -> list[KnownWork]:
+    """Return the unfinished goals and tasks of an owner and domain, also those only proposed, the newest first.
+    With `tracks_plans`, the commitments that rules have proposed are left out, since they are tracked too."""
     versions = [it for kind in (*WORK_KINDS, "Proposal") for it in group_versions(view, key, kind)[-_MAX_CANDIDATES:]]
     work = []
     for item in view.items(sorted(versions, reverse=True)):
         if is_open(view, item) and not is_tracked(item) and (item.kind in WORK_KINDS or _is_proposed_work(item)):
             values = _read_values(item)
-            if values.get("status") not in FINISHED_STATUSES:
+            is_by_rules = item.kind == "Proposal" and not any(
+                "essential" in it.get("properties", ()) for it in values.get("links", ())
+            )
+            if values.get("status") not in FINISHED_STATUSES and not (tracks_plans and is_by_rules):
                 title = str(values.get("title"))[:_MAX_TITLE_CHARACTERS]
                 work.append(KnownWork(item.id, _is_goal(item), title, values.get("assignee"), values.get("due_at")))
     return work

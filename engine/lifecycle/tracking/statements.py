@@ -64,7 +64,8 @@ def derive_statements(update: Update, items: Sequence[ItemState]) -> Iterator[De
         sentence, told = statement.sentence, facts.find(statement.sentence, statement.kind)
         yield from filter(None, (_plan_ending(view, each.last, statement) for each in told))
         text = find_untold(sentence.text, statement.kind, () if statement.occasion or statement.is_given_up else told)
-        if text and sentence.message.item.id in own_ids and not statement.has_any(settings.ignored_labels):
+        is_own = sentence.message.item.id in own_ids and not sentence.annotation.is_from_model
+        if text and is_own and not statement.has_any(settings.ignored_labels):
             yield _describe(statement, text, chat, is_pinned=statement.has_any(settings.pinned_labels))
 
 
@@ -150,7 +151,7 @@ def _read_sources(view: ReadView, facts: Sequence[ItemState]) -> list[ItemState]
 def _plan_ending(view: ReadView, fact: ItemState, statement: Statement) -> SupersedeItem | None:
     """The later memory supersedes the fact, so that it continues if that is forgotten."""
     later, predicate = statement.replaced_by, fact.properties.get("predicate")
-    if later is None or fact.retired or fact.valid_to != FOREVER:
+    if later is None or later.annotation.is_from_model or fact.retired or fact.valid_to != FOREVER:
         return None
     if _FACT_KINDS.get(str(fact.properties.get("category"))) is not statement.kind:
         return None

@@ -86,6 +86,7 @@ class RereadingWorker(RetryingWorker):
         with self._context.tenant.read_view(WORKER, ReadOptions(valid_at=None, stores=stores)) as view:
             (current,) = view.last_known_items([memory.root])
             is_unchanged = view.find_last_revision(current).version == 1 and is_open(view, current)
+            is_unchanged &= ANNOTATION_PROPERTY not in current.properties
             command = plan_rereading(view, self._reader, current) if is_unchanged else None
         if command:
             write_once(self._context, command)

@@ -12,6 +12,8 @@ from engine.text.annotation.spans import MarkedSpan
 from engine.text.labels.labels import Act
 
 LIKELY, SURELY_MATERIAL = 0.5, 0.9
+FROM_MODEL = "model"
+"""The label of a sentence that a language model has read. Its facts then tell all that it states."""
 _MIN_LASTING = 0.7
 """It is above `LIKELY`, since a wrong instruction would be in every prompt."""
 _MIN_PERSONAL = 0.3
@@ -65,6 +67,10 @@ class SentenceAnnotation:
     def find_max(self, labels: Iterable[str]) -> float:
         """Return the probability of the likeliest of these labels."""
         return max(map(self.__getitem__, labels))
+
+    @property
+    def is_from_model(self) -> bool:
+        return FROM_MODEL in self.probabilities
 
     @property
     def is_asserted(self) -> bool:

@@ -21,6 +21,7 @@ from numpy.typing import NDArray
 from engine.refusals import unwrap
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotation.annotation import (
+    FROM_MODEL,
     LIKELY,
     SURELY_MATERIAL,
     Annotation,
@@ -56,7 +57,7 @@ _SELF, _LASTING, _MIN_MIXED = OUTPUTS.index(Attribution.SELF), OUTPUTS.index(Dur
 _MIXED_COLUMNS, _WORDS_SHARE = [COLUMNS[Act.HEALTH], COLUMNS[Act.ABOUT]], 0.55
 """The share is too small for words alone to put a sentence into every prompt."""
 _FIGURE_COLUMNS = [WORD_CLASSES.index(each) for each in FIGURES]
-_MIN_STORED, _SURELY_FICTION = 0.05, 0.8
+MIN_STORED, _SURELY_FICTION = 0.05, 0.8
 _WINDOWS_PER_TURN = 8
 _MATERIAL = {Attribution.MATERIAL.value: 1.0}
 
@@ -129,7 +130,7 @@ class Reader:
         for each in sentences:
             begins, ends = each[Duration.ROLE_PLAY] >= LIKELY, each[Duration.ROLE_PLAY_END] >= LIKELY
             state = follow_role_play(state, begins=begins, ends=ends)
-        return Annotation(model.producer, [*_join_unasserted(sentences)], state)
+        return Annotation(model.producer, [*join_unasserted(sentences)], state)
 
     def load(self) -> Refusal | None:
         """Load the model if it isn't loaded yet. Return why that failed, or None."""
@@ -247,10 +248,10 @@ def _weigh_figures(classes: NDArray[np.float32], sentence: str) -> NDArray[np.fl
 
 def _name_probabilities(row: NDArray[np.float32]) -> dict[str, float]:
     """Return the likely labels, rounded as they are stored."""
-    return {OUTPUTS[column].value: round(float(row[column]), 2) for column in np.flatnonzero(row >= _MIN_STORED)}
+    return {OUTPUTS[column].value: round(float(row[column]), 2) for column in np.flatnonzero(row >= MIN_STORED)}
 
 
-def _join_unasserted(sentences: Sequence[SentenceAnnotation]) -> Iterator[SentenceAnnotation]:
+def join_unasserted(sentences: Sequence[SentenceAnnotation]) -> Iterator[SentenceAnnotation]:
     """Yield the sentences, and each run of material or of fiction as one, so that a long paste needs little space."""
     for source, group in groupby(sentences, key=lambda each: each.source):
         run = list(group)
@@ -258,4 +259,6 @@ def _join_unasserted(sentences: Sequence[SentenceAnnotation]) -> Iterator[Senten
             yield from run
         else:
             probability = min(each[Attribution.MATERIAL] + each[Attribution.FICTION] for each in run)
-            yield SentenceAnnotation(run[0].start, run[-1].end, {source.value: min(round(probability, 2), 1)}, ())
+            labels = {source.value: min(round(probability, 2), 1)}
+            labels |= {FROM_MODEL: 1} if any(each.is_from_model for each in run) else {}
+            yield SentenceAnnotation(run[0].start, run[-1].end, labels, ())

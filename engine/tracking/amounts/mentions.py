@@ -35,6 +35,7 @@ from engine.tracking.quantities import (
     is_currency,
     may_have_number,
 )
+from engine.tracking.readings import Place
 from engine.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Turn
 
 MAX_MENTIONS = 40
@@ -53,7 +54,8 @@ class Mention:
     that it is no repetition. `is_correction`: it replaces one, whose value is `old_value` if it says so.
     `is_possible`: it can be an amount of somebody who often tells such. `is_price`: it has cents or was paid.
     `is_measured`: it is no money, although it may lack a unit. `is_refund`: it came back; the value 0 means in full.
-    `is_doubtful`: the reader isn't sure that it was paid, and neither a verb nor a known kind of expense says so."""
+    `is_doubtful`: the reader isn't sure that it was paid, and neither a verb nor a known kind of expense says so.
+    A language model names the amount that it `changes`, and may give the value as a `share` of that."""
 
     value: float
     unit: str
@@ -71,6 +73,8 @@ class Mention:
     is_measured: bool = False
     is_refund: bool = False
     is_doubtful: bool = False
+    changes: Place | None = None
+    share: float | None = None
 
 
 _mentions: WeakKeyDictionary[Turn, Sequence[Mention]] = WeakKeyDictionary()
@@ -83,6 +87,7 @@ def read_mentions(turn: Turn, model: PhraseModel) -> Sequence[Mention]:
             Mention(
                 it.value, it.unit, it.purpose, it.kinds, it.day, (it.start, it.end), is_new=not it.is_correction,
                 is_reference=False, is_another=it.is_another, is_correction=it.is_correction, old_value=it.old_value,
+                is_refund=it.is_refund, is_possible=it.is_refund, changes=it.changes, share=it.share,
             )
             for it in turn.reading.amounts
         ]  # fmt: skip

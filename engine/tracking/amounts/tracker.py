@@ -1,6 +1,7 @@
 """Follow what a person spent or measured through their messages: each mention is a new amount, or repeats, corrects
 or refunds a recent one."""
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta
@@ -43,6 +44,9 @@ def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], habits: H
     comparable = [number for number in recent if amounts[number].value > 0 and _has_same_unit(mention, amounts[number])]
     comparable.sort(key=lambda number: not _shares_words(mention, amounts[number]))
     source = Source(turn, *mention.span)
+    if mention.changes:
+        _change_named(mention, source, amounts)
+        return
     if mention.is_refund:
         amounts += _refund(mention, source, [amounts[number] for number in comparable], amounts)
         return
@@ -62,6 +66,31 @@ def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], habits: H
     amounts.append(TrackedAmount(mention.value, unit, mention.purpose, mention.kinds, day, [source]))
 
 
+def _change_named(mention: Mention, source: Source, amounts: list[TrackedAmount]) -> None:
+    """Correct or refund the amount that a language model has named. One that wasn't paid after all stays as 0, so that
+    it keeps both sentences."""
+    for number, known in enumerate(amounts):
+        if (known.sources[0].turn.id, known.sources[0].start) == mention.changes:
+            value = mention.value if mention.share is None else round(known.value * mention.share, 2)
+            if mention.is_refund:
+                rest = known.value - sum(_list_refunds(known, amounts))
+                amounts += [_create_refund(min(value, rest), mention, source, known)] if rest > 0 else []
+            else:
+                unit = known.unit if mention.unit == UNKNOWN_CURRENCY else mention.unit
+                value, sources = math.copysign(value, known.value), [*known.sources, source]
+                amounts[number] = replace(known, value=value, unit=unit, day=mention.day or known.day, sources=sources)
+            return
+
+
+def _list_refunds(purchase: TrackedAmount, amounts: Sequence[TrackedAmount]) -> list[float]:
+    return [-each.value for each in amounts if each.value < 0 and purchase.sources[0] in each.sources]
+
+
+def _create_refund(value: float, mention: Mention, source: Source, purchase: TrackedAmount) -> TrackedAmount:
+    purpose, day = f"refund of {purchase.purpose}".removesuffix(" of "), mention.day or source.turn.time.date()
+    return TrackedAmount(-round(value, 2), purchase.unit, purpose, purchase.kinds, day, [source, purchase.sources[0]])
+
+
 def _refund(
     mention: Mention, source: Source, purchases: Sequence[TrackedAmount], amounts: Sequence[TrackedAmount]
 ) -> list[TrackedAmount]:
@@ -78,14 +107,13 @@ def _refund(
         *(each for each in purchases if not mention.purpose and each.sources[-1].turn.id in near),
     ]
     for known in (each for each in fitting if is_currency(each.unit) and mention.is_possible):
-        refunds = [-each.value for each in amounts if each.value < 0 and known.sources[0] in each.sources]
+        refunds = _list_refunds(known, amounts)
         rest = round(known.value - sum(refunds), 2)
-        value = mention.value or rest
+        value = mention.value or rest * (mention.share or 1)
         if value in refunds:  # It is mentioned again.
             break
         if 0 < value <= rest:
-            purpose, day = f"refund of {known.purpose}".removesuffix(" of "), mention.day or source.turn.time.date()
-            return [TrackedAmount(-value, known.unit, purpose, known.kinds, day, [source, known.sources[0]])]
+            return [_create_refund(value, mention, source, known)]
     return []
 
 

@@ -7,7 +7,7 @@ from datetime import datetime
 
 from engine.model.commands import Link, Principal, RememberFact, SupersedeItem
 from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded
-from engine.model.pins import is_pin_change
+from engine.model.label_changes import is_label_change
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
@@ -282,7 +282,7 @@ def check_revision(view: DecisionView, decision: Decision) -> None:
             if event.properties.get(name) != previous.properties.get(name):
                 message = f"`{name}` says what the fact is about, and cannot be changed"
                 raise RefusedError(invalid("FIXED", message, f"set.{name}", "forget this fact, and remember another"))
-        if not is_pin_change(previous, event):
+        if not is_label_change(previous, event):
             check_contradictions(view, event)
 
 

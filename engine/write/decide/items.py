@@ -24,6 +24,7 @@ from engine.model.commands import (
     replaces_by_key,
 )
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
+from engine.model.label_changes import is_label_change
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
@@ -41,6 +42,7 @@ from memql.catalog.catalog import (
     COMMON_PROPERTIES,
     EPISODE_CATEGORIES,
     NAME,
+    PINNED,
     RULE_KIND,
     RUN_KIND,
     STATUSES,
@@ -357,10 +359,18 @@ def find_editable_item(
     if item.erased:
         raise RefusedError(conflict("ERASED", f"`{item.id}` was erased", place, "an erased item cannot be changed"))
     check_current(view, item, place, is_timed=is_timed)
-    if if_version is not None and if_version != item.version:
+    if if_version is not None and if_version != item.version and not _was_only_reread(view, item, if_version):
         message = f"`{item.id}` is at version {item.version}, not {if_version}"
         raise RefusedError(conflict("VERSION_CHANGED", message, "if_version", "read it again, then retry"))
     return item
+
+
+def _was_only_reread(view: DecisionView, item: ItemState, version: int) -> bool:
+    """Return whether a memory has only got another annotation since a version. That is no conflict for its editor."""
+    old = [each for each in view.recorded_versions(item.root) if each.version == version and each.kind == "Memory"]
+    return any(
+        is_label_change(each, item) and each.properties.get(PINNED) == item.properties.get(PINNED) for each in old
+    )
 
 
 def find_changed_item(
