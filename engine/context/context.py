@@ -4,6 +4,7 @@ hits of the search
   → candidates         sentences with their scores                     history, candidates
   → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/
+  → facts              those of a language model that match            matching_facts
   → portrait           work, home, household and present tastes        portrait, session_start
   → later statements   what the owner said later about the same        later_statements, doubted_statements
   → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
@@ -19,6 +20,7 @@ from engine.context.doubted_statements import DoubtedStatements
 from engine.context.draft import Cause, Draft, Reason
 from engine.context.history import Histories
 from engine.context.later_statements import LaterStatements
+from engine.context.matching_facts import find_matching_facts
 from engine.context.messages import name_labels
 from engine.context.omissions import Omission
 from engine.context.pinned_lines import PinnedLine, describe_fact, find_pinned_lines
@@ -46,6 +48,8 @@ _STANDING_SHARE, _PROFILE_SHARE = 0.75, 0.5
 get what these leave, too. The first line that always holds may take all."""
 _QUOTED_SHARE = 1 / 3
 """The share up to which quotations that always hold go before the clear matches. They are less certain than facts."""
+_FACTS_SHARE, _FACTS_BESIDE_STATE = 0.8, 3
+"""The share that the text may take with a language model's facts, and their number if a list or sum answers."""
 _TOKENS_PER_SUPPLEMENT, _CLEAR_SIGNAL = 150, 0.55
 
 
@@ -124,6 +128,9 @@ def write_context(
     has_state = not request.is_overview and add_sums_and_tasks(draft, own_items, request, budget, wants_tasks)
     left = [line for line in left if not selection.add_pinned(line, 1 if draft.state else _STANDING_SHARE)]
     _add_waiting(selection, waiting, () if has_state else candidates)
+    matching = find_matching_facts(corpus, request, own_items.now) if profile and is_own_profile else []
+    for fact in matching[: _FACTS_BESIDE_STATE if has_state else None]:
+        selection.add_statement(fact, _FACTS_SHARE)
     portrait, facts = Portrait(own, history, request), [each for each in statements if not each.is_always]
     portrait.add_circumstances(selection)
     facts = [

@@ -39,6 +39,12 @@ class LaterStatement(NamedTuple):
         return self.share >= SELECTION_WEIGHTS["likely change"]
 
 
+def is_judged(earlier: Sentence, later: Sentence) -> bool:
+    """Return whether a language model has made facts or entries of a sentence, and has read a later one. Its verdict
+    then says what has changed, and nothing needs to be guessed."""
+    return earlier.annotation.is_from_model and earlier.annotation.is_personal and later.annotation.is_from_model
+
+
 class LaterStatements:
     """Finds them for the statements of one context."""
 
@@ -85,7 +91,7 @@ class Comparison:
         for sentence, share in zip(self._history.read_sentences(rows), shares[rows].tolist(), strict=True):
             if sentence and sentence.is_own and sentence.annotation.is_asserted and sentence.message not in seen:
                 seen.add(sentence.message)
-                yield LaterStatement(sentence, share)
+                yield from () if is_judged(earlier, sentence) else [LaterStatement(sentence, share)]
 
     def select_later(self, earlier: Sentence) -> NDArray[np.bool_]:
         time, rank, root = earlier.message.order

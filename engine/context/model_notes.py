@@ -1,4 +1,4 @@
-"""Search the notes that a language model wrote on sentences. They only lead to those: their words are never quoted."""
+"""Search the notes that a language model wrote on facts and sentences. Their words are never quoted."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -7,9 +7,12 @@ import numpy as np
 
 from engine.context.corpus import Corpus
 from engine.context.messages import Sentence
+from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
+from engine.projections.columns.visibility import Mask
 from engine.projections.vectors.nearest import UnitVectors
 from engine.read.read_view import ReadView
+from engine.text.event_text import clean_content
 from memql.catalog.catalog import READING_KIND
 
 _NOTES_PER_REQUEST = 8
@@ -38,19 +41,37 @@ def belongs_to(reading: ItemState, memory: ItemState) -> bool:
 
 def locate_note(view: ReadView, note: ItemState, cosine: float = 1) -> NoteMatch | None:
     """Return the sentence of a note; None if it isn't visible."""
+    if "start" not in note.properties:
+        return _locate_fact(view, note, cosine)
     roots, start = view.expand([note.root], "out", ["DERIVED_FROM"]).ends, note.properties.get("start")
     versions = view.scope.visible_versions(roots)
     memory = next((each for each in view.items(versions[versions > 0]) if belongs_to(note, each)), None)
     return NoteMatch(memory, start, cosine) if memory and isinstance(start, int) else None
 
 
+def _locate_fact(view: ReadView, note: ItemState, cosine: float) -> NoteMatch | None:
+    for link in view.relations(np.sort(view.expand([note.root], "out", ["DERIVED_FROM"]).rows)):
+        if isinstance(start := link.properties.get("start"), int):
+            (event,) = view.items([link.target])
+            root = view.index.root_by_key(item_scope("Memory", note.owner), event.id)
+            versions = view.scope.visible_versions(np.array([root if root < view.scope.count else 0]))
+            for memory in view.items(versions[versions > 0]):
+                if memory.properties.get("text") == (content := clean_content(event)).text:
+                    return NoteMatch(memory, content.move(start, start + 1)[0], cosine)
+    return None
+
+
+def select_notes(view: ReadView, owner: str) -> Mask:
+    scope, columns = view.scope.for_owner(owner), view.scope.columns
+    code = columns.codes.get(owner, -1)
+    return scope.select(scope.visible_of_kinds(READING_KIND), lambda rows: columns.column("owner")[rows] == code)
+
+
 def search_notes(
     view: ReadView, model: str, queries: UnitVectors, owner: str, limit: int
 ) -> Iterator[tuple[ItemState, float]]:
     """Return the `limit` notes of an owner nearest to each unit vector with their cosines, the nearest first."""
-    scope, columns = view.scope.for_owner(owner), view.scope.columns
-    code = columns.codes.get(owner, -1)
-    mask = scope.select(scope.visible_of_kinds(READING_KIND), lambda rows: columns.column("owner")[rows] == code)
+    scope, mask = view.scope.for_owner(owner), select_notes(view, owner)
     hits = view.stores.vectors.find_similar(model, queries, mask=mask, min_cosine=0, limit=limit, within=scope.rows)
     scored = sorted(((cosine, dense) for each in hits for dense, cosine in zip(*each, strict=True)), reverse=True)
     return ((view.items([dense])[0], float(cosine)) for cosine, dense in scored)
@@ -62,7 +83,7 @@ def match_notes(corpus: Corpus) -> Sequence[NoteMatch]:
     if query.vector is None or not may_have_readings(view):
         return ()
     notes = search_notes(view, query.model, query.vector[None], view.scope.principal.id, _NOTES_PER_REQUEST)
-    matches = (locate_note(view, note, cosine) for note, cosine in notes if "start" in note.properties)
+    matches = (locate_note(view, note, cosine) for note, cosine in notes)
     return [each for each in matches if each and len(corpus.select(np.array([each.memory.dense])))]
 
 

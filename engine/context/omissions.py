@@ -10,8 +10,10 @@ import numpy as np
 from engine.context.candidates import Candidate
 from engine.context.corpus import Corpus
 from engine.context.messages import Message, Sentence
+from engine.context.model_notes import may_have_readings
 from engine.context.request import Request
 from engine.search.weights import SELECTION_WEIGHTS
+from engine.text.labels.labels import Ask
 
 _USUAL_TOKENS = 1_000
 """The budget up to which `SELECTION_WEIGHTS` hold as they are. A caller who gives more wants less certain lines too."""
@@ -57,7 +59,7 @@ def find_omission(corpus: Corpus, request: Request, sentence: Sentence) -> Omiss
         return None
     if is_turn_between_people(corpus, message):  # Their questions and compliments lead to what was said.
         return None
-    if sentence.is_small_talk:
+    if sentence.is_small_talk or _is_decoy(corpus, request, sentence):
         return Omission.IRRELEVANT
     if message.is_by_person:
         is_same_request = sentence.asks and message.terms <= request.terms and _overlaps(request.terms, message.terms)
@@ -66,6 +68,19 @@ def find_omission(corpus: Corpus, request: Request, sentence: Sentence) -> Omiss
     if previous and previous.is_by_person and not any(each.asks for each in previous.sentences):
         return Omission.REPEATED if _overlaps(sentence.terms, previous.terms) else None
     return None
+
+
+def _is_decoy(corpus: Corpus, request: Request, sentence: Sentence) -> bool:
+    """Return whether a request is about the user's life, and a language model has taken a sentence, or the message that
+    it replies to, for fiction or somebody else's text."""
+    if not (may_have_readings(corpus.view) and request.labels.select((Ask.ADVICE, Ask.PROFILE, Ask.TASKS))):
+        return False
+    message = sentence.message
+    source = message if message.is_by_person else corpus.find_neighbour(message, is_next=False)
+    if source is None or source.annotation is None or _overlaps(request.terms, source.terms):
+        return False
+    read = [sentence.annotation] if source is message else source.annotation.sentences
+    return any(each.is_from_model and not each.is_asserted for each in read)
 
 
 def is_turn_between_people(corpus: Corpus, message: Message) -> bool:

@@ -1,6 +1,6 @@
 """The facts of a profile as lines of a context, each with its sentence. Those that aren't pinned must be relevant."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 
@@ -40,15 +40,21 @@ def find_profile_statements(corpus: Corpus, request: Request | None, profile: Pr
         is_always = is_about_entity and propose_pin(line.fact.properties, labels) if pin is None else pin
         is_possible = line.has_own_words or (line.is_essential and line.section is Section.ABOUT)
         if is_always or not request or (is_possible and _is_relevant(line, terms - name_terms, request)):
-            sentence = _find_sentence(corpus, line, terms)
+            statement = describe_line(corpus, line)
             if is_always and pin is None and not line.has_own_words:
-                is_always = propose_pin(line.fact.properties, labels, sentence.annotation[Act.HEALTH])
-            text = format_dated_line(line, shown_offset(sentence.message.item, corpus.zone))
-            if read_reading_category(sentence.message.item) == TRANSCRIPTION:
-                text += " (from a recording, transcribed by a model)"
+                is_always = propose_pin(line.fact.properties, labels, statement.sentence.annotation[Act.HEALTH])
             if is_always or not request or is_possible:
-                statements.append(ProfileStatement(line, text, terms, sentence, is_always))
+                statements.append(replace(statement, is_always=is_always))
     return statements
+
+
+def describe_line(corpus: Corpus, line: ProfileLine) -> ProfileStatement:
+    terms = find_terms(line.text)
+    sentence = _find_sentence(corpus, line, terms)
+    text = format_dated_line(line, shown_offset(sentence.message.item, corpus.zone))
+    if read_reading_category(sentence.message.item) == TRANSCRIPTION:
+        text += " (from a recording, transcribed by a model)"
+    return ProfileStatement(line, text, terms, sentence, is_always=False)
 
 
 def _is_relevant(line: ProfileLine, terms: frozenset[str], request: Request) -> bool:

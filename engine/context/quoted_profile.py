@@ -18,7 +18,7 @@ from engine.profiles.sections import Section
 from engine.read.read_view import ReadView
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.text.labels.labels import LASTING, TASKS, Act, Ask
-from memql.catalog.catalog import FINISHED_STATUSES
+from memql.catalog.catalog import FINISHED_STATUSES, MODEL_LABELS
 from memql.catalog.predicates import PREDICATES
 
 _MIN_LASTING, _MIN_READ_LASTING, _MIN_PASSING = 0.1, 0.2, 0.3
@@ -93,6 +93,8 @@ def select_describing(
 
     def is_needless(fact: ProfileStatement) -> bool:
         sentence, statement = fact.sentence, by_sentence.get(fact.sentence)
+        if MODEL_LABELS in fact.line.fact.properties:
+            return False
         if statement and statement.kind is Act.TASTE:
             return fact.line.section is not Section.PLANS and bool(read_things(sentence).given_up)
         is_quoted = statement is not None and find_terms(str(fact.line.fact.properties.get("object"))) & find_terms(
@@ -110,6 +112,8 @@ def select_describing(
 
 def _is_lasting(fact: ProfileStatement, changes: TrackedChanges) -> bool:
     line, sentence = fact.line, fact.sentence
+    if MODEL_LABELS in line.fact.properties:
+        return True
     if line.section in (Section.RECENT, Section.PLANS):
         items = (item for item, _ in changes.find_items(sentence))
         is_elsewhere = any(item.kind == "Insight" or item.properties.get("status") == "abandoned" for item in items)

@@ -13,7 +13,7 @@ from engine.context.corpus import Corpus
 from engine.context.document_sentences import find_answer_start, find_wrapped
 from engine.context.doubted_statements import find_later_sentences
 from engine.context.draft import Cause, Draft, Reason, Unit
-from engine.context.later_statements import LaterStatements
+from engine.context.later_statements import LaterStatements, is_judged
 from engine.context.messages import Message, Sentence, find_terms
 from engine.context.omissions import Omission, find_omission, is_turn_between_people, select_likely
 from engine.context.pinned_lines import PinnedLine, may_reverse
@@ -50,10 +50,13 @@ class Selection:
 
     def add_statement(self, statement: ProfileStatement, share: float = 1) -> bool:
         """Add a line of the profile, if the text then takes at most this share of the budget."""
+        if any(each.line.fact.root == statement.line.fact.root for each in self._draft.statements):
+            return True
         unit = Unit(statement=statement)
         add_later = self._add_reversal if statement.is_always else self._add_later
         add_later(unit, statement.sentence, statement.line.fact.root)
-        for correction in find_later_correction(self._corpus, statement.sentence):
+        corrections = find_later_correction(self._corpus, statement.sentence)
+        for correction in (each for each in corrections if not is_judged(statement.sentence, each)):
             unit.sentences.setdefault(correction, Cause(Reason.LATER, statement.line.fact.root))
             unit.later += [] if correction.message in unit.later else [correction.message]
         self._add_doubts(unit, statement.line.doubts[:MAX_SHOWN_DOUBTS], statement.line.fact.root)

@@ -56,11 +56,11 @@ class TrackedChanges:
         items = {item.root: item for each in sentences for item, links in self.find_items(each) if not links}
         notes = []
         for item in (each for each in items.values() if each.version > 1):
-            (first,), status = self._corpus.view.items([item.root]), item.properties.get("status")
+            status = item.properties.get("status")
             is_only_source = len(select_sources(self._find_links(sentences[0].message, item))) == 1
             if is_only_source and status in FINISHED_STATUSES:
                 notes.append(Note(item, f"{NO_LONGER_TRUE}: “{item.properties.get('title')}” is {status}", sentences))
-            elif is_only_source and item.properties.get("value") != first.properties.get("value"):
+            elif is_only_source and "value" in find_set_by_others(self._corpus.view, item):
                 value, unit = map(item.properties.get, ("value", "unit"))
                 notes.append(Note(item, f"{CORRECTED}: {value} {unit}", sentences))
         for item in self.find_statements(sentences, is_changed=True):

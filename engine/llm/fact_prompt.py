@@ -36,7 +36,8 @@ In each entry, `quote` is copied exactly from the event with the number `event`.
 `passages`: one for every event, and another wherever the `source` changes; quote its first words. `own`: the speaker's
 sincere words or requests. `material`: pasted, or a text to work on. `fiction`: role play, story, joke, supposition.
 
-`facts`, with ids n1, n2. No amounts or plans. `rule` is an instruction for all future conversations, not one task.
+`facts`, with ids n1, n2. Routines too, but nothing that fits `amounts` or `plans`. `rule` is an instruction for all
+future conversations, not one task.
 - `other_quotes`: other sentences that it needs.
 - `subject`: the `speaker` for "I", the name of one of the `entities`, or such as "Ada's sister".
 - `predicate`: from the list, or else an English verb such as `depends_on`. `qualifier`: such as "sister" for `family`.
@@ -45,7 +46,7 @@ sincere words or requests. `material`: pasted, or a text to work on. `fiction`: 
 - `text`: a short sentence that is clear alone: who someone is to the speaker, dates, limits, reasons.
 - `topics`: 1 to 3 that it bears on. `is_vital`: a lasting allergy, diet, medication or condition of the speaker or
   their household, which any advice must respect.
-- `note`: in English, without names: the gist, then the requests for which it matters.
+- `note`: in English, without names: the gist with any weekday, then the requests for which it matters.
 After a change, return what is true now.
 
 `verdicts` on all facts that an event outdates, by id: `new` `replaces` `old`; `old` `ends`; or `new` is the `same_as`
@@ -55,12 +56,15 @@ After a change, return what is true now.
 `refund` has the id of the amount that it changes.
 - `value`: the number as written; null for all of that amount; 0 corrects one that wasn't paid.
 - `factor`: 1, or the speaker's share (0.5), or the count for a unit price.
-- `unit`: ISO currency, MONEY if unknown, or such as km. `purpose`: words of this message.
-- `topic`: a general English word, such as groceries. `day`: if told.
+- `unit`: the likely ISO currency, MONEY if unknown, or such as km. `purpose`: words of this message. `day`: if told.
+- `topic`: a general English word, such as groceries. `occasion`: in English without names, what it is part of, such
+  as "house move", the same as for related amounts; or "".
 
 `plans`, with ids q1, q2: to-dos, appointments and goals; no casual intention or work for the assistant. One that is
-repeated, moved, done or abandoned keeps its id. `title`: short, with names of this message only. `due_time`: HH:MM.
-`target`: a goal's figure. `assignee`: null for the speaker's own, else who is given it, or "team". `goal`: its id.
+repeated, moved, done or abandoned keeps its id, and null keeps a value. `title`: short, with names of this message
+only. `due_time`: HH:MM. `note`: its gist in English.
+`target`: a goal's figure. `assignee`: null for the speaker's own, else who is given it, or "team". `goal`: the id
+of its goal.
 
 `forget`: requests that the assistant forget or not keep something. List the `other_quotes` and `ids` that tell it, and
 return nothing else of it.
@@ -161,6 +165,6 @@ def _describe_excerpt(excerpt: Excerpt) -> dict[str, object]:
     event = excerpt.event
     return {
         "role": "user" if is_from_person(event) else read_role(event.properties.get("role") or "assistant"),
-        "speaker": find_speaker(event),
+        **_without_empty(speaker=find_speaker(event)),
         "text": excerpt.sent_text.encode("utf-8", "replace").decode(),
     }

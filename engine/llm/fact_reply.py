@@ -68,6 +68,7 @@ class AmountReply(Reply):
     unit: str
     purpose: str
     topic: str = ""
+    occasion: str = ""
     day: date | None = None
 
 
@@ -91,6 +92,7 @@ class PlanReply(Reply):
     target: TargetReply | None = None
     assignee: str | None = None
     goal: str | None = None
+    note: str = ""
 
 
 class ForgetReply(Reply):

@@ -110,6 +110,7 @@ class FoundPlan:
 
     entry: PlanEntry
     changes: "Place | FoundPlan | None"
+    note: str = ""
 
 
 @dataclass(frozen=True, slots=True)

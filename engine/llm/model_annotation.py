@@ -61,7 +61,8 @@ def _find_passage(passages: Sequence[Passage], start: int, end: int) -> Passage 
 def _misses_health(local: SentenceAnnotation, labels: set[str]) -> bool:
     """A lost allergy does harm, so a model's silence on it doesn't count."""
     is_health = local.is_personal and local[Act.HEALTH] >= SELECTION_WEIGHTS["standing health"]
-    return is_health and labels.isdisjoint((Act.HEALTH, Subject.HEALTH, Act.CHANGE))
+    is_guests_diet = {Attribution.OTHER, Subject.FOOD} <= labels and Attribution.SELF not in labels
+    return is_health and not is_guests_diet and labels.isdisjoint((Act.HEALTH, Subject.HEALTH, Act.CHANGE))
 
 
 def _list_entries(event: ItemState, extraction: ModelExtraction) -> Iterator[tuple[Span, Sequence[str]]]:

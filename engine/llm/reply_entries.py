@@ -10,19 +10,19 @@ from engine.llm.evidence import Evidence, Quotation, spell_dates
 from engine.llm.fact_reply import AmountReply, FactsReply, PlanReply, TargetReply
 from engine.llm.findings import EventEntries, FoundAmount, FoundPlan
 from engine.llm.grounding import find_details, find_numbers
-from engine.llm.reply_facts import MAX_NAME_CHARACTERS
+from engine.llm.reply_facts import MAX_NAME_CHARACTERS, read_note
 from engine.model.local_time import local_time
 from engine.text.control_characters import blank_control_characters
 from engine.text.event_text import read_content
 from engine.text.folding import fold
-from engine.tracking.amounts.kinds import add_parents, find_kinds, find_unit_kinds, keep_distinct
+from engine.tracking.amounts.kinds import OCCASION_MARK, add_parents, find_kinds, find_unit_kinds, keep_distinct
 from engine.tracking.amounts.mentions import MAX_MENTIONS
 from engine.tracking.quantities import MAX_SENTENCE_LENGTH, UNKNOWN_CURRENCY, find_quantities, is_currency
 from engine.tracking.readings import AmountEntry, PlanEntry, TargetEntry
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.errors import Problem
 
-_MAX_UNIT_CHARACTERS, _MAX_YEARS = 20, 100
+_MAX_UNIT_CHARACTERS, _MAX_OCCASION_CHARACTERS, _MAX_YEARS = 20, 40, 100
 _MAX_PARTS, _ROUNDING = 8, 0.004
 """A share of 0.33 means a third."""
 
@@ -87,9 +87,11 @@ class EntryReader:
             value, share = 0, 0 if reply.value == 0 and reply.relation == "correction" else reply.factor
         else:
             raise ValueError("value")
+        occasion = fold(read_note(reply.occasion[:_MAX_OCCASION_CHARACTERS], quotation)) if is_currency(unit) else ""
+        kinds = add_parents(_find_kinds(unit, reply.topic) or find_kinds(purpose))
         entry = AmountEntry(
             start=quotation.start, end=quotation.end, value=round(value, 2 if is_currency(unit) else 4), unit=unit,
-            purpose=purpose, kinds=add_parents(_find_kinds(unit, reply.topic) or find_kinds(purpose)), day=reply.day,
+            purpose=purpose, kinds=(*kinds, OCCASION_MARK + occasion) if occasion else kinds, day=reply.day,
             is_another=not is_change, is_correction=reply.relation == "correction", old_value=None,
             is_refund=reply.relation == "refund", share=share,
         )  # fmt: skip
@@ -114,7 +116,7 @@ class EntryReader:
             "start": quotation.start, "end": quotation.end, "sort": sort, "title": title, "status": status,
             "day": day if is_near else None, "clock": clock, "target": target,
         })  # fmt: skip
-        plan = FoundPlan(entry, changes)
+        plan = FoundPlan(entry, changes, "" if changes else read_note(reply.note, quotation))
         if reply.id:
             self._plans.setdefault(reply.id, (plan, sort))
         return plan

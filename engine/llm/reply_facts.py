@@ -4,6 +4,7 @@ The model's text is kept as it is, and its evidence is checked. A wrong quotatio
 soft: they can be wrong themselves, so what fails them is proposed.
 """
 
+import calendar
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import fields, replace
@@ -131,7 +132,7 @@ class FactReader:
             other_sources=(sources or self._evidence.trace_details((), quotations) or ())[1:],
             doubt=doubt or (_check_type(fact, reply) if sources and not is_injected else INVENTED),
             labels=_read_labels(fact, reply),
-            note=_read_note(reply, first),
+            note=read_note(reply.note, first, reply.text),
         )
 
     def _create_fact(self, reply: FactReply, predicate: Predicate, quotation: Quotation) -> Fact:
@@ -185,10 +186,10 @@ def _read_labels(fact: ModelFact, reply: FactReply) -> tuple[str, ...]:
     return tuple(map(str, (act, *[*topics][:_MAX_TOPICS])))
 
 
-def _read_note(reply: FactReply, quotation: Quotation) -> str:
-    """Return the note without names and numbers from elsewhere, which would stay after their source was erased."""
-    own = SourceWords([reply.text, quotation.text])
-    words = blank_control_characters(reply.note[:MAX_NOTE_CHARACTERS]).split()
+def read_note(note: str, quotation: Quotation, fact_text: str = "") -> str:
+    """Return a note without names and numbers from elsewhere, which would stay after their source was erased."""
+    own = SourceWords([fact_text, quotation.text, *calendar.day_name, *calendar.month_name])
+    words = blank_control_characters(note[:MAX_NOTE_CHARACTERS]).split()
     words[:1] = map(str.lower, words[:1])
     return " ".join(word for word in words if all(map(own.has_detail, find_name_parts(word))))
 
@@ -259,6 +260,10 @@ def _convert(fact: Fact, quotation: Quotation) -> ModelFact | None:
     if result is None:
         return None
     model_fact = ModelFact(**{field.name: getattr(result, field.name) for field in fields(result)})
+    subject, object_ = (
+        each and replace(each, is_certain=True) for each in (result.subject_entity, result.object_entity)
+    )
+    model_fact = replace(model_fact, subject_entity=subject, object_entity=object_)
     if known_until(quotation.event):  # Rules let the earlier fact continue after such an event; a verdict can't.
         return replace(model_fact, text=fact.text)
     return replace(model_fact, text=fact.text, ends=(), exclusivity=_weaken_exclusivity(result, fact.predicate))

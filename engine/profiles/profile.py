@@ -1,4 +1,5 @@
-"""Read the profile of an entity through a read view. It reads the relations and facts of this entity, and no others."""
+"""Read the profile of an entity through a read view. It has the facts of this entity, and for a user the
+conditions of their household."""
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
@@ -10,12 +11,14 @@ import numpy as np
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState, RelationState
-from engine.profiles.sections import Candidate, Choice, Section, choose_facts
+from engine.profiles.sections import Candidate, Choice, Section, choose_facts, read_section
 from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
 from engine.read.doubts import Doubt, read_doubts
+from engine.read.profile_items import Trait, find_profile_items
 from engine.read.read_view import ReadView
 from engine.text.speakers import is_from_other
+from memql.catalog.catalog import READING_KIND
 from memql.text.cleaning import clean_text
 from memql.types.values import micros
 
@@ -75,6 +78,7 @@ def read_profile(
     With `owner`, only the facts of this owner count, without what others in a group chat say about them. Raise
     `RefusedError` if it reads too many relations."""
     as_subject, as_object = (_find_facts(view, entities, kind, owner) for kind in ("SUBJECT", "OBJECT"))
+    as_subject = as_subject if owner is None else np.union1d(as_subject, _find_vital_facts(view, owner))
     as_object = np.setdiff1d(as_object, as_subject)
     # What others say about a place or a team must not use up the limit before the entity's own facts.
     roots = np.concatenate([as_object, as_subject])[-view.limits.profile_facts :]
@@ -89,6 +93,27 @@ def read_profile(
     doubts = read_doubts(view, choices)
     lines = [_create_line(view, choice, sources[root], doubts.get(root, ())) for root, choice in choices.items()]
     return Profile(entities[0], lines, len(as_subject) + len(as_object))
+
+
+def read_lines(view: ReadView, facts: Sequence[ItemState], scope: RequestedScope) -> list[ProfileLine]:
+    """Return lines for some visible facts of the principal, whatever their subjects, in their order."""
+    roots = _remove_hearsay(view, np.array([fact.root for fact in facts], np.int64))
+    sources, doubts = _find_sources(view, roots), read_doubts(view, roots.tolist())
+    return [
+        _create_line(
+            view, Choice(candidate, read_section(fact.properties), False), sources[fact.root], doubts.get(fact.root, ())
+        )
+        for fact in facts
+        if fact.root in roots and not _is_past_plan(view, fact) and (not scope or _holds_in(view, fact, scope))
+        for candidate in [_create_candidate(view, fact, True, sources[fact.root])]
+    ]
+
+
+def _find_vital_facts(view: ReadView, owner: str) -> Numbers:
+    """Return the roots of the conditions that a language model has found in an owner's household."""
+    versions = find_profile_items(view, owner).select(Trait.VITAL) if READING_KIND in view.scope.columns.codes else []
+    roots: Numbers = view.scope.columns.column("root")[versions]
+    return roots
 
 
 def _holds_in(view: ReadView, fact: ItemState, scope: RequestedScope) -> bool:

@@ -14,8 +14,9 @@ from engine.projections.columns.visibility import Columns, Numbers
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import list_own_versions
 from engine.text.gazetteer import ORGANIZATION
+from engine.text.labels.labels import Act
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import PINNABLE_KINDS, PINNED
+from memql.catalog.catalog import MODEL_LABELS, PINNABLE_KINDS, PINNED
 from memql.types.values import FOREVER
 
 STATEMENTS_STATE = "statements_since"
@@ -31,6 +32,8 @@ class Trait(IntFlag):
     """A person's memory from which consolidation derives statements."""
     NOTE = auto()
     """Any other memory of a person: what a program has stored, a transcription, or a message that expires."""
+    VITAL = auto()
+    """A fact that a language model has labelled as `health`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +74,8 @@ def _read_traits(view: ReadView, item: ItemState) -> int:
         return traits | (
             Trait.MESSAGE if item.stream and quotes_event(item) and item.valid_to == FOREVER else Trait.NOTE
         )
+    if item.kind == "Fact" and isinstance(labels := item.properties.get(MODEL_LABELS), list) and Act.HEALTH in labels:
+        traits |= Trait.VITAL
     if item.kind == "Fact" and (category := item.properties.get("category")) in ("preference", "decision"):
         return traits | (Trait.PREFERENCE if category == "preference" else Trait.DECISION)
     return traits | Trait.STATEMENT if read_sort(item) == "statement" else traits

@@ -121,3 +121,15 @@ SELECTION_WEIGHTS = {
     "section": 0.3,  # The share of these four that a section loses, since its sentences belong together.
 }
 """How a context spends its budget."""
+
+FACT_WEIGHTS = {
+    "words": 0.25,
+    "subject": 0.2,
+    "weekday": 0.25,
+    "event": -0.05,
+    "general request": -0.2,
+    "floor": 0.2,
+    "range": 0.45,
+}
+"""What is added to the cosine of a language model's note with a request. Its fact is shown from the `floor` on, within
+the `range` of the best. They were chosen on `bench/model_months/tuning-*`."""

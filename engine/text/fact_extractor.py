@@ -21,6 +21,8 @@ class EntityDescription:
     name: str
     category: str | None = None
     relation: str | None = None
+    is_certain: bool = field(default=False, compare=False)
+    """Whether its category replaces one that was guessed from the name."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from engine.context.request import Request
+from engine.context.state.occasion_sums import find_occasion_lines
 from engine.context.state.own_items import OwnItems, quote_strings
 from engine.context.state_lines import StateLine
 from engine.model.state import ItemState
@@ -15,6 +16,15 @@ def find_sum_lines(own: OwnItems, request: Request) -> Iterator[StateLine]:
     """Yield a line for each sum, the best first."""
     if not (amounts := own.read("amount")):
         return
+    lines, occasions = list(_sum_by_kinds(own, request, amounts)), list(find_occasion_lines(own, request, amounts))
+    if occasions and not request.question.time_spans:  # A part of an occasion would pass for its total.
+        whole = {item.root for item in occasions[0].items}
+        lines = [line for line in lines if not whole.issuperset(item.root for item in line.items)]
+        lines.insert(0, occasions.pop(0))
+    yield from (*lines, *occasions)
+
+
+def _sum_by_kinds(own: OwnItems, request: Request, amounts: list[ItemState]) -> Iterator[StateLine]:
     open_goals = [
         goal for goal in (*own.read("goal"), *own.read_written("Goal")) if goal.properties.get("status") != "abandoned"
     ]

@@ -13,7 +13,7 @@ from typing import TypeVar
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext
-from engine.lifecycle.facts.noted_facts import READING_STATEMENT, create_reading, find_read_memory
+from engine.lifecycle.facts.noted_facts import READING_STATEMENT, create_reading, find_read_memory, plan_sentence_notes
 from engine.lifecycle.facts.replaced_readings import plan_annotations
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.proposals.proposal_writer import check_result
@@ -32,11 +32,12 @@ from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.read.tracked_items import find_linked_memories, read_tracked_items
+from engine.read.tracked_items import find_linked_memories, read_tags, read_tracked_items
 from engine.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.time_expressions import DAY
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
+from engine.tracking.amounts.kinds import OCCASION_MARK
 from engine.tracking.amounts.mentions import read_mentions
 from engine.tracking.amounts.tracker import WINDOW
 from engine.tracking.readings import AmountEntry, Place, PlanEntry, Reading
@@ -95,7 +96,10 @@ def _describe_amount(view: ReadView, item: ItemState, *, is_changed: bool) -> st
     memory = view.item(origin.memory) if is_changed else None
     entries = (find_reading(view, memory).amounts or ()) if memory else ()
     told = (f"{it.value:.10g} {it.unit} for {it.purpose}" for it in entries if it.start == origin.start)
-    return next(told, str(item.properties.get("text")))
+    occasions = (
+        f" (occasion: {it.removeprefix(OCCASION_MARK)})" for it in read_tags(item) if it.startswith(OCCASION_MARK)
+    )
+    return next(told, str(item.properties.get("text"))) + next(occasions, "")
 
 
 def write_entries(context: StepContext, batch: Batch) -> None:
@@ -133,7 +137,10 @@ class _Planner:
                 turns = self._reader.read(np.array([memory.dense]))
                 reading = self._create_reading(turns[0], entries) if turns else None
             if reading:
-                commands += _plan_reading(view, memory, reading)
+                commands += [
+                    *_plan_reading(view, memory, reading),
+                    *plan_sentence_notes(view, memory, entries.plans or ()),
+                ]
         return commands
 
     def _create_reading(self, turn: Turn, entries: EventEntries) -> Reading | None:

@@ -1,4 +1,4 @@
-"""Write a language model's notes on its facts, and find through them the facts that a new message may be about."""
+"""Write a language model's notes, and find through them the facts that a new message may be about."""
 
 from collections.abc import Iterator, Sequence
 
@@ -7,7 +7,7 @@ from engine.journal.provenance import read_creations
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.proposals.proposal_writer import write_once
 from engine.lifecycle.proposals.verdicts import find_fact, find_memory, is_open
-from engine.llm.findings import ModelFact, Source
+from engine.llm.findings import FoundPlan, ModelFact, Source
 from engine.model.commands import MODEL_READING_REASON, AddItem, Command, Curate, ReviseItem, Values
 from engine.model.key_scopes import item_scope
 from engine.model.state import NEVER, ItemState
@@ -46,6 +46,15 @@ def _plan_note(view: ReadView, fact: ItemState, new: ModelFact) -> Iterator[Comm
         yield create_reading(fact, {"text": f"{new.text}\n{new.note}".strip()}, [*dict.fromkeys(sources)])
 
 
+def plan_sentence_notes(view: ReadView, memory: ItemState, plans: Sequence[FoundPlan]) -> Iterator[Curate]:
+    """Yield the commands that record the notes on plans, by which a context finds their sentences."""
+    for start in {each.entry.start for each in plans if each.note}:
+        text = "\n".join(each.note for each in plans if each.entry.start == start)
+        properties: Values = {"text": text, "start": start, "length": len(str(memory.properties["text"]))}
+        step = create_reading(memory, properties, [Source(memory.id)], key=f"{memory.id}/{start}")
+        yield Curate(statement=READING_STATEMENT, read_at=view.position, read=(memory.id,), steps=(step,))
+
+
 def find_read_memory(view: ReadView, event: ItemState) -> ItemState | None:
     """Return the memory of an event if a reading can belong to it: it is lasting, and has the text that was read."""
     memory = None if view.catalog.is_declared(READING_KIND) else find_memory(view, event)
@@ -53,11 +62,11 @@ def find_read_memory(view: ReadView, event: ItemState) -> ItemState | None:
     return memory if memory and is_lasting and memory.properties.get("text") == read_content(event) else None
 
 
-def create_reading(item: ItemState, properties: Values, sources: Sequence[Source]) -> AddItem:
-    """Return the command that records the entries of a memory, or the note on a fact."""
+def create_reading(item: ItemState, properties: Values, sources: Sequence[Source], key: str = "") -> AddItem:
+    """Return the command that records the entries of a memory, or a note."""
     valid_from = instant(min(item.valid_from, item.recorded_at))
     return AddItem(
-        kind=READING_KIND, owner=item.owner, external_key=item.id, valid_from=valid_from, properties=properties,
+        kind=READING_KIND, owner=item.owner, external_key=key or item.id, valid_from=valid_from, properties=properties,
         links=tuple(each.create_link(valid_from) for each in sources),
         domain=item.domain,  # type: ignore[arg-type]
     )  # fmt: skip
@@ -69,6 +78,6 @@ def find_noted_facts(view: ReadView, owner: str, vectors: UnitVectors) -> Iterat
         return
     for note, _ in search_notes(view, view.embedder.model, vectors, owner, _NEAREST_NOTES):
         sources = view.expand([note.root], "out", ["DERIVED_FROM"]).ends
-        if "start" in note.properties:  # 0.4.0 wrote notes on sentences.
+        if "start" in note.properties:  # It is on a sentence, as all notes of 0.4.0 are.
             sources = view.expand(view.expand(sources, "out", ["DERIVED_FROM"]).ends, "in", ["DERIVED_FROM"]).ends
         yield from sources.tolist()

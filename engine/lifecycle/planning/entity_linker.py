@@ -221,7 +221,9 @@ class EntityLinker:
         entity = self.find(name, category)
         if entity is None and (not namesakes or (is_role and namesakes[0] is not BLOCKED)):
             return self._create_new(name, "person" if is_unnamed_speaker(name) else category)
-        is_unknown = entity is not None and entity.category in (None, "thing")
+        is_unknown = entity is not None and (
+            entity.category in (None, "thing") or (description.is_certain and name != self._speaker)
+        )
         return self._set_category(entity, category) if entity and is_unknown else entity
 
     def resolve_relative(self, description: EntityDescription, holder: str, role: str) -> EntityRef | None:

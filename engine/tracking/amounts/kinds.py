@@ -9,6 +9,8 @@ from engine.text.english.amount_words import ACCOUNTING_WORDS, EMPTY_WORDS, KIND
 from engine.text.labels.labels import Subject
 from engine.tracking.turns import PhraseModel
 
+OCCASION_MARK = "for:"
+"""The beginning of the tag that names what an amount is part of, such as `for:house move`."""
 MIN_SIMILARITY = 0.41
 """Of a purpose and the description of its kind, with the bonus for its subject."""
 _SUBJECT_BONUS = 0.25

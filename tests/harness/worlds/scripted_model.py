@@ -22,7 +22,7 @@ from tests.stores.llm.test_language_model import OPTIONS
 
 class ScriptedWorld(World):
     """`reply` has the entries for all events, and `pair_verdict` is the verdict on every pair. An entry refers to what
-    is known by its text, name or title."""
+    is known by its text, name or title. Without `passages`, all words are the speaker's own."""
 
     def __init__(self, directory: Path, embedder: Embedder | None = None) -> None:
         self.url = ""
@@ -31,9 +31,9 @@ class ScriptedWorld(World):
         self.documents: list[Data] = []
         super().__init__(directory, embedder)
 
-    def use_model(self, **options: Any) -> None:
+    def use_model(self, fallback=None, **options: Any) -> None:
         model = LanguageModel(replace(OPTIONS, base_url=self.url, attempts=1, **options), SystemClock())
-        self.extractor = ModelFactExtractor(model, SystemClock())
+        self.extractor = ModelFactExtractor(model, SystemClock(), fallback=fallback)
         self.reopen()
 
     def say(self, *texts: str, principal: Principal = ADA, **reply: list[Data]) -> str:
@@ -62,11 +62,16 @@ class ScriptedWorld(World):
             quotes = ({"pair": pair["number"], "quote": pair["message"]["text"]} for pair in data["pairs"])
             reply = {"verdicts": [quote | {"reason": "So it says."} | self.pair_verdict for quote in quotes]}
         elif "events" in data:
-            known = [*data["known"], *data.get("entities", ()), *data.get("work", ()), *data.get("plans", ())]
+            known = [*data["known"], *data.get("entities", ()), *data.get("amounts", ()), *data.get("plans", ())]
+            reply["passages"] = [
+                {"quote": it["text"][:20], "event": it["number"], "source": "own"} for it in data["events"]
+            ]
             ids = {each.get("text") or each.get("name") or each["title"]: each["id"] for each in known}
             for part, entries in self.reply.items():
                 reply[part] = [
-                    entry | {name: ids[entry[name]] for name in ("old", "new", "id") if entry.get(name) in ids}
+                    entry
+                    | {name: ids[entry[name]] for name in ("old", "new", "id") if entry.get(name) in ids}
+                    | ({"ids": [ids[each] for each in entry["ids"]]} if "ids" in entry else {})
                     for entry in entries
                 ]
         self.documents += [data] if data.keys() & {"events", "pairs"} else []

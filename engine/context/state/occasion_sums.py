@@ -1,0 +1,58 @@
+"""Sum what a user has spent on an occasion, such as a move. A language model tags its amounts, whatever their kinds."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+import numpy as np
+
+from engine.context.messages import find_terms
+from engine.context.request import Request
+from engine.context.state.own_items import OwnItems
+from engine.context.state_lines import StateLine
+from engine.model.state import ItemState
+from engine.read.amounts import read_amounts
+from engine.read.tracked_items import read_tags
+from engine.text.english.amounts import SPENDING, SUMMING
+from engine.text.labels.labels import Ask
+from engine.tracking.amounts.kinds import OCCASION_MARK
+from engine.tracking.amounts.sum_text import Days, write_sum
+
+_MAX_OCCASIONS = 3
+_MIN_SCORE, _MARGIN, _WORD_BONUS = 0.2, 0.15, 0.3
+"""The score is the best cosine of an occasion's amounts, with the bonus if the request has one of their words."""
+
+
+def find_occasion_lines(own: OwnItems, request: Request, amounts: Sequence[ItemState]) -> Iterator[StateLine]:
+    """Yield the sums of the occasions whose costs the request may ask for, the likeliest first."""
+    groups: defaultdict[tuple[str, str], list[ItemState]] = defaultdict(list)
+    for item in amounts:
+        for tag in (each for each in read_tags(item) if each.startswith(OCCASION_MARK)):
+            groups[tag.removeprefix(OCCASION_MARK), str(item.properties.get("unit"))].append(item)
+    text = request.text.lower()
+    if not groups or not (Ask.AMOUNT in request.labels or SUMMING.search(text) or SPENDING.search(text)):
+        return
+    scores = {key: _score(own, request, key[0], items) for key, items in groups.items()}
+    floor = max(_MIN_SCORE, max(scores.values()) - _MARGIN)
+    for name, unit in sorted((key for key in groups if scores[key] >= floor), key=lambda key: -scores[key])[
+        :_MAX_OCCASIONS
+    ]:
+        items = groups[name, unit]
+        summed = sorted(read_amounts(items), key=lambda each: each.day)
+        other_units = [other for each, other in groups if each == name and other != unit]
+        first, *details = write_sum(
+            name, unit, summed, Days(summed[0].day, summed[-1].day), (), (), other_units
+        ).splitlines()
+        first += " (only those that pass the filter)" if "amount" in own.filtered_sorts else ""
+        condition = own.write_condition("amount", "a", items, lists_items=True)
+        query = f"MATCH (a:Insight) WHERE {condition} RETURN count(a) AS count, sum(a.value) AS total"
+        yield StateLine([first, *details[:1]], items[::-1], query)
+
+
+def _score(own: OwnItems, request: Request, name: str, items: Sequence[ItemState]) -> float:
+    corpus, titles = own.corpus, (str(each.properties.get("title") or "") for each in items)
+    score = _WORD_BONUS * sum(not request.terms.isdisjoint(find_terms(each)) for each in (name, " ".join(titles)))
+    if corpus.query.vector is not None:
+        versions = np.array([each.dense for each in items], np.int64)
+        cosines = corpus.read_vectors_at(versions, np.zeros_like(versions)) @ corpus.query.vector
+        score += float(corpus.calibration.convert_matches(cosines).max())
+    return score
