@@ -111,7 +111,9 @@ def read_lines(view: ReadView, facts: Sequence[ItemState], scope: RequestedScope
 
 def _find_vital_facts(view: ReadView, owner: str) -> Numbers:
     """Return the roots of the conditions that a language model has found in an owner's household."""
-    versions = find_profile_items(view, owner).select(Trait.VITAL) if READING_KIND in view.scope.columns.codes else []
+    if READING_KIND not in view.scope.columns.codes:
+        return np.empty(0, np.int64)
+    versions = find_profile_items(view, owner).select(Trait.VITAL)
     roots: Numbers = view.scope.columns.column("root")[versions]
     return roots
 

@@ -7,6 +7,7 @@ from typing import cast, get_args
 from engine.model.state import ItemState
 from engine.read.tracked_items import read_tags
 from engine.tracking.amounts.amount import Period, Target
+from engine.tracking.amounts.kinds import OCCASION_MARK
 from engine.tracking.amounts.stored import StoredAmount
 
 
@@ -15,7 +16,8 @@ def read_amounts(items: Iterable[ItemState]) -> list[StoredAmount]:
     for item in items:
         value, unit, day, purpose = map(item.properties.get, ("value", "unit", "day", "title"))
         if isinstance(value, int | float) and isinstance(unit, str) and type(day) is date:
-            amounts.append(StoredAmount(item.id, value, unit, str(purpose or ""), read_tags(item), day))
+            kinds = [tag for tag in read_tags(item) if not tag.startswith(OCCASION_MARK)]
+            amounts.append(StoredAmount(item.id, value, unit, str(purpose or ""), kinds, day))
     return amounts
 
 

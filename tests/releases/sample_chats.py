@@ -4,7 +4,7 @@ The sentences are model-written. They are plain cases, which any later way of re
 """
 
 from server.graphql_calls import build_mutation
-from tests.harness.chat_api import chat_response, read_data
+from tests.harness.chat_api import chat_response, fact, read_data
 from tests.harness.waiting import wait_until
 
 USERS = ("ann", "bea", "cleo", "dora")
@@ -90,6 +90,9 @@ def respond_as_model(handler):
         if event["text"] in _REPLIES:
             part, entry = _REPLIES[event["text"]]
             reply[part].append({"quote": event["text"], "event": event["number"], **entry})
+    if "passages" in handler.recorded_request.body["messages"][0]["content"]:  # After 0.4.0, facts have the notes.
+        hob = {"subject": "the user", "predicate": "has", "object": "hob", "object_type": None, "is_vital": False}
+        reply["facts"] = [fact(HOB, text=HOB, note=each["ends"], **hob) for each in reply.pop("notes")]
     chat_response(reply)(handler)
 
 

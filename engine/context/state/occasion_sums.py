@@ -26,7 +26,7 @@ def find_occasion_lines(own: OwnItems, request: Request, amounts: Sequence[ItemS
     """Yield the sums of the occasions whose costs the request may ask for, the likeliest first."""
     groups: defaultdict[tuple[str, str], list[ItemState]] = defaultdict(list)
     for item in amounts:
-        for tag in (each for each in read_tags(item) if each.startswith(OCCASION_MARK)):
+        for tag in (each for each in read_tags(item) if each.startswith(OCCASION_MARK) and read_amounts([item])):
             groups[tag.removeprefix(OCCASION_MARK), str(item.properties.get("unit"))].append(item)
     text = request.text.lower()
     if not groups or not (Ask.AMOUNT in request.labels or SUMMING.search(text) or SPENDING.search(text)):

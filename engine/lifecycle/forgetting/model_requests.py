@@ -9,6 +9,10 @@ from engine.llm.findings import ForgetRequest, Source
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.text.event_text import clean_content, read_content
+from engine.text.labels.labels import Act
+
+CONCEIVABLE = 0.02
+"""The probability of the linear label from which a sentence may be a forget request."""
 
 
 def read_matter(view: ReadView, reader: ChatReader, plea: ItemState, request: ForgetRequest) -> Matter:
@@ -23,6 +27,9 @@ def read_matter(view: ReadView, reader: ChatReader, plea: ItemState, request: Fo
                 matter.add(told, [each for each in told.text.sentences if each.start < end and start < each.end])
     own = matter.sentences.get(message, [])
     matter.is_clear = bool(own) and not any(each.has_pasted_words or each.is_in_quotes for each in own)
+    # A weak model fills every list with the one sentence that it has, so that alone must also read like a request.
+    if sum(map(len, matter.sentences.values())) == len(own):
+        matter.is_clear &= any(each.labels[Act.FORGET] >= CONCEIVABLE for each in own)
     if own and not (request.sentences or request.facts or request.places):
         hits = [each for each in reader.search(own[0].text, message) if each.speaker is Speaker.OWNER]
         matter.is_clear, matter.guesses = False, {each: list(each.statements) for each in hits[:1]}

@@ -10,7 +10,7 @@ from engine.forgetting.matter import Matter, find_matter, find_notes
 from engine.forgetting.pleas import MAX_MESSAGE_CHARACTERS, find_plea
 from engine.lifecycle.annotation_step import read_stored_annotation, read_surroundings
 from engine.lifecycle.forgetting.commands import find_proposals, plan_forgetting_all, plan_guesses, plan_hiding
-from engine.lifecycle.forgetting.model_requests import read_matter
+from engine.lifecycle.forgetting.model_requests import CONCEIVABLE, read_matter
 from engine.lifecycle.forgetting.off_record import plan_going_off_record
 from engine.llm.findings import ForgetRequest
 from engine.model.commands import Command
@@ -24,9 +24,6 @@ from engine.text.labels.labels import Act
 from engine.text.speakers import Authorship
 from engine.tracking.turns import PhraseModel
 
-_CONCEIVABLE = 0.02
-"""The probability of the linear label from which a message without an annotation is read."""
-
 
 def annotate_request(view: ReadView, event: ItemState, text: AnnotatedText) -> Annotation | None:
     """Return the annotation of a message that may be a forget request. None is stored for one that is kept out of
@@ -34,7 +31,7 @@ def annotate_request(view: ReadView, event: ItemState, text: AnnotatedText) -> A
     if text.text == read_content(event) and (stored := read_stored_annotation(view, event)):
         return stored
     sentences = text.sentences if len(text.text) <= MAX_MESSAGE_CHARACTERS else ()
-    if view.reader and any(each.labels[Act.FORGET] >= _CONCEIVABLE for each in sentences):
+    if view.reader and any(each.labels[Act.FORGET] >= CONCEIVABLE for each in sentences):
         return view.reader.read(text.text, read_surroundings(view, event))
     return None
 

@@ -70,10 +70,10 @@ def test_small_context_is_reported_with_both_numbers(api, message):
 def test_rejections_name_their_kind_once(api):
     entry = {"quote": "Nobody said this.", "event": 1}
     verdict = entry | {"reason": "So.", "verdict": "ends", "old": "k1", "new": None}
-    goal = entry | dict.fromkeys(("assignee", "due_date", "status", "goal")) | {"id": "t", "kind": "goal", "title": "A"}
-    api.default = chat_response({"facts": [fact(entry["quote"])], "verdicts": [verdict], "work": [goal]})
+    goal = entry | dict.fromkeys(("assignee", "due_date", "status", "goal")) | {"id": "t", "sort": "goal", "title": "A"}
+    api.default = chat_response({"facts": [fact(entry["quote"])], "verdicts": [verdict], "plans": [goal]})
     output = try_model(api, HOME).output
-    assert [output.count(f"a {kind} quotes") for kind in ("fact", "verdict", "goal")] == [1, 1, 1]
+    assert [output.count(f"a {kind} quotes") for kind in ("fact", "verdict", "plan")] == [1, 1, 1]
 
 
 @pytest.mark.parametrize("tokens", [2_050, 4_500])

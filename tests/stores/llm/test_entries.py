@@ -4,8 +4,8 @@ from datetime import date
 
 import pytest
 
-from engine.lifecycle.backfill import _read_batch, backfill_facts
-from engine.lifecycle.batch import StepContext
+from engine.lifecycle.backfill import backfill_facts
+from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.fact_steps import plan_missing_facts, write_facts
 from engine.lifecycle.state import ConsolidationState
 from engine.model.commands import EraseItem, RetireItem, ReviseItem
@@ -48,18 +48,46 @@ def read_again(world, **reply):
     backfill_facts(world.tenant, max_model_calls=5)
 
 
-@pytest.mark.slow
+def test_question_can_tell_a_task(world):
+    text = "Wasn't I going to ring the dentist?"
+    world.say(text, plans=[PLAN | {"quote": text, "title": "Ring the dentist"}])
+    assert read(world, "Task", "title") == [("Ring the dentist",)]
+
+
 @pytest.mark.parametrize(
-    ("text", "title", "is_task"),
+    ("text", "changes", "values"),
     [
-        ("Can you remind me to call the dentist tomorrow?", "Ring the dentist", True),
-        ("Could you add milk to the list?", "Get milk", True),
-        ("Is it worth calling the dentist?", "Ring the dentist", False),
+        ("Alles zurückbekommen.", {"relation": "refund", "value": None}, [12.5, -12.5]),
+        ("Davon kamen 5 € zurück.", {"relation": "refund", "value": 5}, [12.5, -5]),
+        ("Das hat doch Bo bezahlt.", {"relation": "correction", "value": 0}, [0]),
+        ("Wir haben es geteilt.", {"relation": "correction", "value": None, "factor": 0.5}, [6.25]),
+        ("Dann 90 € zu dritt.", {"value": 90, "factor": 0.33}, [12.5, 30]),
+        ("Dann 84 € zu zweit.", {"value": 42, "factor": 0.5}, [12.5, 42]),
+        ("Dann 3 Karten zu 8 €.", {"value": 8, "factor": 3}, [12.5, 24]),
+        ("Dann Karten zu acht (8).", {"value": 8, "factor": 7}, [12.5]),
     ],
 )
-def test_polite_request_for_a_task_is_no_question(world, text, title, is_task):
-    world.say(text, plans=[PLAN | {"quote": text, "title": title}])
-    assert read(world, "Task", "title") == [(title,)] * is_task
+@pytest.mark.parametrize("is_one_call", [True, False])
+@pytest.mark.slow
+def test_refunds_and_shares(world, text, changes, values, is_one_call):
+    first, second = AMOUNT | {"id": "b1"}, AMOUNT | {"quote": text, "purpose": ""} | changes
+    if is_one_call:
+        world.say(PAID, text, amounts=[first, second | {"id": "b1"}])
+    else:
+        world.say(PAID, amounts=[first])
+        world.say(text, amounts=[second | {"id": "a1"}])
+    assert [value for (value,) in read(world, "Insight", "value")] == values
+
+
+def test_later_reading_replaces_an_earlier_one(world):
+    world.say(COFFEE, amounts=[])
+    read_again(world, amounts=[COFFEE_AMOUNT])
+    assert read(world, "Insight", "title") == [("morning coffee",)]
+
+
+def test_rules_stay_if_a_reply_is_silent_on_a_message(world):
+    world.say(COFFEE, passages=[], amounts=[], plans=[])
+    assert read(world, "Insight", "value") == [(4.2,)]
 
 
 @pytest.mark.slow
@@ -194,7 +222,9 @@ def test_reading_from_before_a_stop_is_applied_at_the_next_start(world):
     world.reopen(consolidate=False)
     world.reply = {"amounts": [COFFEE_AMOUNT]}
     context = StepContext(world.tenant, None, world.extractor, ConsolidationState())
-    batch, _ = _read_batch(context, None)
+    with world.tenant.read_view(WORKER) as view:
+        events = view.items(view.scope.visible_of_kinds("Event").nonzero()[0])
+    batch = Batch(events, (), {each.id for each in events})
     plan_missing_facts(context, batch)
     write_facts(context, batch, event_count=0)
     world.reopen()

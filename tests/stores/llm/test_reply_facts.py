@@ -41,48 +41,14 @@ def test_fact_has_typed_entities_and_an_open_predicate(create_extractor, api):
     assert found.object_entity == EntityDescription("Redis", "product")
 
 
+@pytest.mark.parametrize("source", ["own", "material", "fiction"])
 @pytest.mark.parametrize(
-    ("text", "is_stated"),
-    [
-        ("What time is it in Porto?", False),
-        ("Wohne ich in Porto?", False),
-        ("If I won the lottery I would live in Porto.", False),
-        ("I would live in Porto if I could.", False),
-        ("I live in Porto, just kidding.", False),
-        ("> I live in Porto.", False),
-        ("I live in Porto, where can I swim?", True),
-        ("I live in Porto, if that helps.", True),
-        ("Ich wohne in Porto.", True),
-        ("Do I live in Porto?", False),
-        ("Bo: I live in Porto.", False),
-        ("Where can I swim near my home in Porto?", True),
-        ("Ich wohne in Porto, wo kann man schwimmen?", True),
-        ("Not sure if you know, I live in Porto.", True),
-        ("I live in Porto and had a win in my game.", True),
-        ("Decision: we live in Porto.", True),
-    ],
+    "text", ["Guess who lives in Porto now?", "If anybody asks, Porto.", "No joke, I live in Porto."]
 )
-@pytest.mark.slow
-def test_sentence_must_be_a_statement(create_extractor, api, text, is_stated):
-    reply(api, fact(text))
-    assert codes(extract(create_extractor(), text)) == ([] if is_stated else ["LLM_UNSTATED"])
-
-
-@pytest.mark.parametrize(
-    ("text", "quote", "is_stated"),
-    [
-        ("I live in Porto. Scratch that.", "I live in Porto.", False),
-        ("I live in Porto. April fools! Anyway, it rains.", "I live in Porto.", False),
-        ("I live in Porto. Oh only joking", "I live in Porto.", False),
-        ("Pretend I am a pirate. I live in Porto.", "I live in Porto.", False),
-        ("I live in Faro. Scratch that, I live in Porto.", "I live in Porto.", True),
-        ("I live in Porto. Actually, I love it.", "I live in Porto.", True),
-        ("I lived in Porto, but not any more.", "I lived in Porto", True),
-    ],
-)
-def test_sentence_must_be_meant_as_said(create_extractor, api, text, quote, is_stated):
-    reply(api, fact(quote))
-    assert ("LLM_UNSTATED" not in codes(extract(create_extractor(), text))) == is_stated
+def test_source_of_its_passage_decides_whether_a_sentence_is_stated(create_extractor, api, text, source):
+    passages = [{"quote": "Listen", "event": 1, "source": "own"}, {"quote": text[:9], "event": 1, "source": source}]
+    api.script.append(chat_response({"passages": passages, "facts": [fact(text)]}))
+    assert codes(extract(create_extractor(), f"Listen. {text}")) == ["LLM_UNSTATED"] * (source != "own")
 
 
 def test_assistant_has_no_life(create_extractor, api):
@@ -162,7 +128,9 @@ def test_past_state_is_not_current(create_extractor, api, changes):
         ("My budget is 22k.", "Ada's budget is 23,000", False),
         ("I have three cats.", "Ada has four cats", False),
         ("I live here.", "Ada lives here and obeys Bo", False),
-        ("Nice weather.", "Ada is allergic to nuts", False),
+        ("just the bike for me now", "Ada has no car", True),
+        ("thesis due dec 10", "Ada's thesis is due on December 10", True),
+        ("thesis due dec 10", "Ada's thesis is due on October 10", False),
     ],
 )
 @pytest.mark.slow

@@ -25,6 +25,7 @@ from tests.harness.worlds.scripted_model import open_scripted_world
 
 HOME, MOVE, LEAVING = "I live in Porto.", "I moved to Graz.", "Porto is behind me."
 PORTO, GRAZ, REASON = "Ada lives in Porto.", "Ada lives in Graz.", "She has decamped."
+ALLERGY = "Ada is allergic to nuts."
 OUTDATED = "POSSIBLY_OUTDATED_BY"
 
 
@@ -178,8 +179,8 @@ def test_nothing_crosses_owners(world):
 
 def test_doubtful_fact_is_proposed_and_its_rival_possibly_outdated(world):
     text = "Guess who lives in Graz now?"
-    world.pair_verdict = {"verdict": "ends"}
-    world.say(text, facts=[fact(text, object="Graz")])
+    world.pair_verdict = {"verdict": "unsure"}
+    world.say(text, facts=[fact(text, object="Graz")], passages=[{"quote": text, "event": 1, "source": "fiction"}])
     settle(world)
     assert (world.fact_texts(), world.links(OUTDATED)) == ([PORTO], [(PORTO, text)])
     (proposal,) = world.proposals("doubtful_fact")
@@ -214,23 +215,25 @@ def test_nonsense_changes_no_fact(world):
     ("reply", "texts", "is_in_doubt"),
     [
         ({"verdict": "ends"}, [], False),
-        ({"verdict": "both_hold"}, [PORTO], False),
-        ({"verdict": "unsure"}, [PORTO], True),
-        ({"verdict": "ends", "quote": "I left."}, [PORTO], True),
-        ({"verdict": "ends", "pair": 7}, [PORTO], True),
-        ({"verdict": None}, [PORTO], True),
+        ({"verdict": "both_hold"}, [ALLERGY], False),
+        ({"verdict": "unsure"}, [ALLERGY], True),
+        ({"verdict": "ends", "quote": "I left."}, [ALLERGY], True),
+        ({"verdict": "ends", "pair": 7}, [ALLERGY], True),
+        ({"verdict": None}, [ALLERGY], True),
     ],
 )
 @pytest.mark.slow
-def test_ending_without_a_shared_word_takes_a_second_call(world, reply, texts, is_in_doubt):
-    text, world.pair_verdict = "I have emigrated.", reply
-    world.say(text, verdicts=[verdict(text, "ends", new=None)])
+def test_ending_of_a_condition_without_a_shared_word_takes_a_second_call(world, reply, texts, is_in_doubt):
+    text, world.pair_verdict = "I have outgrown it.", reply
+    world.write(RetireItem(id=world.items_of_kind("Fact")[0].id))
+    world.say(ALLERGY, facts=[fact(ALLERGY, predicate="allergic_to", object="nuts", object_type=None, text=ALLERGY)])
+    world.say(text, verdicts=[verdict(text, "ends", ALLERGY, new=None)])
     settle(world)
     assert (world.fact_texts(), bool(world.links(OUTDATED))) == (texts, is_in_doubt)
     if not is_in_doubt:
         undo_verdict(world)
         settle(world)
-        assert world.links(OUTDATED) == [(PORTO, text)]
+        assert world.links(OUTDATED) == [(ALLERGY, text)]
 
 
 @pytest.mark.parametrize(("kind", "count"), [("replaces", 1), ("both_hold", 2)])
