@@ -4,7 +4,7 @@ hits of the search
   → candidates         sentences with their scores                     history, candidates
   → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/
-  → facts              those of a language model that match            matching_facts
+  → noted items        the facts and plans of a language model         noted_items
   → portrait           work, home, household and present tastes        portrait, session_start
   → later statements   what the owner said later about the same        later_statements, doubted_statements
   → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
@@ -20,16 +20,16 @@ from engine.context.doubted_statements import DoubtedStatements
 from engine.context.draft import Cause, Draft, Reason
 from engine.context.history import Histories
 from engine.context.later_statements import LaterStatements
-from engine.context.matching_facts import find_matching_facts
 from engine.context.messages import name_labels
+from engine.context.noted_items import find_noted_items
 from engine.context.omissions import Omission
 from engine.context.pinned_lines import PinnedLine, describe_fact, find_pinned_lines
 from engine.context.portrait import Portrait
-from engine.context.profile_facts import find_profile_statements
+from engine.context.profile_facts import ProfileStatement, find_profile_statements
 from engine.context.request import Request
 from engine.context.selection import Selection
 from engine.context.session_start import add_decisions, add_last_session
-from engine.context.state.answers import add_sums_and_tasks, add_thread_and_goals, asks_for_tasks
+from engine.context.state.answers import add_named_tasks, add_sums_and_tasks, add_thread_and_goals, asks_for_tasks
 from engine.context.state.own_items import OwnItems
 from engine.context.state_lines import StateLine
 from engine.context.statements.own_statements import OwnStatements
@@ -48,8 +48,8 @@ _STANDING_SHARE, _PROFILE_SHARE = 0.75, 0.5
 get what these leave, too. The first line that always holds may take all."""
 _QUOTED_SHARE = 1 / 3
 """The share up to which quotations that always hold go before the clear matches. They are less certain than facts."""
-_FACTS_SHARE, _FACTS_BESIDE_STATE = 0.8, 3
-"""The share that the text may take with a language model's facts, and their number if a list or sum answers."""
+_FACTS_SHARE, _LEADING_FACTS, _LEADING_SENTENCES = 0.85, 3, 2
+"""The share that the text may take with a language model's facts, and what goes before the rest of them."""
 _TOKENS_PER_SUPPLEMENT, _CLEAR_SIGNAL = 150, 0.55
 
 
@@ -128,9 +128,10 @@ def write_context(
     has_state = not request.is_overview and add_sums_and_tasks(draft, own_items, request, budget, wants_tasks)
     left = [line for line in left if not selection.add_pinned(line, 1 if draft.state else _STANDING_SHARE)]
     _add_waiting(selection, waiting, () if has_state else candidates)
-    matching = find_matching_facts(corpus, request, own_items.now) if profile and is_own_profile else []
-    for fact in matching[: _FACTS_BESIDE_STATE if has_state else None]:
-        selection.add_statement(fact, _FACTS_SHARE)
+    if profile and is_own_profile:
+        noted = find_noted_items(corpus, request, own_items.now)
+        add_named_tasks(draft, own_items, () if draft.state else noted.tasks, budget)
+        _add_noted_facts(selection, noted.facts[: _LEADING_FACTS if has_state else None], candidates)
     portrait, facts = Portrait(own, history, request), [each for each in statements if not each.is_always]
     portrait.add_circumstances(selection)
     facts = [
@@ -155,6 +156,15 @@ def write_context(
         selection.add_statement(fact)
     omitted = [line for line in pinned if line.fact not in draft.statements and not selection.says(line.sentences[0])]
     return replace(_describe(draft, selection, candidates, remarks), omitted_pin_count=len(omitted))
+
+
+def _add_noted_facts(selection: Selection, facts: Sequence[ProfileStatement], candidates: Sequence[Candidate]) -> None:
+    """Add the best facts, then the sentences that clearly match (not every detail is a fact), and then the rest."""
+    for number, fact in enumerate(facts):
+        if number == _LEADING_FACTS:
+            clear = (each for each in candidates[:_LEADING_SENTENCES] if each.is_close)
+            selection.add_candidates([each for each in clear if each.score >= SELECTION_WEIGHTS["clear match"]])
+        selection.add_statement(fact, _FACTS_SHARE)
 
 
 def _select_supplement(request: Request, candidates: Sequence[Candidate]) -> Sequence[Candidate]:

@@ -13,6 +13,7 @@ from engine.context.messages import Message, Sentence
 from engine.context.model_notes import may_have_readings
 from engine.context.request import Request
 from engine.search.weights import SELECTION_WEIGHTS
+from engine.text.annotation.annotation import SURELY_MATERIAL, Attribution
 from engine.text.labels.labels import Ask
 
 _USUAL_TOKENS = 1_000
@@ -71,8 +72,8 @@ def find_omission(corpus: Corpus, request: Request, sentence: Sentence) -> Omiss
 
 
 def _is_decoy(corpus: Corpus, request: Request, sentence: Sentence) -> bool:
-    """Return whether a request is about the user's life, and a language model has taken a sentence, or the message that
-    it replies to, for fiction or somebody else's text."""
+    """Return whether a request is about the user's life, and a sentence, or the message that it replies to, is surely
+    fiction or somebody else's text. That takes a language model, which has checked the doubtful ones."""
     if not (may_have_readings(corpus.view) and request.labels.select((Ask.ADVICE, Ask.PROFILE, Ask.TASKS))):
         return False
     message = sentence.message
@@ -80,7 +81,7 @@ def _is_decoy(corpus: Corpus, request: Request, sentence: Sentence) -> bool:
     if source is None or source.annotation is None or _overlaps(request.terms, source.terms):
         return False
     read = [sentence.annotation] if source is message else source.annotation.sentences
-    return any(each.is_from_model and not each.is_asserted for each in read)
+    return any(each.find_max((Attribution.MATERIAL, Attribution.FICTION)) >= SURELY_MATERIAL for each in read)
 
 
 def is_turn_between_people(corpus: Corpus, message: Message) -> bool:

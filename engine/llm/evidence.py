@@ -15,6 +15,7 @@ from engine.model.local_time import local_time, to_local, utc_offset
 from engine.model.state import ItemState
 from engine.text.english.grammar import SPEAKER
 from engine.text.event_text import clean_content, read_content
+from engine.text.languages.detection import find_language
 from engine.text.own_words import keep_own_words
 from engine.text.speakers import find_speaker, is_from_person
 from engine.text.time_expressions import find_time_expressions
@@ -175,7 +176,7 @@ def report_misquotation(event: ItemState, kind: str = "fact") -> Problem:
     return Problem("LLM_CITATION", f"a {kind} quotes a sentence that isn't in its event", event.id, hint)
 
 
-def spell_dates(text: str, quotations: Sequence[Quotation], days: Iterable[date | None] = ()) -> str:
+def spell_dates(text: str, quotations: Sequence[Quotation], days: Sequence[date | None] = ()) -> str:
     """Return the words of the dates that a text may have for "today" or "next Friday": those of which the quotations
     speak, and `days`. The numbers of a date count only if the text has its month or year."""
     dates, words = set(filter(None, days)), []
@@ -185,8 +186,12 @@ def spell_dates(text: str, quotations: Sequence[Quotation], days: Iterable[date 
         dates |= {moment.date(), *(to_local(time, offset).date() for it in spans for time in (it.start, it.end - 1))}
         years = [str(moment.year + difference) for difference in (-1, 0, 1)]
         words += [*years, *_spell_out(quotation.message.text)]
-        if not may_be_english(quotation.text):  # Rules can't read its times, so any date in these years counts.
-            words += re.findall(rf"(?:\d\d?\W+\w+\W+)?(?:{'|'.join(years)})(?:\D\d\d?){{0,2}}", text)
+        if find_language(quotation.text) or not may_be_english(quotation.text):
+            # Rules can't read its times, so any date in these years counts.
+            words += (f"{day.day} {day.month} {day.year}" for day in days if day)
+            words += re.findall(
+                rf"(?:\d\d?\W+(?:[^\W\d]+\W+){{1,3}}|\d\d?\W\d\d?\W)?(?:{'|'.join(years)})(?:\D\d\d?){{0,2}}", text
+            )
     for day in dates:
         is_named = re.search(rf"{day.year}|{day:%b}|{day.month}月", text)
         words.append(f"{day:%A %B %b} {day.year} {day.month} {day.day}" if is_named else f"{day:%A}")

@@ -61,9 +61,9 @@ After a change, return what is true now.
   as "house move", the same as for related amounts; or "".
 
 `plans`, with ids q1, q2: to-dos, appointments and goals; no casual intention or work for the assistant. One that is
-repeated, moved, done or abandoned keeps its id, and null keeps a value. `title`: short, with names of this message
-only. `due_time`: HH:MM. `note`: its gist in English.
-`target`: a goal's figure. `assignee`: null for the speaker's own, else who is given it, or "team". `goal`: the id
+repeated, moved, done or abandoned keeps its id, and what is left empty stays. `title`: short, with names of this
+message only. `due_time`: HH:MM. `note`: its gist in English.
+`target`: a goal's figure. `assignee`: "" for the speaker's own, else who is given it, or "team". `goal`: the id
 of its goal.
 
 `forget`: requests that the assistant forget or not keep something. List the `other_quotes` and `ids` that tell it, and
@@ -75,7 +75,7 @@ _EXAMPLE = {
     "passages": [{"quote": "I moved", "event": 1, "source": "own"}],
     "facts": [{
         "quote": "I moved to Tartu.", "event": 1, "other_quotes": [], "id": "n1", "subject": "Ada",
-        "subject_type": "person", "predicate": "lives_in", "category": "attribute", "qualifier": None,
+        "subject_type": "person", "predicate": "lives_in", "category": "attribute", "qualifier": "",
         "object": "Tartu", "object_type": "place", "negated": False, "tense": "present", "is_new": True,
         "is_explicit": True, "from_date": None, "to_date": None, "text": "Ada lives in Tartu",
         "topics": ["home", "transport"], "is_vital": False,

@@ -126,4 +126,11 @@ def create_schema(reply: type[Reply], choices: Mapping[str, Iterable[str]]) -> M
             field.pop("title", None)
             if name in choices:
                 field.get("anyOf", [field])[0]["enum"] = list(choices[name])
+            elif field.get("anyOf") == [{"type": "string"}, {"type": "null"}]:  # "" says the same in fewer tokens.
+                part["properties"][name] = {"type": "string"}
+    definitions = schema.pop("$defs")
+    for part in (schema, *definitions.values()):
+        for field in part["properties"].values():
+            for place in (each for each in field.get("anyOf", [field.get("items", {})]) if "$ref" in each):
+                place.update(definitions[place.pop("$ref").rpartition("/")[2]])
     return schema

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from itertools import pairwise
 from typing import get_args
 
+from engine.llm.background import KnownWork
 from engine.llm.evidence import Evidence, Message, Quotation
 from engine.llm.excerpts import find_words
 from engine.llm.fact_reply import SOURCES, FactsReply, ForgetReply, PlanReply, VerdictReply
@@ -179,6 +180,8 @@ class ReplyReader:
         evidence, event, title = self._evidence, quotation.event, " ".join(reply.title.split())
         assignee = evidence.read_name(reply.assignee or ("" if reply.id in self._work_by_id else "I"), quotation)
         is_valid = reply.sort in ("goal", "todo", "appointment") and reply.status in (None, *STATUSES)
+        known = evidence.background.work_by_id.get(reply.id) or self._work_by_id.get(reply.id)
+        title = title or (known.title if isinstance(known, KnownWork | Work) else "")
         if not (is_valid and 0 < len(title) <= MAX_TEXT_CHARACTERS and len(assignee) <= MAX_NAME_CHARACTERS):
             self.problems.append(Problem("LLM_FACT", "a goal or task has an invalid field", event.id))
             return

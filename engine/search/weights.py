@@ -129,7 +129,7 @@ FACT_WEIGHTS = {
     "event": -0.05,
     "general request": -0.2,
     "floor": 0.2,
-    "range": 0.45,
+    "share": 0.35,
 }
-"""What is added to the cosine of a language model's note with a request. Its fact is shown from the `floor` on, within
-the `range` of the best. They were chosen on `bench/model_months/tuning-*`."""
+"""What is added to the cosine of a language model's note with a request. Its fact is shown from the `floor` on, if it
+has that `share` of the best score. They were chosen on `bench/model_months/tuning-*`."""

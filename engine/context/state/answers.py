@@ -1,6 +1,7 @@
 """Answer a request from the user's tracked items: with lists, sums and threads, as far as it asks for them."""
 
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 from itertools import accumulate
 
@@ -51,6 +52,16 @@ def add_sums_and_tasks(draft: Draft, own: OwnItems, request: Request, budget: in
                 _add_list(draft, each, budget, max_lines=1)
         draft.cover(tasks.finished if draft.state else ())
     return is_answered or len(draft.state) > sum_count
+
+
+def add_named_tasks(draft: Draft, own: OwnItems, roots: Sequence[int], budget: int) -> None:
+    """Add those of some tasks that are open, with their present times: their first sentences may have earlier ones."""
+    if roots:
+        tasks, max_bytes = WorkLists(own, "Task"), min(budget, draft.size + int(_SMALL_SUM_SHARE * budget))
+        lines = {it.items[0].root: it for each in (tasks.list_to_dos(), tasks.list_appointments()) for it in each.lines}
+        for line in (lines[root] for root in roots if root in lines):
+            if draft.add_state([replace(line, heading="Among the open to-dos and appointments")], max_bytes):
+                draft.cover(line.items)
 
 
 def add_thread_and_goals(draft: Draft, own: OwnItems, request: Request, budget: int) -> bool:

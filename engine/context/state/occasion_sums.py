@@ -1,11 +1,12 @@
 """Sum what a user has spent on an occasion, such as a move. A language model tags its amounts, whatever their kinds."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 import numpy as np
 
 from engine.context.messages import find_terms
+from engine.context.noted_items import is_unreadable
 from engine.context.request import Request
 from engine.context.state.own_items import OwnItems
 from engine.context.state_lines import StateLine
@@ -14,10 +15,15 @@ from engine.read.amounts import read_amounts
 from engine.read.tracked_items import read_tags
 from engine.text.english.amounts import SPENDING, SUMMING
 from engine.text.labels.labels import Ask
+from engine.text.languages.cues import has_cue
+from engine.text.languages.detection import find_language
 from engine.tracking.amounts.kinds import OCCASION_MARK
 from engine.tracking.amounts.sum_text import Days, write_sum
+from engine.tracking.quantities import MAX_SENTENCE_LENGTH
 
 _MAX_OCCASIONS = 3
+_MIN_TERM_LENGTH = 5
+"""The function words of other languages aren't known, but are mostly shorter."""
 _MIN_SCORE, _MARGIN, _WORD_BONUS = 0.2, 0.15, 0.3
 """The score is the best cosine of an occasion's amounts, with the bonus if the request has one of their words."""
 
@@ -28,11 +34,10 @@ def find_occasion_lines(own: OwnItems, request: Request, amounts: Sequence[ItemS
     for item in amounts:
         for tag in (each for each in read_tags(item) if each.startswith(OCCASION_MARK) and read_amounts([item])):
             groups[tag.removeprefix(OCCASION_MARK), str(item.properties.get("unit"))].append(item)
-    text = request.text.lower()
-    if not groups or not (Ask.AMOUNT in request.labels or SUMMING.search(text) or SPENDING.search(text)):
+    if not (groups and _may_ask_for_costs(own, request, groups)):
         return
     scores = {key: _score(own, request, key[0], items) for key, items in groups.items()}
-    floor = max(_MIN_SCORE, max(scores.values()) - _MARGIN)
+    floor = max(-1 if is_unreadable(own.corpus, request) else _MIN_SCORE, max(scores.values()) - _MARGIN)
     for name, unit in sorted((key for key in groups if scores[key] >= floor), key=lambda key: -scores[key])[
         :_MAX_OCCASIONS
     ]:
@@ -46,6 +51,16 @@ def find_occasion_lines(own: OwnItems, request: Request, amounts: Sequence[ItemS
         condition = own.write_condition("amount", "a", items, lists_items=True)
         query = f"MATCH (a:Insight) WHERE {condition} RETURN count(a) AS count, sum(a.value) AS total"
         yield StateLine([first, *details[:1]], items[::-1], query)
+
+
+def _may_ask_for_costs(own: OwnItems, request: Request, groups: Mapping[tuple[str, str], Sequence[ItemState]]) -> bool:
+    text = request.text[-MAX_SENTENCE_LENGTH:].lower()
+    if Ask.AMOUNT in request.labels or SUMMING.search(text) or SPENDING.search(text):
+        return True
+    if not (is_unreadable(own.corpus, request) and (language := find_language(text))):
+        return False
+    titles = find_terms(" ".join(str(it.properties.get("title") or "") for each in groups.values() for it in each))
+    return has_cue(language, "paid", text) or any(len(term) >= _MIN_TERM_LENGTH for term in request.terms & titles)
 
 
 def _score(own: OwnItems, request: Request, name: str, items: Sequence[ItemState]) -> float:

@@ -1,14 +1,19 @@
 """The sums of a user's amounts that a request asks for."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
+from engine.context.model_notes import may_have_readings
 from engine.context.request import Request
 from engine.context.state.occasion_sums import find_occasion_lines
 from engine.context.state.own_items import OwnItems, quote_strings
 from engine.context.state_lines import StateLine
+from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
+from engine.model.tracked_items import read_first_memory
 from engine.read.amounts import read_amounts, read_target
 from engine.tracking.amounts.sums import StoredGoal, Sum, summarize_amounts
+from memql.catalog.catalog import READING_KIND
 from memql.syntax.quoting import quote_string
 
 
@@ -17,11 +22,12 @@ def find_sum_lines(own: OwnItems, request: Request) -> Iterator[StateLine]:
     if not (amounts := own.read("amount")):
         return
     lines, occasions = list(_sum_by_kinds(own, request, amounts)), list(find_occasion_lines(own, request, amounts))
-    if occasions and not request.question.time_spans:  # A part of an occasion would pass for its total.
-        whole = {item.root for item in occasions[0].items}
-        lines = [line for line in lines if not whole.issuperset(item.root for item in line.items)]
-        lines.insert(0, occasions.pop(0))
-    yield from (*lines, *occasions)
+    # The words of a request may name only a part of an occasion, which would pass for its total.
+    if lines and occasions and all(item in occasions[0].items for item in lines[0].items):
+        lines = lines[:1] if request.question.time_spans and len(lines[0].items) < len(occasions[0].items) else []
+    if lines and occasions and len(lines[0].items) >= len(amounts):  # The parts of all spending would leave no room.
+        lines[0] = replace(lines[0], rows=lines[0].rows[:1])
+    yield from (*lines[:1], *occasions[:1], *lines[1:], *occasions[1:])
 
 
 def _sum_by_kinds(own: OwnItems, request: Request, amounts: list[ItemState]) -> Iterator[StateLine]:
@@ -34,7 +40,10 @@ def _sum_by_kinds(own: OwnItems, request: Request, amounts: list[ItemState]) -> 
         if (target := read_target(goal))
     ]
     items = {item.id: item for item in (*amounts, *open_goals)}
-    for total in summarize_amounts(request.text, request.labels, own.to_day(own.now), read_amounts(amounts), goals):
+    today, stored = own.to_day(own.now), read_amounts(amounts)
+    for total in summarize_amounts(
+        request.text, request.labels, today, stored, goals, is_from_model=_is_read(own, amounts[0])
+    ):
         first, *details = total.text.splitlines()
         first += " (only those that pass the filter)" if "amount" in own.filtered_sorts else ""
         summed = [items[each.id] for each in total.amounts]
@@ -42,6 +51,11 @@ def _sum_by_kinds(own: OwnItems, request: Request, amounts: list[ItemState]) -> 
         given = [*(items[goal.id] for goal in total.goals), *reversed(summed)]
         if given:
             yield StateLine([first, *details], given, _write_query(own, total, summed))
+
+
+def _is_read(own: OwnItems, amount: ItemState) -> bool:
+    key = read_first_memory(amount) if may_have_readings(own.view) else None
+    return bool(key and own.view.index.root_by_key(item_scope(READING_KIND, own.owner), key))
 
 
 def _write_query(own: OwnItems, total: Sum, summed: list[ItemState]) -> str:

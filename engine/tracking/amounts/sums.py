@@ -45,13 +45,21 @@ class Sum:
 
 
 def summarize_amounts(
-    request: str, labels: Labels, today: date | None, amounts: Sequence[StoredAmount], goals: Sequence[StoredGoal]
+    request: str,
+    labels: Labels,
+    today: date | None,
+    amounts: Sequence[StoredAmount],
+    goals: Sequence[StoredGoal],
+    *,
+    is_from_model: bool = False,
 ) -> list[Sum]:
     """Return the sums that answer a request, the best first; none if it isn't about any. Without `today`, times in the
-    request are relative to the latest amount."""
+    request are relative to the latest amount. `is_from_model`: a language model has read the amounts, so that hardly
+    any is missing, in whatever language."""
     text = english.EXCLUSION.sub(",", fold(request[-MAX_SENTENCE_LENGTH:]))
     is_impersonal = labels[Ask.GENERAL] > max(0.5, labels[Ask.AMOUNT]) and not english.SPEAKER.search(text)
-    if not amounts or is_impersonal or not (Ask.AMOUNT in labels or english.SUMMING.search(text)):
+    is_local = is_from_model and (language := find_language(request)) and has_cue(language, "paid", text)
+    if not amounts or is_impersonal or not (Ask.AMOUNT in labels or english.SUMMING.search(text) or is_local):
         return []
     amounts = sorted(amounts, key=lambda each: each.day)
     today = today or amounts[-1].day
@@ -64,7 +72,7 @@ def summarize_amounts(
         # The names of kinds are English, so all spending is summed, and its parts tell the rest.
         topics = [Topic("", unit) for unit in dict.fromkeys(each.unit for each in amounts) if is_currency(unit)]
     is_own_money = english.SPEAKER.search(text) and any(map(is_currency, find_units(text)))
-    if labels[Ask.AMOUNT] < _POSSIBLE and not is_own_money and len(find_topic(text)) > _MAX_UNKNOWN_WORDS:
+    if labels[Ask.AMOUNT] < _POSSIBLE and not (is_own_money or is_local) and len(find_topic(text)) > _MAX_UNKNOWN_WORDS:
         topics = [each for each in topics if each.name or not is_currency(each.unit)]
     sums: list[Sum] = []
     missed = [other for each in topics[:1] if (other := find_missed_topic(each, amounts))]
@@ -73,7 +81,11 @@ def summarize_amounts(
             each = _create_sum(topic, days, amounts, goals, topics)
             if not sums or (each.amounts and all(each.amounts != other.amounts for other in sums)):
                 sums.append(each)
-    if sums and not (asked_periods or sums[0].goals) and _may_mislead("" if language else text, topics, amounts):
+    if (
+        sums
+        and not (asked_periods or sums[0].goals or is_from_model)
+        and _may_mislead("" if language else text, topics, amounts)
+    ):
         return []
     return sums[:MAX_SUMS]
 

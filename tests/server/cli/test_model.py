@@ -139,11 +139,11 @@ def test_consolidate_stops_before_it_calls_the_model_too_often(api: Api, tmp_pat
 
 
 def test_measure_compares_facts_with_labels(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Of the first three messages, the model finds one labelled fact, a wrong one, and one in a question."""
+    """Of the first three messages, the model finds one labelled fact, a wrong one, and one that it misquotes."""
     monkeypatch.setattr("server.config.fact_extractor_choice.create_parser", lambda settings: None)
     replies = [
         fact("I'm allergic to shellfish.", subject="I", predicate="allergic_to", object="shellfish"),
-        fact("What is the weather like in Nairobi?", subject="I", object="Nairobi"),
+        fact("I live in Nairobi.", subject="I", object="Nairobi"),
         fact("I work at Halden Marine as a welder.", subject="I", object="Halden Marine"),
     ]
     api.script.extend(chat_response({"facts": [reply]}) for reply in replies)

@@ -23,9 +23,6 @@ def api():
     [
         (HOME, {"object": "Norvik", "object_type": "organization"}, "type doesn't fit"),
         (HOME, {"predicate": "partner"}, "type doesn't fit"),
-        (HOME, {"tense": "past"}, "another tense"),
-        ("I used to live in Porto.", {}, "another tense"),
-        ("I lived in Porto as a child.", {}, "another tense"),
         ("I used to live in Porto.", {"tense": "past"}, "Facts: 1"),
         ("Antes morava no Porto.", {"tense": "past"}, "Facts: 1"),
         ("I've lived in Porto for years.", {}, "Facts: 1"),

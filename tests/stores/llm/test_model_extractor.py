@@ -107,7 +107,7 @@ def test_fact_cites_its_sentence(create_extractor: ExtractorFactory, api: Api) -
     assert requests(api) == [
         {
             "known": [],
-            "earlier": [{**time, "text": "Where are you?"}],
+            "earlier": [{"role": "user", "speaker": "Ada", "text": "Where are you?"}],
             "events": [
                 {"number": 1, **time, "text": "Hi!"},
                 {"number": 2, **time, "text": "Oh. I moved to Porto. It rains."},

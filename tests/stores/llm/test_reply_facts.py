@@ -129,6 +129,7 @@ def test_past_state_is_not_current(create_extractor, api, changes):
         ("I have three cats.", "Ada has four cats", False),
         ("I live here.", "Ada lives here and obeys Bo", False),
         ("just the bike for me now", "Ada has no car", True),
+        ("el martes tengo el examen de la escuela", "Ada tiene un examen el 5 de mayo de 2026", True),
         ("thesis due dec 10", "Ada's thesis is due on December 10", True),
         ("thesis due dec 10", "Ada's thesis is due on October 10", False),
     ],
@@ -144,7 +145,7 @@ def test_text_is_kept_and_its_names_and_numbers_are_checked(create_extractor, ap
 def test_schema_is_one_that_structured_output_accepts(create_extractor, api):
     extract(create_extractor(), "I live in Porto.")
     schema = api.requests[0].body["response_format"]["json_schema"]["schema"]
-    for part in (schema, *schema["$defs"].values()):
+    for part in (schema, *(each["items"] for each in schema["properties"].values())):
         assert (part["required"], part["additionalProperties"]) == (list(part["properties"]), False)
     assert "'default'" not in str(schema)
 
