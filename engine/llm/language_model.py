@@ -44,7 +44,7 @@ _NAMES = ApiNames(
     table="llm",
     key_variable="MEMQL_LLM_KEY",
     rejection_hint="check `llm.model`, and that its context holds `llm.output_tokens` plus `llm.request_characters`",
-    context_hint=f"{_ENLARGE_CONTEXT}; it has to hold 2,400 tokens of instructions, the texts and `llm.output_tokens`",
+    context_hint=f"{_ENLARGE_CONTEXT}; it has to hold 1,600 tokens of instructions, the texts and `llm.output_tokens`",
 )
 
 

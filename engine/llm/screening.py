@@ -4,7 +4,8 @@ from collections.abc import Iterator
 from itertools import groupby
 
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
-from engine.text.annotation import Annotation, Attribution, Duration, estimate_annotation
+from engine.text.annotation import Annotation, Attribution, Duration, SentenceAnnotation, estimate_annotation
+from engine.text.annotation.annotation import SURELY_MATERIAL
 from engine.text.labels.labels import LASTING, TASKS, Act, Ask
 from engine.text.passages import Span
 
@@ -19,19 +20,34 @@ _REQUESTS = (*Ask, Act.SMALLTALK, Act.INSTRUCTION, Act.ANNOUNCEMENT, Act.CORRECT
 
 def may_matter(text: str, annotation: Annotation | None) -> bool:
     """Return False if the local reader is sure that a message has only requests, small talk, material or fiction."""
-    return annotation is None or any(map(_may_tell, AnnotatedText(text, "", annotation=annotation).sentences))
-
-
-def _may_tell(sentence: AnnotatedSentence) -> bool:
-    read = sentence.annotation
-    if not read.is_asserted:  # The reader sometimes takes a short remark for a line of a story.
-        if len(sentence.message.text) > PASTE_CHARACTERS:
-            return False
-        return estimate_annotation(sentence.text, (0, 0), sentence.labels)[Attribution.SELF] >= _MIN_PERSONAL_BY_WORDS
-    if read[Attribution.SELF] + read[Attribution.OTHER] >= _MIN_PERSONAL or read.find_max(_ACTS) >= _MIN_ACT:
+    if annotation is None:
         return True
+    sentences = AnnotatedText(text, "", annotation=annotation).sentences
+    may_be_misread = len(text) <= PASTE_CHARACTERS and annotation.role_play is not Duration.ROLE_PLAY
     # What asks for nothing may tell of a thing or a project.
-    return not (sentence.is_question or read.find_max(_REQUESTS)) and len(sentence.text.split()) >= _MIN_REMARK_WORDS
+    is_remark = len(text.split()) >= _MIN_REMARK_WORDS and not any(map(_is_work, sentences))
+    return (
+        is_remark
+        or any(map(_may_tell, annotation.sentences))
+        or (may_be_misread and any(map(_sounds_personal, sentences)))
+    )
+
+
+def _is_work(sentence: AnnotatedSentence) -> bool:
+    read = sentence.annotation
+    return sentence.is_question or not read.is_asserted or read.find_max(_REQUESTS) > 0
+
+
+def _may_tell(sentence: SentenceAnnotation) -> bool:
+    is_personal = sentence[Attribution.SELF] + sentence[Attribution.OTHER] >= _MIN_PERSONAL
+    return is_personal or sentence.find_max(_ACTS) >= _MIN_ACT
+
+
+def _sounds_personal(sentence: AnnotatedSentence) -> bool:
+    """The reader sometimes takes a remark for a line of a story or of a paste, so its words must agree."""
+    if sentence.annotation.is_asserted or sentence.annotation[Attribution.MATERIAL] >= SURELY_MATERIAL:
+        return False
+    return estimate_annotation(sentence.text, (0, 0), sentence.labels)[Attribution.SELF] >= _MIN_PERSONAL_BY_WORDS
 
 
 def find_long_pastes(text: str, annotation: Annotation | None) -> Iterator[Span]:

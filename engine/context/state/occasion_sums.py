@@ -64,7 +64,7 @@ def _may_ask_for_costs(own: OwnItems, request: Request, groups: Mapping[tuple[st
 
 
 def _score(own: OwnItems, request: Request, name: str, items: Sequence[ItemState]) -> float:
-    corpus, titles = own.corpus, (str(each.properties.get("title") or "") for each in items)
+    corpus, titles = own.corpus, (" ".join([each.purpose, *each.kinds]) for each in read_amounts(items))
     score = _WORD_BONUS * sum(not request.terms.isdisjoint(find_terms(each)) for each in (name, " ".join(titles)))
     if corpus.query.vector is not None:
         versions = np.array([each.dense for each in items], np.int64)

@@ -24,7 +24,9 @@ def find_sum_lines(own: OwnItems, request: Request) -> Iterator[StateLine]:
     lines, occasions = list(_sum_by_kinds(own, request, amounts)), list(find_occasion_lines(own, request, amounts))
     # The words of a request may name only a part of an occasion, which would pass for its total.
     if lines and occasions and all(item in occasions[0].items for item in lines[0].items):
-        lines = lines[:1] if request.question.time_spans and len(lines[0].items) < len(occasions[0].items) else []
+        spans = request.question.time_spans
+        is_within = all(span.start <= item.valid_from < span.end for span in spans for item in occasions[0].items)
+        lines = [] if is_within and lines[0].items else lines[:1]
     if lines and occasions and len(lines[0].items) >= len(amounts):  # The parts of all spending would leave no room.
         lines[0] = replace(lines[0], rows=lines[0].rows[:1])
     yield from (*lines[:1], *occasions[:1], *lines[1:], *occasions[1:])
