@@ -6,7 +6,10 @@ a whole. Every call counts in a budget.
 """
 
 import re
-from collections.abc import Callable, Mapping
+import threading
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Generic, Literal, NamedTuple, TypeVar
@@ -37,6 +40,8 @@ _SMALLEST_DATA_BYTES = 2_000
 _MAX_CHARACTERS_PER_TOKEN, _SMALLEST_CUT_PROMPT = 6, 1_000
 """Ollama cuts a prompt that exceeds its context to half of that, without an error. Fewer tokens than half of the
 smallest context have another cause, such as a server that doesn't count cached ones."""
+_MAX_QUEUE_PLACE, _QUEUE_GAP_SECONDS = 16, 0.05
+"""The most timeouts that one call may take, and the delay for each place that lets calls arrive in their order."""
 _ENLARGE_CONTEXT = "give the model a larger context, as by `llama-server -c 16384` or OLLAMA_CONTEXT_LENGTH=16384"
 _NAMES = ApiNames(
     title="language model API",
@@ -127,6 +132,9 @@ class LanguageModel:
         """What follows a timeout: further attempts and then a probe, only a probe, or nothing."""
         self.reply_count = 0
         """Valid replies so far, without those to probes."""
+        self._queue_lock = threading.Lock()
+        self._calls_in_flight = 0
+        self._is_told_to_wait = False
         self._dialect = _DIALECTS[0]
         self._repeats_schema = False
         """Whether the instructions have the schema too, because the server seems to ignore the parameter for it."""
@@ -157,6 +165,15 @@ class LanguageModel:
         self._dialect = accepted_dialect
         return self._client.retry(partial(self._call, prompt, accepted_dialect, budget))
 
+    def is_responding(self) -> bool:
+        """Return whether the API answers a call without any text. It is sent during a pause too, and may end that, but
+        not if the API has asked to wait."""
+        if self._is_told_to_wait:
+            return False
+        schema = {"type": "object", "properties": {}, "required": [], "additionalProperties": False}
+        probe = Prompt("Reply with the shortest valid JSON.", "{}", BaseModel, schema)
+        return isinstance(self._send(probe, self._dialect, self.daily_budget, is_probe=True), _Completion)
+
     def _find_dialect(self, prompt: Prompt[Reply], budget: UsageBudget) -> _Dialect | Failure:
         """Return the dialect in which the server accepts a short text, or the failure if it accepts none."""
         # Servers such as vLLM reject a call if its input plus the limit of its output exceed their context. A probe
@@ -186,6 +203,22 @@ class LanguageModel:
         self.reply_count += not isinstance(reply, Failure)
         return reply
 
+    @contextmanager
+    def _join_queue(self) -> Iterator[int]:
+        """Count a call as in flight, and provide its place among those that are. A server that answers one at a time
+        begins with it only after the others, and that wait must not pass for a timeout of its text."""
+        if not isinstance(client := self._client.load(), Failure):
+            _ = client.chat.completions  # Calls that waited for this import together would leave in any order.
+        with self._queue_lock:
+            self._calls_in_flight += 1
+            place = min(self._calls_in_flight, _MAX_QUEUE_PLACE)
+        try:
+            time.sleep((place - 1) * _QUEUE_GAP_SECONDS)
+            yield place
+        finally:
+            with self._queue_lock:
+                self._calls_in_flight -= 1
+
     def _send(
         self, prompt: Prompt[Reply], dialect: _Dialect, budget: UsageBudget, *, is_probe: bool = False
     ) -> _Completion | Failure:
@@ -203,17 +236,22 @@ class LanguageModel:
         if failure := budget.reserve(reserved_tokens, is_probe=is_probe):
             return failure
         estimate = ModelUsage(1, input_tokens, 0)
-        result = self._client.request(
-            lambda client, headers: client.chat.completions.with_streaming_response.create(
-                messages=[{"role": "system", "content": instructions}, {"role": "user", "content": prompt.data}],
-                model=self.name,
-                extra_body=parameters,
-                extra_headers=headers,
-            ),
-            lambda body: parse_completion(body, estimate),
-            _EXTRA_BYTES + self.options.output_tokens * _BYTES_PER_OUTPUT_TOKEN,
-            is_probe=is_probe,
-        )
+        with self._join_queue() as turns:
+            result = self._client.request(
+                lambda client, headers: client.chat.completions.with_streaming_response.create(
+                    messages=[{"role": "system", "content": instructions}, {"role": "user", "content": prompt.data}],
+                    model=self.name,
+                    extra_body=parameters,
+                    extra_headers=headers,
+                    timeout=self.options.timeout_seconds * turns,
+                ),
+                lambda body: parse_completion(body, estimate),
+                _EXTRA_BYTES + self.options.output_tokens * _BYTES_PER_OUTPUT_TOKEN,
+                is_probe=is_probe,
+                turns=turns,
+            )
+        if not isinstance(result, Failure) or result.is_sent:
+            self._is_told_to_wait = isinstance(result, Failure) and result.retry_after > 0
         if isinstance(result, Failure):
             tracing.mark_failure(result.problem.code)
             budget.settle(reserved_tokens, estimate if result.is_billed else ModelUsage(int(result.is_sent)))

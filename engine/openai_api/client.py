@@ -152,16 +152,24 @@ class ApiClient:
     # One request
 
     def request(
-        self, send: Send, parse: Callable[[bytes], T | Failure], max_bytes: int, *, is_probe: bool = False
+        self,
+        send: Send,
+        parse: Callable[[bytes], T | Failure],
+        max_bytes: int,
+        *,
+        is_probe: bool = False,
+        turns: int = 1,
     ) -> T | Failure:
         """Send one request, and return what `parse` finds in the response, which may have up to `max_bytes`.
 
         A probe has a harmless text, and follows a failure to find out whether the texts caused it. It is sent during a
         pause too: otherwise a text whose failures cause the pause would cause the next one as well, forever.
+
+        The response may take `turns` times the timeout, which `send` has to allow too.
         """
         if not is_probe and (pause := self._breaker.check()):
             return pause
-        result = self._await_response(send, max_bytes)
+        result = self._await_response(send, max_bytes, turns)
         parsed = result if isinstance(result, Failure) else self._explain_error_body(result) or parse(result)
         if isinstance(parsed, Failure):
             self._breaker.record_failure(parsed)
@@ -169,13 +177,13 @@ class ApiClient:
             self._breaker.record_success()
         return parsed
 
-    def _await_response(self, send: Send, max_bytes: int) -> bytes | Failure:
+    def _await_response(self, send: Send, max_bytes: int, turns: int) -> bytes | Failure:
         """Send a request from a thread of its own, since nothing can interrupt a thread that waits for a response, and
         the package reads that of an error however long it takes."""
         client = self.load()
         if isinstance(client, Failure):
             return client
-        deadline = self._clock.monotonic() + self._options.timeout_seconds
+        deadline = self._clock.monotonic() + self._options.timeout_seconds * turns
         future: futures.Future[bytes | Failure] = futures.Future()
 
         def run() -> None:

@@ -37,14 +37,15 @@ class LanguageModelSettings(BaseModel):
     output_tokens: int = Field(8_000, ge=100)
     """Maximum length of a reply: some 60 facts. Models that think before they reply need more."""
     timeout_seconds: float = Field(120, gt=0)
-    """Timeout of a call. For an API on this machine the default is 300, and no further attempt follows a timeout."""
+    """Timeout of a call. For an API on this machine the default is 300, and no further attempt follows a timeout.
+    A call gets this time again for each one in flight before it, since some servers answer one at a time."""
     attempts: int = Field(3, ge=1, le=20)
     """Attempts while the API is busy, slow or failing, or the model's reply is invalid. The wait doubles with each."""
     wait_seconds: float = Field(20, ge=0)
     """Maximum wait between two attempts. If the API demands a longer one, calls pause until then."""
     breaker_failures: int = Field(5, ge=1)
     """Consecutive failures after which the circuit breaker opens: calls then fail at once."""
-    rest_seconds: float = Field(60, ge=0)
+    rest_seconds: float = Field(30, ge=0)
     """Time for which the circuit breaker stays open, before one call tests whether the API has recovered."""
     calls_per_segment: int = Field(20, ge=1)
     """Maximum number of calls for one segment, with all attempts: the events that are read together, or one long
