@@ -1,18 +1,19 @@
 """Load the catalog of a tenant from its journal."""
 
 from engine.journal.item_index import ItemIndex
-from engine.journal.journal import Journal, JournalError
+from engine.journal.journal import JournalError
+from engine.journal.record_rows import RECORD_COLUMNS, unpack_record
 from engine.model.events import apply_declaration
 from engine.model.record_format import Record, decode_record
 from memql.catalog.catalog import Catalog
 
 
-def load_catalog(index: ItemIndex, journal: Journal) -> Catalog:
+def load_catalog(index: ItemIndex) -> Catalog:
     """Return the catalog that results from the declarations in the journal."""
     catalog = Catalog()
     for position in index.declaration_positions():
-        stored_records = journal.read_records(position - 1, 1)
-        record = decode_record(stored_records[0]) if stored_records else None
+        row = index.db.execute(f"SELECT {RECORD_COLUMNS} FROM records WHERE position = ?", (position,)).fetchone()
+        record = decode_record(unpack_record(row)) if row else None
         if not isinstance(record, Record) or record.position != position:
             raise JournalError(f"the record at position {position} cannot be read")
         previous = catalog

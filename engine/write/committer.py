@@ -86,7 +86,7 @@ class Committer:
         self, log: RecordLog, index: ItemIndex, columns: Columns, adjacency: Adjacency, environment: Environment,
         on_commit: Callable[[Sequence[Record]], None],
     ) -> None:  # fmt: skip
-        self.catalog = load_catalog(index, log.journal)
+        self.catalog = load_catalog(index)
         self._log = log
         self._journal = log.journal
         self._index = index

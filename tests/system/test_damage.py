@@ -63,7 +63,7 @@ def read_everything(ledger: Ledger) -> object:
         ledger.index.find_request(record.key) for record in records if isinstance(record, Record) and record.key
     ]
     columns = [ledger.columns.column(name).tolist() for name in ("root", "born", "died", "kind", "owner")]
-    names = load_catalog(ledger.index, ledger.journal), ledger.columns.state
+    names = load_catalog(ledger.index), ledger.columns.state
     return items, relations, records, by_id, keys, requests, columns, names, ledger.journal.position
 
 
