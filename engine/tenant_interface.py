@@ -9,6 +9,7 @@ from typing import Protocol
 from engine.clock import Clock
 from engine.embedding.contract import Embedder
 from engine.journal.journal import Journal
+from engine.key_locks import KeyLocks
 from engine.limits import Limits
 from engine.model.commands import Command, EraseItem, Principal
 from engine.model.record_format import Receipt, Record
@@ -52,6 +53,8 @@ class TenantInterface(Protocol):
     search_counts: SearchCounts
     retry_lock: threading.Lock
     """Held by a statement that runs again after a conflict. New statements wait for it, so that it succeeds."""
+    model_locks: KeyLocks
+    """Held during work with a language model, so that a request and a worker don't do the same at once."""
 
     @property
     def position(self) -> int: ...

@@ -23,6 +23,7 @@ from engine.journal.record_source import RecordSource
 from engine.journal.recovery import EVIDENCE, JournalDamage, open_journal, rebuild_index
 from engine.journal.rollback import discard_erased_rollback_copy
 from engine.journal.salvage import REPAIR_MARKER
+from engine.key_locks import KeyLocks
 from engine.lifecycle.batch import WORKER
 from engine.lifecycle.retention.unfinished_runs import UnfinishedRuns
 from engine.lifecycle.workers.lifecycle_workers import LifecycleWorkers
@@ -105,6 +106,7 @@ class Tenant:
         self.statistics = StatisticsCollector(self.columns, self.adjacency)
         self._plain_names = PlainNameCollector(journal, self.columns, self.adjacency, self.limits)
         self.retry_lock = threading.Lock()
+        self.model_locks = KeyLocks()
         self.committer = Committer(log, index, self.columns, self.adjacency, environment, self._on_commit)
         self._screening_cache = ScreeningCache(
             lambda position: self.readiness.wait(ReadOptions(stores=["vectors"]), position, WORKER)
@@ -491,7 +493,7 @@ class Tenant:
 
     def statuses(self) -> list[WorkerStatus]:
         """Return the progress of each store, of embedding and reading older texts while these last, and of
-        consolidation if it is on."""
+        consolidation and the models that are on."""
         return [*(worker.status() for worker in self._workers.values()), *self._lifecycle.statuses()]
 
     @property

@@ -135,6 +135,10 @@ class InsightUpdater:
         a failure, a limit or `should_stop` prevents is left to the next update."""
         if not isinstance(self.tenant.extractor, ModelFactExtractor):
             return Progress()
+        with self.tenant.model_locks.hold({("insights", key)}):  # Two updates would pay for the same texts.
+            return self._write_missing_texts(key, self.tenant.extractor.insight_writer, should_stop)
+
+    def _write_missing_texts(self, key: GroupKey, writer: InsightWriter, should_stop: Callable[[], bool]) -> Progress:
         # No view is open during the calls, which may take minutes.
         with self.tenant.read_view(WORKER) as view:
             reconciler = Reconciler(view, key, self._actor_of)
@@ -144,7 +148,7 @@ class InsightUpdater:
                 *(partial(self._write_summary, key, entity) for entity in find_missing_summaries(reconciler)),
                 *(partial(self._write_episode, key, *each) for each in Compressor(reconciler).find_quotations()),
             ]
-        writer, progress = self.tenant.extractor.insight_writer, Progress(remaining_count=len(calls))
+        progress = Progress(remaining_count=len(calls))
         budget = writer.create_budget()
         for call in calls:
             if should_stop():

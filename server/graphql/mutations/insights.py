@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from enum import Enum
+from functools import cache
 
 import strawberry
 
@@ -113,7 +114,9 @@ def _write_texts(updater: InsightUpdater, key: GroupKey, *, is_dry_run: bool) ->
     quoted = updater.compress(key, lambda: clock.monotonic() > deadline, is_dry_run=is_dry_run)
     if is_dry_run or quoted.remaining_count:
         return quoted
-    written = updater.update_by_model(key, lambda: clock.monotonic() > deadline)
+    # The model's time begins with its first call, which may have to wait for the update in the background.
+    started_at = cache(clock.monotonic)
+    written = updater.update_by_model(key, lambda: started_at() + _MAX_SECONDS < clock.monotonic())
     return replace(written, changes=quoted.changes + written.changes)
 
 
