@@ -37,6 +37,7 @@ from engine.lifecycle.links.section_mentions import link_section_mentions
 from engine.lifecycle.links.similar_memories import find_similar_memories
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.task_proposals import propose_tasks
+from engine.lifecycle.reading.progress import plan_unread, plan_waiting
 from engine.lifecycle.runs import count_results, start_run
 from engine.lifecycle.tracking.steps import track_batch
 from engine.lifecycle.tracking.turn_reader import TurnReader
@@ -215,10 +216,14 @@ def record_progress(context: StepContext, batch: Batch) -> None:
         for event in batch.events
         if event.id in batch.flags
     ]
+    # These come first, so that no other thread sees consolidated events that don't wait for the model yet.
     updates += [
-        StateInput(
-            id=context.state.streams[stream], set={"consolidated": dense} | _fact_progress(context, batch, stream)
-        )
+        StateInput(id=context.state.streams[stream], set=values)
+        for stream in last_events
+        if (values := _fact_progress(context, batch, stream))
+    ]
+    updates += [
+        StateInput(id=context.state.streams[stream], set={"consolidated": dense})
         for stream, dense in last_events.items()
     ]
     updates += batch.tracking_progress
@@ -229,13 +234,11 @@ def record_progress(context: StepContext, batch: Batch) -> None:
 
 
 def _fact_progress(context: StepContext, batch: Batch, stream: int) -> dict[str, int]:
-    """Return up to which event the facts of a stream are found, if that changes: with a slow extractor, up to before
-    its first batch."""
-    has_progress = stream in context.tenant.columns.state.get("facts_read", {})
+    """Return the state values by which a stream's new events wait for a slow extractor, or else count as unread."""
     events = [event.dense for event in batch.events if event.stream == stream]
-    if has_progress == context.extractor.is_slow:
-        return {}
-    return {"facts_read": events[0] - 1 if context.extractor.is_slow else events[-1]}
+    if context.extractor.is_slow:
+        return plan_waiting(context.tenant.columns, stream, events[0])
+    return plan_unread(context.tenant.columns, stream, events[-1])
 
 
 CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (

@@ -139,6 +139,7 @@ class Tenant:
         self._lifecycle = LifecycleWorkers(
             self, consolidate=environment.consolidate, readers=environment.attachment_readers
         )
+        self.fact_worker = self._lifecycle.facts
         self.readiness = Readiness(
             journal, self.columns, self._workers, self._lifecycle.consolidation, self.clock, self.limits
         )

@@ -516,6 +516,8 @@ ADDED_STATE = MappingProxyType(
         "tracked_position": "integer",
         "off_record_since": "integer",
         "reread_through": "integer",
+        "unread_after": "integer",
+        "unread_through": "integer",
         "statements_since": "integer",
         "revised_position": "integer",
         "ignored_sentences": "integer",
@@ -551,6 +553,7 @@ which the events of a stream have been consolidated, `facts_read` that up to whi
 facts. The highest `tracked_position` among the streams of an owner and domain is the position up to which their tasks,
 amounts, goals and threads are up to date, and the lowest `statements_since` is that from which their statements are
 stored. The highest `reread_through` is the last version of a memory from before the reader that was read again.
+The events after `unread_after`, up to `unread_through`, were consolidated without a language model.
 Those that begin with `run_` count the results of a run of consolidation.
 `revised_position` and `ignored_sentences` are the progress of engine/lifecycle/keeping.
 """

@@ -14,6 +14,8 @@ from engine.lifecycle.proposals.verdicts import (
     plan_merge,
     write_verdict,
 )
+from engine.lifecycle.reading.progress import is_read
+from engine.lifecycle.reading.segments import find_lock_keys
 from engine.lifecycle.runs import count_results
 from engine.llm.arbiter import Pair, PairVerdict, describe_item, judge_pairs
 from engine.llm.background import Background, KnownFact
@@ -42,7 +44,8 @@ _ANY_TIME = ReadOptions(valid_at=None)
 
 class Arbitration:
     """The pairs of one tenant that wait for a verdict. One that gets no valid verdict stays as it is, and is asked
-    about again when the tenant is next opened."""
+    about again when the tenant is next opened. A pair waits until the model has read its message, which ends
+    most doubts."""
 
     def __init__(self, context: StepContext) -> None:
         self._context = context
@@ -50,6 +53,8 @@ class Arbitration:
         """The pairs up to this position were asked about."""
         self._finished_keys: set[str] = set()
         self._max_pairs = MAX_PAIRS
+        self._deferred: dict[int, int] = {}
+        """For the roots of events that the model has yet to read, the position after which their pairs are."""
 
     def settle_batch(self) -> bool:
         """Settle the next pairs, and return whether there were any. Raise `RefusedError` if they have to wait."""
@@ -59,6 +64,15 @@ class Arbitration:
         pairs = self._read_batch()
         if not pairs:
             return False
+        with context.tenant.model_locks.hold(find_lock_keys(context.tenant.columns, [pairs[0].event.root])):
+            # A reading that held the lock may have settled them.
+            pairs = [pair for pair in self._read_batch() if _find_scope(pair) == _find_scope(pairs[0])]
+            if pairs and not context.state.is_closing:
+                self._settle(extractor, pairs)
+        return True
+
+    def _settle(self, extractor: ModelFactExtractor, pairs: list[DoubtfulPair]) -> None:
+        context = self._context
         budget = extractor.create_budget()
         replies = judge_pairs(extractor.model, list(map(_describe_pair, pairs)), budget)
         if isinstance(replies, Failure) and not replies.is_text_fault:
@@ -67,16 +81,17 @@ class Arbitration:
             unwrap(context.tenant.write_sync(FoldState(items=counts), WORKER))
         if isinstance(replies, Failure) and len(pairs) > 1:  # One text may be the cause.
             self._max_pairs = len(pairs) // 2
-            return True
+            return
         for pair, reply in zip(pairs, [None] if isinstance(replies, Failure) else replies, strict=True):
             if not (reply and _settle_pair(context, pair, reply)):
                 log.warning("pair not settled", id=pair.old.id, message_id=pair.event.id)
             self._finished_keys.add(pair.key)
-        return True
 
     def _read_batch(self) -> list[DoubtfulPair]:
         """Return the oldest pairs of one owner and domain that have no verdict."""
-        context = self._context
+        context, columns = self._context, self._context.tenant.columns
+        for event in [event for event in self._deferred if is_read(columns, event)]:
+            self._position = min(self._position, self._deferred.pop(event))
         with context.tenant.read_view(WORKER, _ANY_TIME) as view:
             context.state.update_run(view)
             pairs = read_doubtful_pairs(context.tenant, view, self._position)
@@ -86,12 +101,19 @@ class Arbitration:
         for pair in pairs:
             if pair.proposal and pair.key in judged_keys:  # Nobody should have to decide it twice.
                 write_once(context, RetireItem(id=pair.proposal))
-        pairs = [pair for pair in pairs if pair.key not in judged_keys]
+            if not is_read(columns, pair.event.root):
+                self._deferred.setdefault(pair.event.root, self._position)
+        pairs = [pair for pair in pairs if pair.key not in judged_keys and pair.event.root not in self._deferred]
         if not pairs:
-            self._position, self._finished_keys, self._max_pairs = position, set(), MAX_PAIRS
+            self._position, self._max_pairs = position, MAX_PAIRS
+            if not self._deferred:  # Otherwise the position goes back, to pairs that were asked about too.
+                self._finished_keys.clear()
             return []
-        scope = pairs[0].old.owner, pairs[0].old.domain
-        return [pair for pair in pairs if (pair.old.owner, pair.old.domain) == scope][: self._max_pairs]
+        return [pair for pair in pairs if _find_scope(pair) == _find_scope(pairs[0])][: self._max_pairs]
+
+
+def _find_scope(pair: DoubtfulPair) -> tuple[str, str]:
+    return pair.old.owner, pair.old.domain
 
 
 def _is_quotable(view: ReadView, event: ItemState) -> bool:

@@ -8,8 +8,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from engine.lifecycle.batch import WORKER, Batch, StepContext, write_state
-from engine.lifecycle.fact_steps import plan_missing_facts, write_facts
+from engine.lifecycle.batch import WORKER, StepContext, write_state
 from engine.lifecycle.ignored_sentences import digest_spans, find_ignored
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.keeping.fact_changes import (
@@ -19,6 +18,8 @@ from engine.lifecycle.keeping.fact_changes import (
     plan_reopenings,
 )
 from engine.lifecycle.proposals.proposal_writer import write_once
+from engine.lifecycle.reading.progress import plan_waiting
+from engine.lifecycle.reading.segments import read_events
 from engine.lifecycle.tracking.steps import track_group
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import StateInput
@@ -108,14 +109,9 @@ def _revise_events(context: StepContext, versions: Numbers) -> None:
 
 def _read_again(context: StepContext, events: Sequence[ItemState]) -> None:
     """Find the missing facts in some events of a stream. With a slow extractor, `FactWorker` goes back to them."""
-    with context.tenant.read_view(WORKER, _ANY_TIME) as view:
-        context.state.update_entities(view)
-        context.state.update_run(view)
-        batch = Batch(events, (), context.state.find_remembered(view, events))
-        (stream,) = view.last_known_items([events[0].stream])
-        progress = view.state_values(stream.root).get("facts_read", events[0].dense)
     if not context.extractor.is_slow:
-        plan_missing_facts(context, batch)
-        write_facts(context, batch, event_count=0)
-    elif progress >= events[0].dense:
-        write_state(context, [StateInput(id=stream.id, set={"facts_read": events[0].dense - 1})])
+        read_events(context, [event.dense for event in events])
+    elif values := plan_waiting(context.tenant.columns, events[0].stream, events[0].dense):
+        with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+            (stream,) = view.last_known_items([events[0].stream])
+        write_state(context, [StateInput(id=stream.id, set=values)])

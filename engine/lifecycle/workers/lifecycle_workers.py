@@ -45,8 +45,9 @@ class LifecycleWorkers:
         ]
         if consolidate:
             self._workers += [InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant)]
-            if tenant.extractor.is_slow:
-                self._workers.append(FactWorker(tenant))
+        self.facts = FactWorker(tenant) if consolidate and tenant.extractor.is_slow else None
+        if self.facts:
+            self._workers.append(self.facts)
 
     def pause(self) -> None:
         """Let no worker start until `resume`: another process does their work."""
@@ -95,7 +96,7 @@ class LifecycleWorkers:
 
     def statuses(self) -> Iterator[WorkerStatus]:
         """Yield the progress of embedding and of reading older texts while these last, and that of consolidation and
-        of the models for attachments if they are on. Raise `RefusedError` if another process does their work."""
+        of the models that are on. Raise `RefusedError` if another process does their work."""
         if any(worker.is_paused for worker in self._workers):
             raise RefusedError(NOT_OWNER)
         if self._vectors and (embedding := self._vectors.status()):
@@ -104,6 +105,8 @@ class LifecycleWorkers:
             yield rereading
         if self.consolidation:
             yield self.consolidation.status()
+        if self.facts:
+            yield self.facts.status()
         yield from (worker.status() for worker in self._attachments)
 
     def close(self) -> None:

@@ -9,6 +9,8 @@ from engine.worker import MAX_BACKOFF, Worker, increase_backoff
 
 log = structlog.get_logger(__name__)
 
+BUG_PROBLEM = "an internal error, which is in the log"
+
 
 class RetryingWorker(Worker):
     """Takes turns whenever it is woken. It logs a failure as `failure_message`, and ignores news until its retry."""
@@ -48,4 +50,4 @@ class RetryingWorker(Worker):
                 log.warning(self._failure_message, problem=describe_for_log(error.refusal), seconds=backoff)
             except Exception as error:  # A bug: the same work is tried again after a while.
                 log.error(self._failure_message, **describe_bug(error))
-                backoff, self._problem = MAX_BACKOFF, "an internal error, which is in the log"
+                backoff, self._problem = MAX_BACKOFF, BUG_PROBLEM

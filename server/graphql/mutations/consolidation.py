@@ -22,8 +22,9 @@ class ConsolidateInput:
     )
     dry_run: bool = strawberry.field(description="Whether to return the facts without recording them.", default=False)
     max_model_calls: int = strawberry.field(
-        description="How often a language model may be called, if it finds the facts. Beyond this the call is refused, "
-        "and nothing is recorded. For all calls together, subtract the `modelCalls` of the previous ones.",
+        description="How often a language model may be called, if it finds the facts. If that is too few, fewer events "
+        "are read; the call is refused if none can be. For all calls together, subtract the `modelCalls` of the "
+        "previous ones.",
         default=DEFAULT_MODEL_CALLS,
     )
 

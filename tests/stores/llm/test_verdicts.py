@@ -247,6 +247,10 @@ def test_doubts_of_rules_are_settled_for_each_owner(world, kind, count):
             world.memory_texts()
     world.pair_verdict = {"verdict": kind}
     world.use_model()
+    settle(world)
+    assert not any("pairs" in data for data in world.documents)
+    world.reply = {}
+    backfill_facts(world.tenant, max_model_calls=10)
     wait_until(lambda: len(world.proposals("verdict")) == 2)
     assert [len(data["pairs"]) for data in world.documents if "pairs" in data] == [1, 1]
     assert len(world.items_of_kind("Fact", BO)) == count
