@@ -226,6 +226,28 @@ tests:
               summary: Shards of the cluster have no owner, so their tenants are not served.
               action: Run `memql cluster status`, which says what is wrong. Start or resume nodes, and check etcd.
 
+  - name: the language model is down
+    interval: 1m
+    input_series:
+      - series: memql_model_waiting_seconds{instance="a", tenant="t", process="0"}
+        values: 0+60x30
+      - series: memql_journal_position{instance="a", tenant="t", process="0"}
+        values: 9x30
+      - series: memql_worker_lag_records{instance="a", tenant="t", worker="facts", process="0"}
+        values: 5x30
+    alert_rule_test:
+      - { alertname: MemqlWorkerBehind, eval_time: 25m, exp_alerts: [] }
+      - { alertname: MemqlModelBehind, eval_time: 15m, exp_alerts: [] }
+      - alertname: MemqlModelBehind
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, tenant: t }
+            exp_annotations:
+              summary: Messages of the tenant t have waited over 15 minutes for the language model.
+              action: >-
+                Read the problem of `facts` in /readyz with the administrator's key, and run `memql doctor`. If there
+                is none and the backlog grows, raise `limits.model_concurrency`.
+
   - name: a node is cut off from etcd
     interval: 1m
     input_series:

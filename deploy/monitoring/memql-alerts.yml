@@ -51,7 +51,7 @@ groups:
       # tenant is. The worker `embedding` is left out: after a change of the model, it starts from the first record.
       - alert: MemqlWorkerBehind
         expr: |
-          max without (process) (memql_worker_lag_records{worker!="embedding"})
+          max without (process) (memql_worker_lag_records{worker!~"embedding|facts"})
           > ignoring (worker) group_left ()
           clamp_min(
             max without (process) (memql_journal_position) - max without (process) (memql_journal_position offset 15m),
@@ -64,6 +64,17 @@ groups:
           action: >-
             If its lag falls, as after an import or a rebuild, wait. Otherwise read its problem in /readyz with the
             administrator's key, and run `memql doctor`, which tries the models.
+
+      # This is the worker `facts`. Writes, searches and contexts work without it.
+      - alert: MemqlModelBehind
+        expr: max without (process) (memql_model_waiting_seconds) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Messages of the tenant {{ $labels.tenant }} have waited over 15 minutes for the language model.
+          action: >-
+            Read the problem of `facts` in /readyz with the administrator's key, and run `memql doctor`. If there
+            is none and the backlog grows, raise `limits.model_concurrency`.
 
       - alert: MemqlDiskLow
         expr: min without (process) (memql_disk_free_bytes / memql_disk_total_bytes) < 0.1

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable
-from contextlib import aclosing
+from contextlib import aclosing, suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any, Self
@@ -42,6 +42,8 @@ class AsyncConnection(Transport):
         self.state = state = SharedState()
         self.local_server = server if isinstance(server, LocalServer) else None
         self.principal: str | None = None
+        self.after_start: Callable[[], Any] | None = None
+        """Called once the server of the directory is found, also by the copies of this connection for users."""
         self.unsent_time_zone: str | None = None
         """The principal's time zone, until the server has it."""
         url = server if isinstance(server, str) else "http://127.0.0.1"
@@ -86,6 +88,15 @@ class AsyncConnection(Transport):
         """Find or start the server of the directory, if that has not been done."""
         if self.state.key is None:
             await self._find_local_server()
+            if self.after_start:
+                await self.after_start()
+
+    async def warn_of_unread_messages(self) -> None:
+        """Say what the language model hasn't read: nobody sees the log of a directory's server."""
+        with suppress(ClientError):  # An older server, or a problem that the program's own requests will meet.
+            backlog = (await self._execute(operations.MODEL_BACKLOG, {}, lambda data: data))["result"]["modelBacklog"]
+            if backlog and backlog["notice"]:
+                self.state.warn_once(backlog["notice"])
 
     async def aclose(self) -> None:
         await super().aclose()

@@ -57,6 +57,7 @@ class Database(Queries):
         model = {name: value for name, value in (("language_model", language_model), ("embedder", embedder)) if value}
         server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {}), **model}), program=program)
         connection = Connection(server, tenant=tenant, timeout=timeout)
+        connection.after_start = connection.warn_of_unread_messages if language_model else None
         connection.start()
         return cls(connection)
 

@@ -165,6 +165,7 @@ RECEIVED_GRANTS = Document(
     "ReceivedGrants",
     "query ReceivedGrants { result: grants(received: true, awaitsAcceptance: false, first: 0) { totalCount } }",
 )
+MODEL_BACKLOG = Document("ModelBacklog", "query ModelBacklog { result: operations { modelBacklog { notice } } }")
 RETENTION_TEMPLATES = Document(
     "RetentionTemplates",
     "query RetentionTemplates { result: retentionTemplates { name description query parameters { name default } } }",

@@ -259,6 +259,12 @@ class Context:
         notice = f"{result.problems[0].message}; with `waitForMemories: true`, the search waits for the others"
         return options, [] if is_off else [notice]
 
+    @property
+    def waits_for_model(self) -> bool:
+        """Whether a failure of the language model delays the caller's own events, in the tenant that was read."""
+        worker = self._tenant.fact_worker if self._tenant else None
+        return worker is not None and any(map(worker.is_delayed, (self.principal.id, *self.principal.owners)))
+
     async def run_on_tenant(self, work: Callable[[Tenant], T | Refusal], *, for_write: bool = False) -> T | Refusal:
         """Run `work` on the tenant in a thread of its own. Return its result, or the refusal that it raises."""
         tenant = await self._get_tenant(for_write=for_write)

@@ -95,10 +95,13 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
 
 
 def _tenant_report(tenant: Tenant) -> dict[str, Any]:
-    """Report the position of the journal and of each store, the progress of consolidation if it is enabled, and that of
-    embedding and of reading older texts while these last."""
+    """Report the position of the journal and of each store, the progress of consolidation and of a language model
+    if they are on, and that of embedding and of reading older texts while these last."""
     progress = {status.name: _progress_report(status) for status in tenant.statuses()}
-    workers = {name: progress.pop(name, None) for name in ("consolidation", "embedding", "rereading")}
+    if tenant.fact_worker:
+        waiting = tenant.fact_worker.count_waiting()
+        progress["facts"] |= {"waiting_events": waiting.count, "waiting_seconds": waiting.seconds}
+    workers = {name: progress.pop(name, None) for name in ("consolidation", "embedding", "rereading", "facts")}
     workers = {name: report for name, report in workers.items() if report or name == "consolidation"}
     return {"position": tenant.position, "stores": progress, **workers}
 

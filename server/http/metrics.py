@@ -80,6 +80,7 @@ class MetricsEndpoint:
         yield from ProcessCollector(registry=CollectorRegistry()).collect()
         yield from self._collect_requests()
         yield from self._collect_tenants()
+        yield from self._collect_model()
         yield from self._collect_storage()
         yield from self._collect_webhooks()
         yield from self._collect_cluster()
@@ -130,6 +131,26 @@ class MetricsEndpoint:
             "memql_failed_tenants", "Tenants that can't be opened.", len(self._tenants.open_failures)
         )
         yield from (records, waiting, failures, lag, failed)
+
+    def _collect_model(self) -> "Iterator[Metric]":
+        from prometheus_client.core import GaugeMetricFamily
+
+        registry, labels = self._tenants.registry, ["tenant"]
+        events = GaugeMetricFamily("memql_model_waiting_events", "Events that wait for the model.", labels=labels)
+        age = GaugeMetricFamily("memql_model_waiting_seconds", "Age of the oldest of them.", labels=labels)
+        failing = GaugeMetricFamily("memql_model_failing", "1 if a failure or a limit delays them.", labels=labels)
+        for name in registry.open_names():
+            if (tenant := registry.acquire_if_open(name)) is None:
+                continue
+            try:
+                worker = tenant.fact_worker
+                waiting = worker.count_waiting() if worker else None
+                events.add_metric([name], waiting.count if waiting else 0)
+                age.add_metric([name], waiting.seconds if waiting else 0)
+                failing.add_metric([name], bool(worker and worker.problem))
+            finally:
+                registry.release(name)
+        yield from (events, age, failing)
 
     def _collect_storage(self) -> "Iterator[Metric]":
         from prometheus_client.core import GaugeMetricFamily

@@ -11,6 +11,7 @@ from strawberry.scalars import JSON
 from engine.backup.backup_log import read_backup_log
 from engine.lifecycle.keeping.revision import find_outdated_streams
 from engine.lifecycle.state import count_pending_events
+from engine.lifecycle.workers.fact_worker import FactWorker
 from engine.lifecycle.workers.worker import ConsolidationWorker
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.read.read_options import ReadOptions
@@ -45,7 +46,7 @@ class Phase(Enum):
 
 @strawberry.type(description="A background worker of a tenant: a store, or consolidation.")
 class WorkerProgress:
-    name: str = field("`graph`, `vectors`, `texts` or `consolidation`.")
+    name: str = field("`graph`, `vectors`, `texts`, `consolidation`, or `facts` for a language model.")
     phase: Phase = field("What it is doing.")
     position: Position = field("Journal position up to which it has processed the records.")
     lag: int = field("Number of journal positions that it is behind.")
@@ -75,6 +76,19 @@ class ModelState:
     problem: str | None = field("What is wrong, and what to do; null if nothing is.")
 
 
+@strawberry.type(description="What the language model has yet to read in a tenant.")
+class ModelBacklog:
+    waiting_events: int = field("Number of consolidated events that it will read in the background.")
+    waiting_seconds: float = field("Time since the oldest of them was recorded; 0 if there is none.")
+    problem: str | None = field("The failure or limit that delays them; null if there is none.")
+    unread_messages: int = field(
+        "Number of messages that were consolidated without a model. Only the mutation `consolidate` reads them."
+    )
+    estimated_calls: int = field("About how many calls `consolidate` takes for all events; 0 without unread messages.")
+    estimated_input_tokens: float = field("About how many input tokens these calls have.")
+    notice: str | None = field("The unread messages and their cost as a sentence; null if they take no call.")
+
+
 @strawberry.type(description="The last backup of a tenant to a place.")
 class Backup:
     place: str | None = field("A directory or a bucket; null unless you administer all tenants of the server.")
@@ -95,7 +109,7 @@ class Setting:
 class Operations:
     version: str = field("Version of the server.")
     position: Position = field("Position of the last journal record.")
-    workers: list[WorkerProgress] = field("The stores, and consolidation if it is on.")
+    workers: list[WorkerProgress] = field("The stores, and consolidation and the models if they are on.")
     pending_events: int = field("Number of events that have not been consolidated yet.")
     performance: Performance = field("Latency, throughput, cache hits and the lag of consolidation.")
     slow_queries: list[SlowQuery] = field(
@@ -105,6 +119,7 @@ class Operations:
     subscriptions: list[RunningSubscriptions] = field("The running subscriptions of this tenant.")
     embedder: ModelState = field("The embedding model.")
     language_model: ModelState = field("The language model that finds facts.")
+    model_backlog: ModelBacklog | None = field("What it has yet to read; null without a model or consolidation.")
     backups: list[Backup] = field(
         "The last backup to each place, newest first, as `memql backup` has noted them beside the tenant's data."
     )
@@ -190,6 +205,7 @@ async def read_operations(info: ResolverInfo) -> Any:
             ],
             embedder=embedder,
             language_model=_language_model_state(tenants.registry.extractor),
+            model_backlog=_model_backlog(tenant.fact_worker) if tenant.fact_worker else None,
             backups=_list_backups(tenant, with_places=is_server_administrator),
             settings=_list_settings(tenants.settings) if is_server_administrator else None,
         )
@@ -204,6 +220,15 @@ def _worker_progress(status: WorkerStatus) -> WorkerProgress:
     return WorkerProgress(
         name=status.name, phase=Phase(status.phase.value), position=Position(status.position),
         lag=status.target - status.position, problem=status.problem or None,
+    )  # fmt: skip
+
+
+def _model_backlog(worker: FactWorker) -> ModelBacklog:
+    waiting, unread = worker.count_waiting(), worker.estimate_unread()
+    return ModelBacklog(
+        waiting_events=waiting.count, waiting_seconds=waiting.seconds, problem=worker.problem or None,
+        unread_messages=unread.count, estimated_calls=unread.calls, estimated_input_tokens=unread.input_tokens,
+        notice=unread.describe() if unread.calls else None,
     )  # fmt: skip
 
 

@@ -61,6 +61,7 @@ from server.graphql.types.references import ItemReferenceInput, read_reference
 from server.graphql.types.scalars import LocalTimestamp, Position, Timestamp
 
 DEFAULT_TOKENS = 2_000
+_MODEL_NOTICE = "some of your messages wait for the language model, which is unavailable: facts may be missing"
 _PENDING_REMARK = "The latest messages are still being processed, and may be missing here."
 _OMITTED_PINS_NOTICE = "pinned lines left out: {}; unpin some, or raise `maxTokens` or `limits.pinned_lines`"
 NO_PROFILE_NOTICE = "there is no profile, since no entity is known to stand for you; name the entity that does"
@@ -175,7 +176,7 @@ async def create_prompt_context(
         if arbitration.needless:
             read_again = partial(read, excluded=arbitration.needless)
             result, _ = await context.read(read_again, read_options, needs=("texts", "vectors"))
-    result.notices += notices
+    result.notices += [*notices, _MODEL_NOTICE] if context.waits_for_model else notices
     if input_.as_of is None and not options.is_preview:
         await context.count_use(edge.node.state for edge in result.hits)
         has_match = written.quotes_match or any(line.reason is ContextLineReason.MATCH for line in result.lines)

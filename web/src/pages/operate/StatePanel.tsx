@@ -15,6 +15,7 @@ import { text } from "./text";
 type State = ServerStateQuery["operations"];
 
 const REFRESH_MS = 5_000;
+const STORES = ["graph", "vectors", "texts"];
 
 /** What the server does for this tenant now. */
 export function StatePanel() {
@@ -38,6 +39,7 @@ export function StatePanel() {
             <Fact name={text.languageModel}>
               <Model model={operations.languageModel} />
             </Fact>
+            {operations.modelBacklog && <ModelBacklog backlog={operations.modelBacklog} />}
           </dl>
           <Workers workers={operations.workers} />
           <SlowQueries queries={operations.slowQueries} />
@@ -68,6 +70,25 @@ function Model({ model: { name, state, problem } }: { model: State["embedder"] }
   );
 }
 
+function ModelBacklog({ backlog }: { backlog: NonNullable<State["modelBacklog"]> }) {
+  return (
+    <>
+      <Fact name={text.waitingEvents}>
+        {backlog.waitingEvents.toLocaleString()}
+        {backlog.waitingEvents > 0 && text.oldestWaiting(backlog.waitingSeconds)}
+      </Fact>
+      {backlog.estimatedCalls > 0 && (
+        <Fact name={text.unreadMessages}>
+          {backlog.unreadMessages.toLocaleString()}
+          <p>
+            <CodeText>{text.backfillCost(backlog.estimatedCalls, backlog.estimatedInputTokens)}</CodeText>
+          </p>
+        </Fact>
+      )}
+    </>
+  );
+}
+
 function Workers({ workers }: { workers: State["workers"] }) {
   const rebuild = useWrite(RebuildStore);
   return (
@@ -82,7 +103,7 @@ function Workers({ workers }: { workers: State["workers"] }) {
             </td>
             <td>{lag ? text.records(lag) : text.upToDate}</td>
             <td className={styles.rowActions}>
-              {name !== "consolidation" && (
+              {STORES.includes(name) && (
                 <ConfirmButton
                   label={text.rebuild}
                   title={text.rebuildTitle(name)}

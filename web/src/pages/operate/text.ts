@@ -15,6 +15,13 @@ export const text = {
   pendingEvents: "Events without memories",
   embedder: "Embedding model",
   languageModel: "Language model",
+  waitingEvents: "Events waiting for the model",
+  oldestWaiting: (seconds: number) =>
+    `, the oldest for ${seconds < 120 ? `${Math.round(seconds)} s` : `${Math.round(seconds / 60).toLocaleString()} min`}`,
+  unreadMessages: "Older messages that it hasn't read",
+  backfillCost: (calls: number, tokens: number) =>
+    `\`memql consolidate\` reads them, with about ${calls === 1 ? "1 call" : `${calls.toLocaleString()} calls`} and ` +
+    `${tokens.toLocaleString()} input tokens.`,
   modelStates: {
     none: "None",
     loading: "Loading",

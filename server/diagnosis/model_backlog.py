@@ -1,0 +1,53 @@
+"""Check what the language model has yet to read, by the journals of the tenants: no server has to run."""
+
+from collections.abc import Iterator
+from contextlib import closing, suppress
+from pathlib import Path
+
+from engine.clock import SystemClock
+from engine.journal.catalog_loader import load_catalog
+from engine.journal.item_index import ItemIndex
+from engine.journal.journal import JOURNAL_READ_ERRORS
+from engine.journal.salvage import JOURNAL_FILE, connect_read_only
+from engine.lifecycle.batch import WORKER
+from engine.lifecycle.reading.backlog import BackfillEstimator, count_waiting, list_unread
+from engine.llm.model_extractor import ModelFactExtractor
+from engine.projections.columns.visibility import Columns
+from engine.tenant.tenant_source import TENANT_NAME
+from server.config.fact_extractor_choice import create_fact_extractor
+from server.config.settings import Settings
+from server.diagnosis.finding import Finding
+from server.installation import program_name
+
+_MAX_WAITING_SECONDS = 900
+"""As in the alert `MemqlModelBehind`."""
+_WAITING_REMEDY = "read the problem in /readyz; without one, use the tenant, or raise `limits.model_concurrency`"
+
+
+def check_model_backlog(settings: Settings) -> Iterator[Finding]:
+    if (extractor := create_fact_extractor(settings, SystemClock())) is None:
+        return
+    findings: list[Finding] = []
+    for directory in sorted(path for path in settings.data.glob("tenants/*") if TENANT_NAME.match(path.name)):
+        with suppress(*JOURNAL_READ_ERRORS):  # The check of the tenants reports it.
+            findings += _check_tenant(directory, extractor, settings.limits.consolidation_events)
+    yield from findings or [Finding("ok", "no message waits for the language model")]
+
+
+def _check_tenant(directory: Path, extractor: ModelFactExtractor, batch_size: int) -> Iterator[Finding]:
+    with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+        db.execute("BEGIN")  # One snapshot, while a server writes.
+        index, (position,) = ItemIndex(db), db.execute("SELECT coalesce(max(position), 0) FROM records").fetchone()
+        scope = Columns(index, position).scope(position, WORKER, None)
+        waiting = count_waiting(scope, SystemClock().now())
+        unread = BackfillEstimator(scope, index, load_catalog(index), extractor).estimate(
+            list_unread(scope), batch_size
+        )
+    name = directory.name
+    if waiting.count:
+        age = f"the oldest for {waiting.seconds / 60:,.0f} min"
+        message = f"in `{name}`, events wait for the language model: {waiting.count:,}, {age}"
+        is_late = waiting.seconds > _MAX_WAITING_SECONDS
+        yield Finding("warning", message, _WAITING_REMEDY) if is_late else Finding("ok", message)
+    if unread.calls:
+        yield Finding("warning", f"in `{name}`, {unread.describe()}", f"{program_name()} consolidate --tenant {name}")
