@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Browser, Page, Route, expect
 
 from server.config.auth_settings import ADMIN_KEY
 from tests.console.api import execute, write
@@ -32,6 +32,27 @@ def test_administrator_creates_and_revokes_a_key(page: Page) -> None:
     row.get_by_role("button", name="Revoke").click()
     page.get_by_role("dialog").get_by_role("button", name="Revoke").click()
     expect(row).to_have_count(0)
+
+
+def test_backlog_of_a_language_model_is_shown(page: Page) -> None:
+    """The example's server has no model, so its response gets a backlog here."""
+
+    def add_backlog(route: Route) -> None:
+        if "modelBacklog" not in (route.request.post_data or ""):
+            route.continue_()
+            return
+        body = route.fetch().json()
+        body["data"]["operations"]["modelBacklog"] = {
+            "waitingEvents": 7, "waitingSeconds": 300, "unreadMessages": 60, "estimatedCalls": 10,
+            "estimatedInputTokens": 32_000,
+        }  # fmt: skip
+        route.fulfill(json=body)
+
+    page.route("**/graphql*", add_backlog)
+    page.goto("/operate?tenant=demo")
+    expect(page.get_by_role("main")).to_contain_text("7, the oldest for 5 min")
+    expect(page.get_by_role("main")).to_contain_text("about 10 calls and 32,000 input tokens")
+    assert find_violations(page) == []
 
 
 def test_settings_and_instructions_change_without_a_restart(page: Page, example_server: ServerProcess) -> None:
