@@ -13,7 +13,8 @@ from itertools import chain, takewhile
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch
-from engine.lifecycle.reading.segments import ContextPool, find_lock_keys, plan_events, read_events, split_segments
+from engine.lifecycle.reading.segments import ContextPool, plan_events, read_events, split_segments
+from engine.lifecycle.reading_progress import find_lock_keys
 from engine.lifecycle.runs import write_run
 from engine.lifecycle.tracking.steps import track_again
 from engine.model.commands import RememberFact

@@ -37,7 +37,7 @@ from engine.lifecycle.links.section_mentions import link_section_mentions
 from engine.lifecycle.links.similar_memories import find_similar_memories
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.task_proposals import propose_tasks
-from engine.lifecycle.reading.progress import plan_unread, plan_waiting
+from engine.lifecycle.reading_progress import plan_unread, plan_waiting
 from engine.lifecycle.runs import count_results, start_run
 from engine.lifecycle.tracking.steps import track_batch
 from engine.lifecycle.tracking.turn_reader import TurnReader

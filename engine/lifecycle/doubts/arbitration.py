@@ -14,8 +14,7 @@ from engine.lifecycle.proposals.verdicts import (
     plan_merge,
     write_verdict,
 )
-from engine.lifecycle.reading.progress import is_read
-from engine.lifecycle.reading.segments import find_lock_keys
+from engine.lifecycle.reading_progress import find_lock_keys, is_read
 from engine.lifecycle.runs import count_results
 from engine.llm.arbiter import Pair, PairVerdict, describe_item, judge_pairs
 from engine.llm.background import Background, KnownFact

@@ -18,8 +18,8 @@ from engine.lifecycle.keeping.fact_changes import (
     plan_reopenings,
 )
 from engine.lifecycle.proposals.proposal_writer import write_once
-from engine.lifecycle.reading.progress import plan_waiting
 from engine.lifecycle.reading.segments import read_events
+from engine.lifecycle.reading_progress import plan_waiting
 from engine.lifecycle.tracking.steps import track_group
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import StateInput

@@ -9,8 +9,8 @@ import orjson
 
 from engine.journal.item_index import ItemIndex
 from engine.lifecycle.facts.fact_background import INSTRUCTIONS, MAX_INSTRUCTION_CHARACTERS
-from engine.lifecycle.reading.progress import find_unread_ranges, find_waiting_ranges, list_events
 from engine.lifecycle.reading.segments import split_segments
+from engine.lifecycle.reading_progress import find_unread_ranges, find_waiting_ranges, list_events
 from engine.llm.background import MAX_KNOWN_FACTS, Background
 from engine.llm.fact_prompt import create_prompt
 from engine.llm.model_extractor import ModelFactExtractor

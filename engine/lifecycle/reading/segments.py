@@ -4,22 +4,20 @@ A segment is a series of one owner's events in one stream, with none of that own
 written before the owner's next one is read, so a call sees the same findings whenever it is made.
 """
 
-from collections.abc import Hashable, Iterable, Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import groupby
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext, write_state
 from engine.lifecycle.fact_steps import plan_missing_facts, write_facts
 from engine.lifecycle.ignored_sentences import find_ignored
-from engine.lifecycle.reading.progress import plan_read, read_state
+from engine.lifecycle.reading_progress import plan_read, read_state
 from engine.lifecycle.state import ConsolidationState
 from engine.model.commands import StateInput
-from engine.model.references import DOMAINS
 from engine.projections.columns.visibility import Columns
 from engine.read.read_options import ReadOptions
 from engine.tenant_interface import TenantInterface
 from engine.text.fact_extractor import FactExtractor
-from engine.text.gazetteer import ORGANIZATION
 
 _ANY_TIME = ReadOptions(valid_at=None)
 
@@ -48,14 +46,6 @@ def split_segments(columns: Columns, events: Iterable[int]) -> list[list[int]]:
     """Divide the ascending dense ids of events into segments, in the order of their first events."""
     owners, streams = columns.column("owner"), columns.column("stream")
     return sorted(list(segment) for _, segment in groupby(sorted(events, key=owners.item), key=streams.item))
-
-
-def find_lock_keys(columns: Columns, items: Iterable[int]) -> Set[Hashable]:
-    """Return the keys of `model_locks` for reading these events or streams: their owners, and the organization for
-    those in its domain. Two owners who named the same new entity of the organization at once would each create it."""
-    rows = list(items)
-    keys: set[Hashable] = {("owner", code) for code in columns.column("owner")[rows].tolist()}
-    return keys | {ORGANIZATION} if DOMAINS.index(ORGANIZATION) in columns.column("domain")[rows] else keys
 
 
 def plan_events(context: StepContext, dense_ids: Sequence[int]) -> Batch:

@@ -22,8 +22,15 @@ from engine.lifecycle.reading.backlog import (
     count_waiting,
     list_unread,
 )
-from engine.lifecycle.reading.progress import Ranges, find_waiting_ranges, group_by_owner, list_events, read_state
-from engine.lifecycle.reading.segments import ContextPool, find_lock_keys, read_events, split_segments
+from engine.lifecycle.reading.segments import ContextPool, read_events, split_segments
+from engine.lifecycle.reading_progress import (
+    Ranges,
+    find_lock_keys,
+    find_waiting_ranges,
+    group_by_owner,
+    list_events,
+    read_state,
+)
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import BUG_PROBLEM, RetryingWorker
 from engine.llm.fact_reading import STALL_CODES

@@ -6,11 +6,13 @@
 """
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence, Set
 
 import numpy as np
 
+from engine.model.references import DOMAINS
 from engine.projections.columns.visibility import Columns, Mask, Numbers, Scope
+from engine.text.gazetteer import ORGANIZATION
 
 Ranges = Mapping[int, tuple[int, int]]
 """By the root of a stream, the dense id after which some events begin, and the one with which they end."""
@@ -40,6 +42,14 @@ def group_by_owner(columns: Columns, ranges: Ranges) -> Mapping[str, Ranges]:
     for stream, owner in zip(ranges, columns.column("owner")[list(ranges)].tolist(), strict=True):
         groups[columns.names[owner]][stream] = ranges[stream]
     return dict(groups)
+
+
+def find_lock_keys(columns: Columns, items: Iterable[int]) -> Set[Hashable]:
+    """Return the keys of `model_locks` for reading these events or streams: their owners, and the organization for
+    those in its domain. Two owners who named the same new entity of the organization at once would each create it."""
+    rows = list(items)
+    keys: set[Hashable] = {("owner", code) for code in columns.column("owner")[rows].tolist()}
+    return keys | {ORGANIZATION} if DOMAINS.index(ORGANIZATION) in columns.column("domain")[rows] else keys
 
 
 def list_events(scope: Scope, ranges: Ranges) -> Numbers:
