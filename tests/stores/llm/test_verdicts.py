@@ -249,7 +249,7 @@ def test_doubts_of_rules_are_settled_for_each_owner(world, kind, count):
     world.use_model()
     settle(world)
     assert not any("pairs" in data for data in world.documents)
-    world.reply = {}
+    world.reply = {"facts": [fact("No message says this.")]}  # A valid reading would end the doubts itself.
     backfill_facts(world.tenant, max_model_calls=10)
     wait_until(lambda: len(world.proposals("verdict")) == 2)
     assert [len(data["pairs"]) for data in world.documents if "pairs" in data] == [1, 1]
