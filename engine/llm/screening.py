@@ -20,7 +20,7 @@ _REQUESTS = (*Ask, Act.SMALLTALK, Act.INSTRUCTION, Act.ANNOUNCEMENT, Act.CORRECT
 
 def may_matter(text: str, annotation: Annotation | None) -> bool:
     """Return False if the local reader is sure that a message has only requests, small talk, material or fiction."""
-    if annotation is None:
+    if annotation is None or any(each.is_from_model for each in annotation.sentences):  # Another model may find more.
         return True
     sentences = AnnotatedText(text, "", annotation=annotation).sentences
     may_be_misread = len(text) <= PASTE_CHARACTERS and annotation.role_play is not Duration.ROLE_PLAY

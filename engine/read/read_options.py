@@ -20,6 +20,7 @@ class ReadOptions:
       one and for the last write of its principal; with `omits_events`, for the last one that did more than record
       events.
     - `wait_for_memories` waits for the memories of all events up to there, or of all events so far.
+    - `awaited_owners`, if there are any, limit that to their events.
     - `wait_ms` bounds the wait; None means the limits `wait_ms` and `memory_wait_ms`.
     """
 
@@ -33,6 +34,7 @@ class ReadOptions:
     omits_events: bool = False
     wait_for_memories: bool = False
     wait_ms: int | None = None
+    awaited_owners: frozenset[str] = frozenset()
 
 
 LATEST = ReadOptions()

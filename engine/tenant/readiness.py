@@ -126,7 +126,8 @@ class Readiness:
         )
         self._wait_for_position(position, max_seconds)
         if options.wait_for_memories:
-            progress = self.memory_progress(position or self._journal.position, options.wait_ms)
+            awaited = AwaitedEvents(options.awaited_owners) if options.awaited_owners else None
+            progress = self.memory_progress(position or self._journal.position, options.wait_ms, awaited)
             progress.wait_sync()
             self.last_writes.add_awaited(principal, progress.memory_position)
             position = max(position, progress.memory_position)

@@ -198,12 +198,6 @@ class AnnotatedSentence:
         """What is left of it without the words of others, quotations, and what is made up or taken back."""
         return self.message.unquoted_words[self.start : self.end]
 
-    @property
-    def may_be_joke(self) -> bool:
-        """Whether words of a joke are in it or just after it, even if they make no retraction."""
-        following = self.message.sentences[self.number + 1 : self.number + 2]
-        return sincerity.may_be_joke(self.text, following[0].text if following else "")
-
     @cached_property
     def may_correct(self) -> bool:
         """Whether it may take back or correct something earlier, also in an earlier message."""

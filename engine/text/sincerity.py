@@ -42,12 +42,6 @@ def find_made_up_start(text: str) -> int | None:
     return match.start() + (not match[0][0].isalpha()) if match else None
 
 
-def may_be_joke(sentence: str, following: str) -> bool:
-    """Return whether a sentence has words of a joke, or the `following` one has at most one word before them."""
-    joke = words.JOKE.search(following)
-    return words.JOKE.search(sentence) is not None or (joke is not None and len(following[: joke.start()].split()) < 2)
-
-
 def may_correct(sentence: str) -> bool:
     """Return whether a sentence begins like a retraction or a correction: "Actually, …"."""
     return words.CORRECTION.match(sentence) is not None

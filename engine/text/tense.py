@@ -26,11 +26,6 @@ def find_tense(text: str, start: int, end: int) -> Tense | None:
     return verb.lastgroup if verb else None  # type: ignore[return-value]
 
 
-def find_tenses(text: str) -> set[str | None]:
-    """Return the tenses of all familiar verb forms in a text, which must be in lower case."""
-    return {verb.lastgroup for verb in TENSE_CUE.finditer(text)}
-
-
 def split_sentence(text: str, start: int, end: int) -> tuple[str, str]:
     """Return the rest of the sentence before and after a phrase."""
     before = _SENTENCE_END.split(text[max(0, start - _MAX_DISTANCE) : start])[-1]

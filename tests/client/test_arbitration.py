@@ -95,11 +95,14 @@ def test_shared_hits_are_not_sent(model_server):
 @pytest.mark.slow
 def test_user_reads_accepts_and_undoes_what_the_model_wrote(model_server):
     db, api = model_server
-    ada, texts = db.user("ada", name="Ada"), ["I live in Porto.", "I left Porto.", "Does Bo live in Graz?"]
+    ada, texts = db.user("ada", name="Ada"), ["I live in Porto.", "I left Porto.", "My friend Bo lives in Graz."]
     verdict = {"quote": texts[1], "event": 2, "verdict": "ends", "old": "n1", "reason": "She left."}
-    goal = {"quote": texts[1], "event": 2, "id": "t1", "kind": "goal", "title": "Move"}
-    facts = [fact(texts[0], id="n1"), fact(texts[2], subject="Bo", object="Graz", text="Bo lives in Graz.")]
-    api.default = chat_response({"facts": facts, "verdicts": [verdict], "work": [goal]})
+    goal = {"quote": texts[1], "event": 2, "id": "t1", "sort": "goal", "assignee": "team", "title": "Move"}
+    facts = [
+        fact(texts[0], id="n1"),
+        fact(texts[2], subject="Bo", object="Graz", object_type="animal", text="Bo lives in Graz."),
+    ]
+    api.default = chat_response({"facts": facts, "verdicts": [verdict], "plans": [goal]})
     ada.add([("user", text) for text in texts])
     query = "{ proposals { nodes { id category text command input provenance { position reason } } } }"
     wait_until(lambda: len(ada.graphql(query)["proposals"]["nodes"]) == 3)

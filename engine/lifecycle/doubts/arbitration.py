@@ -123,9 +123,6 @@ def _is_quotable(view: ReadView, event: ItemState) -> bool:
 
 def _settle_pair(context: StepContext, pair: DoubtfulPair, reply: PairVerdict) -> bool:
     """Record a verdict and close its doubt. Return False if it is invalid, or the pair has changed meanwhile."""
-    if pair.note_link and reply.verdict not in ("replaces", "ends"):  # Most guesses are wrong, and not worth a record.
-        write_once(context, RetireRelation(id=pair.note_link))
-        return True
     with context.tenant.read_view(WORKER, _ANY_TIME) as view:
         verdict = _plan_verdict(view, pair, reply) if _is_unchanged(view, pair) else None
     if verdict is None:
@@ -133,8 +130,6 @@ def _settle_pair(context: StepContext, pair: DoubtfulPair, reply: PairVerdict) -
     steps: list[Command] = [RetireItem(id=pair.proposal, if_version=1)] if pair.proposal else []
     if pair.link and is_applied(context, verdict):
         steps.append(RetireRelation(id=pair.link))
-    if pair.note_link:
-        steps.append(RetireRelation(id=pair.note_link))
     write_verdict(context, verdict, [step for step in steps if step != verdict.command])
     return True
 

@@ -1,20 +1,18 @@
-"""Read the pairs that consolidation left in doubt: possibly outdated facts, its open proposals to replace a fact or
-to merge two entities, and the facts that resemble the note on a later sentence."""
+"""Read the pairs that consolidation left in doubt: possibly outdated facts, and its open proposals to replace a fact
+or to merge two entities."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 import numpy as np
 
-from engine.context.model_notes import locate_note, may_have_readings
 from engine.lifecycle.proposals.proposal_writer import read_input
 from engine.lifecycle.proposals.verdicts import is_open, verdict_key
 from engine.model.commands import CONSOLIDATION_ID, SupersedeItem
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.read.read_view import ReadView
 from engine.tenant_interface import TenantInterface
-from engine.text.event_text import clean_content
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY, READING_KIND
+from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 
 _KINDS = {"contradiction": "Fact", "alias": "Entity"}
 """What the proposals of each category are about."""
@@ -23,8 +21,7 @@ _KINDS = {"contradiction": "Fact", "alias": "Entity"}
 @dataclass(frozen=True, slots=True)
 class DoubtfulPair:
     """`event` may end the fact `old`, perhaps with `new`; or the entity `new` may be `old`. `start` is where the
-    sentence begins. `link` and `proposal` are the ids of what records the doubt. A pair with only a `note_link` is a
-    guess, which nobody sees."""
+    sentence begins. `link` and `proposal` are the ids of what records the doubt."""
 
     old: ItemState
     new: ItemState | None
@@ -32,7 +29,6 @@ class DoubtfulPair:
     start: int
     link: str | None = None
     proposal: str | None = None
-    note_link: str | None = None
 
     @property
     def key(self) -> str:
@@ -43,7 +39,7 @@ def read_doubtful_pairs(tenant: TenantInterface, view: ReadView, after: int) -> 
     """Return the pairs that were recorded after a position, in the order of their events. What a person has written or
     changed is left to people: the model's verdicts are carried out with the rights of consolidation."""
     pairs: dict[str, DoubtfulPair] = {}
-    for position, pair in (*_read_note_links(view, after), *_read_links(view, after), *_read_proposals(view, after)):
+    for position, pair in (*_read_links(view, after), *_read_proposals(view, after)):
         items = [each for each in (pair.old, pair.new, pair.event) if each]
         if len({(each.owner, each.domain) for each in items}) > 1 or not all(is_open(view, each) for each in items):
             continue
@@ -61,21 +57,6 @@ def _read_links(view: ReadView, after: int) -> Iterator[tuple[int, DoubtfulPair]
         ends = view.last_known_items([link.source, link.target])
         if [end.kind for end in ends] == ["Fact", "Event"]:
             yield link.born, DoubtfulPair(ends[0], None, ends[1], _read_start(link), link=link.id)
-
-
-def _read_note_links(view: ReadView, after: int) -> Iterator[tuple[int, DoubtfulPair]]:
-    if not may_have_readings(view):
-        return
-    column, columns = view.adjacency.column, view.scope.columns
-    notes = columns.column("root")[np.flatnonzero(view.scope.visible_of_kinds(READING_KIND))]
-    rows = np.flatnonzero(column("born") > after)
-    rows = rows[(column("kind")[rows] == columns.codes.get("SIMILAR_TO", -1)) & np.isin(column("source")[rows], notes)]
-    for link in view.relations(rows[(column("born")[rows] <= view.position) & (column("died")[rows] == NEVER)]):
-        note, fact = view.last_known_items([link.source, link.target])
-        sentence = locate_note(view, note) if fact.kind == "Fact" else None
-        if sentence and (event := view.item(str(sentence.memory.properties.get("external_key")))):
-            start, _ = clean_content(event).locate(sentence.start, sentence.start + 1)
-            yield link.born, DoubtfulPair(fact, None, event, start, note_link=link.id)
 
 
 def _read_proposals(view: ReadView, after: int) -> Iterator[tuple[int, DoubtfulPair]]:

@@ -48,7 +48,7 @@ from memql.catalog.catalog import FINISHED_STATUSES, READING_KIND, WORK_KINDS
 from memql.types.values import micros
 
 _WORD = re.compile(r"\b\w")
-_AFTER_TRACKING = ReadOptions(wait_for_memories=True, wait_ms=3_000)
+_TRACKING_MS = 10_000
 
 Entry = TypeVar("Entry", AmountEntry, PlanEntry)
 Detail = TypeVar("Detail")
@@ -117,7 +117,9 @@ def write_entries(context: StepContext, batch: Batch) -> None:
 def wait_for_tracking(context: StepContext, batch: Batch) -> None:
     """Give the trackers time for what a model has read, since the next call lists their results."""
     if batch.findings.entries or batch.model_annotations:
-        with suppress(RefusedError), context.tenant.read_view(WORKER, _AFTER_TRACKING):
+        owners = frozenset(event.owner for event in batch.events)
+        options = ReadOptions(wait_for_memories=True, wait_ms=_TRACKING_MS, awaited_owners=owners)
+        with suppress(RefusedError), context.tenant.read_view(WORKER, options):
             pass
 
 

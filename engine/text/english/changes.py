@@ -41,10 +41,6 @@ ADDITION = compile_lazily(
 ALSO = compile_lazily(r"(?<=\w )also\b", re.IGNORECASE)
 SECOND_HOME = compile_lazily(r"\balso live", re.IGNORECASE)
 """Words with which a home replaces no other."""
-EARLIER = compile_lazily(
-    r"\b(?:former(?:ly)?|previous(?:ly)?|ex|old|last|late|once|ago|before|after|until|no longer|any ?more|\d{4})\b"
-)
-"""Words that put a state into the past without a verb."""
 
 # What may have outdated a fact
 

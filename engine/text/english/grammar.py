@@ -83,8 +83,6 @@ IRREGULAR_VERBS = {
 }  # fmt: skip
 """The third person, the past, the participle and the progressive of each verb. Nobody who is "dying to see" something
 dies."""
-VERB_FORMS = r"\b((?:used to )?{stem}(?:e|e?s|ed|ing)?)\b"
-"""The forms of a regular verb, for `format`."""
 SHORT_FORMS = {"m": "be", "ve": "have", "'ve": "have", "wanna": "want"}
 """Verbs that the lemmatizer leaves as they are: "Im", "Ive"."""
 AFTER_VERBS = compile_lazily(r" (?:a|an|the|my|your|our|me|us|it)\b")
@@ -111,8 +109,6 @@ CLAUSE_START = compile_lazily(r",\s|\s(?:and|but|so|because|while|when|if)\s")
 """What separates a time from the verb before it. A subject need not follow."""
 CONTRAST = compile_lazily(r"[;:—]| - |,? \b(?:but|though|although|however)\b|, (?:so|and)\b", re.IGNORECASE)
 """What separates an apology from what it adds. A reason is no addition: "I can't say, since …"."""
-CONDITION_END = compile_lazily(r"[;—]|\b(?:but|because|since)\b", re.IGNORECASE)
-"""What ends a condition. "And" continues it."""
 OBJECT_END = compile_lazily(r"[,;] | \(| [-–—] | but | instead of |[.!]*\s*\Z")
 """What ends the object in the corrected text of a fact."""
 CIRCUMSTANCE = compile_lazily(r" (?:to|for|because|after|at|in|on|since|when)\b.*")
@@ -122,7 +118,6 @@ ATTACHED_DASH = compile_lazily(r"(?<=[a-z]{2})-(?= (?!and |or |to ))")
 
 # Which language a text has
 
-ENGLISH = compile_lazily(r"\b(?:I|[Mm]y|[Ww]e|[Tt]he|and|lives|works|likes)\b")
 GERMAN = compile_lazily(
     r"\b(?:[Dd](?:er|as|em|es)|Die|die(?= [A-ZÄÖÜ])|eine?[mnrs]?|und|ist|sind|wird|nicht|für|mit|bei|zu[mr]?|auf"
     r"|[Ii]ch|[Ww]ir)\b"

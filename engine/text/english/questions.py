@@ -42,10 +42,6 @@ OFFER = compile_lazily(
 
 # What it takes for granted
 
-_AUXILIARY = "am|is|are|was|were|do|does|did|have|has|had|can|could|shall|should|will|would|may|might|must"
-INVERSION = compile_lazily(rf"\b(?:{_AUXILIARY}|if|whether)(?:n['’]t)? (?:i|we|my|our)\b|\bme\b", re.IGNORECASE)
-"""A first person about whom a question takes nothing for granted: "Do I …?", "Tell me …"."""
-ASKS = compile_lazily(rf"\W*(?:{_AUXILIARY}|wh(?:o|y|at|en|ere|ich)|how)\b", re.IGNORECASE)
 
 # Stock replies
 

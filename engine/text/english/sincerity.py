@@ -19,8 +19,6 @@ CONTENT = compile_lazily(r"\b(?!(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\b)\w", 
 """The start of a word that says something, and so can be taken back."""
 NO_LONGER = compile_lazily(r"\bany ?more\b", re.IGNORECASE)
 """A retraction with these words admits that the statement was true."""
-JOKE = compile_lazily(rf"\b{_JOKES}|(?<!\S)/s\b", re.IGNORECASE)
-"""Words of a joke that don't stand alone, and may be meant otherwise: "I love April fools"."""
 CORRECTION = compile_lazily(
     r"\W*(?:(?:oh|ok|okay|well|and|also|so|um|hmm|ha|haha|lol|wow|please|pls|btw)\W+)*"
     rf"(?:{_RETRACTIONS}|{_JOKES}|(?:actually|wait|no(?=[,.!]| wait)|nope|sorry|oops|correction|never ?mind"
@@ -55,7 +53,4 @@ LAUGHTER = compile_lazily(
     r"(?:bw|mw)?a?(?:h+[aeio]){2,}h*|(?:j[aei]){2,}|(?:lo)+l+|x+d+|a*h+|([a-z])\1{2,}|[a-z]([aeouhmwyz])\2{2,}[a-z]?"
 )
 
-UNREAL = compile_lazily(r"\b(?:would|could|might|will)\b|['’](?:d|ll)\b", re.IGNORECASE)
 CONDITION = compile_lazily(r"\b(?:if|unless|suppose|supposing|imagine|wish(?:es)?)\b", re.IGNORECASE)
-NO_CONDITION = compile_lazily(r"\b(?:even|as|see|know|sure|wonder\w*|ask\w*|check\w*) if\b", re.IGNORECASE)
-"""An "if" that sets no condition."""
