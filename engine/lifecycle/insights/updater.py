@@ -171,12 +171,16 @@ class InsightUpdater:
         return [text.plan_summary(result[0])] if isinstance(result, tuple) else result
 
     def _write_title(self, theme: ItemState, writer: InsightWriter, budget: UsageBudget) -> _ModelResult:
+        if not self._are_current([theme]):
+            return None
         title = writer.write_title(str(theme.properties["text"]), budget)
         return [plan_title(theme, title, writer.model.name)] if isinstance(title, str) else title
 
     def _write_summary(
         self, key: GroupKey, entity: EntityFacts, writer: InsightWriter, budget: UsageBudget
     ) -> _ModelResult:
+        if not self._are_current(entity.facts):
+            return None
         if not isinstance(result := writer.write_summary(entity.texts, budget), tuple):
             return result
         with self.tenant.read_view(WORKER) as view:
@@ -198,6 +202,11 @@ class InsightUpdater:
         with self.tenant.read_view(WORKER) as view:
             change = Reconciler(view, key, self._actor_of).plan_creation(compression.category, insight, quotation)
             return [change] if change and episode.is_current(view) else None
+
+    def _are_current(self, items: Sequence[ItemState]) -> bool:
+        """Earlier calls may have taken minutes, and what was forgotten meanwhile must not be sent."""
+        columns = self.tenant.columns
+        return bool((columns.column("died")[[item.dense for item in items]] > columns.position).all())
 
     def _read_view(self) -> AbstractContextManager[ReadView]:
         stores: Sequence[Store] = ("texts", "vectors") if self.embedder else ("texts",)

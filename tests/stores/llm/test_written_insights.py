@@ -128,3 +128,12 @@ def test_theme_has_its_extractive_title_until_the_model_writes_one(world, api):
     )
     world.write(EraseItem(id=sources[0].id))
     assert world.tenant.read_sync(lambda view: view.last_known_items([themes[0].root])[0].erased, ADA) is True
+
+
+def test_fact_that_is_forgotten_before_its_call_is_not_sent(world, api):
+    _, facts = add_facts(world)
+    updater = InsightUpdater(world.tenant, None, 20_000)
+    for key in updater.find_groups():
+        updater.update_by_model(key, lambda: not world.write(RetireItem(id=facts[2])))
+    assert world.tenant.read_sync(lambda view: view.item(facts[2]), ADA) is None
+    assert requests(api) == []
