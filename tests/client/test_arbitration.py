@@ -100,9 +100,10 @@ def test_user_reads_accepts_and_undoes_what_the_model_wrote(model_server):
     goal = {"quote": texts[1], "event": 2, "id": "t1", "sort": "goal", "assignee": "team", "title": "Move"}
     facts = [
         fact(texts[0], id="n1"),
-        fact(texts[2], subject="Bo", object="Graz", object_type="animal", text="Bo lives in Graz."),
+        fact(texts[2], subject="Bo", object="Graz", text="Bo lives in Graz."),
     ]
-    api.default = chat_response({"facts": facts, "verdicts": [verdict], "plans": [goal]})
+    passages = [{"quote": texts[2], "event": 3, "source": "fiction"}]
+    api.default = chat_response({"passages": passages, "facts": facts, "verdicts": [verdict], "plans": [goal]})
     ada.add([("user", text) for text in texts])
     query = "{ proposals { nodes { id category text command input provenance { position reason } } } }"
     wait_until(lambda: len(ada.graphql(query)["proposals"]["nodes"]) == 3)

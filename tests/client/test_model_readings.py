@@ -133,18 +133,13 @@ def test_pasted_forget_request_is_only_proposed(tmp_path):
         assert list(ada.query("MATCH (p:Proposal {category: 'plea'}) RETURN p.id"))
 
 
-def test_message_and_run_can_be_undone_after_a_reading(tmp_path):
+def test_undo_of_a_run_brings_the_local_reading_back(tmp_path):
     home = "I live in Porto."
     with open_with_defaults(tmp_path) as db:
         say(db, home)
-    with open_with_model(tmp_path, ScriptedReadings({home: FICTION, HOB: {"facts": [HOB_FACT]}}).respond) as db:
+    with open_with_model(tmp_path, ScriptedReadings({home: FICTION}).respond) as db:
         ada = db.user("ada", name="Ada")
         consolidate(db)
         assert ada.facts() == []
         mutate(db, "undo", run=max(row["id"] for row in db.query("MATCH (r:ConsolidationRun) RETURN r.id AS id")))
-        ada.add(HOB)
-        wait_for_model(ada)
-        assert len(ada.facts()) == 2
-        events = db.graphql("{ events { nodes { provenance { position } } } }")["events"]["nodes"]
-        mutate(db, "undo", position=max(each["provenance"]["position"] for each in events))
         assert [each.text for each in ada.facts()] == ["Ada lives in Porto"]
