@@ -122,6 +122,8 @@ class Batch:
     recorded_facts: Mapping[str, Sequence[RecordedFact]] = field(default_factory=dict)
     findings: Findings = field(default_factory=Findings)
     """What a language model has found beside the facts."""
+    sent_texts: dict[str, str] = field(default_factory=dict)
+    """What it got of each event that it has read, with spaces for the rest."""
     model_annotations: dict[str, Annotation] = field(default_factory=dict)
     """Those that take the place of `annotations` once the facts are written."""
     replaced_links: Sequence[RelationState] = ()

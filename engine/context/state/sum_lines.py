@@ -27,8 +27,8 @@ def find_sum_lines(own: OwnItems, request: Request) -> Iterator[StateLine]:
         spans = request.question.time_spans
         is_within = all(span.start <= item.valid_from < span.end for span in spans for item in occasions[0].items)
         lines = [] if is_within and lines[0].items else lines[:1]
-    if lines and occasions and len(lines[0].items) >= len(amounts):  # The parts of all spending would leave no room.
-        lines[0] = replace(lines[0], rows=lines[0].rows[:1])
+    if lines and occasions and len(lines[0].items) >= len(amounts):  # The weeks of all spending would leave no room.
+        lines[0] = replace(lines[0], rows=lines[0].rows[:2])
     yield from (*lines[:1], *occasions[:1], *lines[1:], *occasions[1:])
 
 

@@ -4,7 +4,7 @@ A verdict on a fact of health that no shared word supports is not carried out at
 `arbitration` shows to the model on its own.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from engine.journal.provenance import read_creations
@@ -25,6 +25,7 @@ from engine.lifecycle.proposals.verdicts import (
 )
 from engine.llm.findings import EntityVerdict, FactVerdict, ModelFact
 from engine.llm.grounding import find_stems
+from engine.model.commands import RetireItem
 from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.state import ItemState
 from engine.profiles.sections import is_health_claim
@@ -32,6 +33,7 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.text.event_text import read_content
 from engine.text.speakers import find_speaker
+from engine.write.decide.fact_rivals import says_same
 
 _ANY_TIME = ReadOptions(valid_at=None)
 
@@ -41,8 +43,12 @@ def write_with_verdicts(context: StepContext, batch: Batch) -> None:
     Entities are merged last, since plans refer to them."""
     plans: list[EventPlan] = []
     for plan in batch.plans:
-        plans.append(plan)
         verdicts = [each for each in batch.findings.fact_verdicts if each.sources[0].id == plan.event.id]
+        if verdicts:
+            write_memories(context, replace(batch, plans=plans))
+            plans = []
+            _end_changed_details(context, verdicts, plan.event)
+        plans.append(plan)
         if verdicts or plan.proposals or plan is batch.plans[-1]:
             write_memories(context, replace(batch, plans=plans))
             plans = []
@@ -54,6 +60,29 @@ def write_with_verdicts(context: StepContext, batch: Batch) -> None:
     events = {event.id: event for event in batch.events}
     for entity_verdict in batch.findings.entity_verdicts:
         _write_entity_verdict(context, batch, entity_verdict, events[entity_verdict.sources[0].id])
+
+
+def _end_changed_details(context: StepContext, verdicts: Sequence[FactVerdict], event: ItemState) -> None:
+    """End the facts whose successors differ only in their texts, such as the day of a weekly training. While the old
+    fact is valid, the new one would only become a further source of it."""
+    for reply in verdicts:
+        if reply.kind == "replaces" and isinstance(new := reply.new, ModelFact) and not reply.doubt:
+            with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+                verdict = _plan_fact_verdict(view, replace(reply, new=None), event)
+            if verdict and is_applied(context, verdict) and _differs_only_in_text(verdict.old, new):
+                was_valid = verdict.old.valid_from < event.valid_from  # Otherwise it would stay valid until now.
+                command = verdict.command if was_valid else RetireItem(id=verdict.old.id, echoes=False)
+                write_verdict(context, replace(verdict, command=command))
+
+
+def _differs_only_in_text(old: ItemState, new: ModelFact) -> bool:
+    claim = {
+        "predicate": new.predicate,
+        "qualifier": new.qualifier,
+        "object": new.object,
+        "negated": new.negated or None,
+    }
+    return old.properties.get("text") != new.text and says_same(old.properties, {**old.properties, **claim})
 
 
 def _propose_facts(context: StepContext, batch: Batch, plan: EventPlan) -> None:

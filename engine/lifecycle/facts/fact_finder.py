@@ -84,6 +84,7 @@ def _add_findings(batch: Batch, segment: Segment, extraction: ModelExtraction) -
     """Add what a language model has found beside the facts, and return those, also the doubtful ones."""
     batch.findings.extend(extraction.findings)
     sent = {event.id: read_content(event) for event in segment.events if event.id in segment.new_ids}
+    batch.sent_texts |= sent
     for event in (each for each in batch.events if each.id in sent and is_from_person(each)):
         if annotation := create_annotation(event, sent[event.id], batch.annotations.get(event.id), extraction):
             batch.model_annotations[event.id] = annotation

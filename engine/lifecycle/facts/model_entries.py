@@ -34,6 +34,7 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import find_linked_memories, read_tags, read_tracked_items
 from engine.refusals import RefusedError
+from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.time_expressions import DAY
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
@@ -131,30 +132,30 @@ class _Planner:
     def plan(self, view: ReadView) -> list[Curate]:
         events, commands = {event.id: event for event in self._batch.events}, list[Curate]()
         for entries in self._batch.findings.entries:
-            memory = find_read_memory(view, events[entries.event])
+            memory = find_read_memory(view, event := events[entries.event], self._batch.sent_texts.get(event.id))
             # Entries for a part of a message would still stand for all of it when nothing is ignored any more.
             if memory is None or memory.domain == ORGANIZATION or entries.event in self._batch.ignored:
                 continue
             with self._reader.use(view, GroupKey(memory.owner, memory.domain)):  # type: ignore[arg-type]
                 turns = self._reader.read(np.array([memory.dense]))
-                reading = self._create_reading(turns[0], entries) if turns else None
+                reading = self._create_reading(turns[0], entries, read_content(event)) if turns else None
             if reading:
-                commands += [
-                    *_plan_reading(view, memory, reading),
-                    *plan_sentence_notes(view, memory, entries.plans or ()),
-                ]
+                commands += _plan_reading(view, memory, reading)
+            if reading and memory.properties.get("text") == read_content(event):
+                commands += plan_sentence_notes(view, memory, entries.plans or ())
         return commands
 
-    def _create_reading(self, turn: Turn, entries: EventEntries) -> Reading | None:
-        """Return None if the reading would change nothing, as for most messages."""
+    def _create_reading(self, turn: Turn, entries: EventEntries, content: str) -> Reading | None:
+        """Return None if the reading would change nothing, as for most messages. `content` is the event's text."""
         model = self._reader.model
         mentions = [(each.span[0], each.value) for each in read_mentions(turn, model)]
-        found_amounts, found_plans = entries.amounts or (), entries.plans or ()
-        aligned = _align(turn, [it.entry for it in found_amounts], mentions, lambda entry, value: entry.value == value)
+        found_amounts = {it: moved for it in entries.amounts or () if (moved := _move(it.entry, content, turn))}
+        found_plans = {it: plan for it in entries.plans or () if (plan := _move(it.entry, content, turn))}
+        aligned = _align(turn, [*found_amounts.values()], mentions, lambda entry, value: entry.value == value)
         amounts = self._link(turn, dict(zip(found_amounts, aligned, strict=True)))
         new = [each for each in found_plans if not each.changes]
-        new_entries = _align(turn, [each.entry for each in new], _list_plans(turn, model), _count_shared_words)
-        plans = self._link(turn, {**{it: it.entry for it in found_plans}, **dict(zip(new, new_entries, strict=True))})
+        new_entries = _align(turn, [found_plans[each] for each in new], _list_plans(turn, model), _count_shared_words)
+        plans = self._link(turn, dict([*found_plans.items(), *zip(new, new_entries, strict=True)]))
         replaces_amounts = entries.amounts is not None and bool(amounts or mentions)
         replaces_plans = bool(plans) or (
             entries.plans == () and (may_concern_tasks(turn, model) or may_concern_goals(turn, model))
@@ -186,6 +187,12 @@ def _plan_reading(view: ReadView, memory: ItemState, reading: Reading) -> Iterat
     if root := view.index.root_by_key(item_scope(READING_KIND, memory.owner), memory.id):
         step = ReviseItem(id=view.items([root])[0].id, set=properties)
     yield Curate(statement=READING_STATEMENT, read_at=view.position, read=(memory.id,), steps=(step,))
+
+
+def _move(entry: Entry, content: str, turn: Turn) -> Entry | None:
+    """Return an entry at its characters in a memory that may have lost sentences; None if it has lost this one."""
+    start = entry.start if turn.text.text == content else turn.text.text.find(content[entry.start : entry.end])
+    return entry.model_copy(update={"start": start, "end": start + entry.end - entry.start}) if start >= 0 else None
 
 
 def _list_plans(turn: Turn, model: PhraseModel) -> list[tuple[int, str]]:

@@ -55,11 +55,14 @@ def plan_sentence_notes(view: ReadView, memory: ItemState, plans: Sequence[Found
         yield Curate(statement=READING_STATEMENT, read_at=view.position, read=(memory.id,), steps=(step,))
 
 
-def find_read_memory(view: ReadView, event: ItemState) -> ItemState | None:
-    """Return the memory of an event if a reading can belong to it: it is lasting, and has the text that was read."""
+def find_read_memory(view: ReadView, event: ItemState, sent_text: str | None = None) -> ItemState | None:
+    """Return the memory of an event if a reading can belong to it: it is lasting, and has the event's text, or
+    the words of the `sent_text`, which lacks hidden sentences."""
     memory = None if view.catalog.is_declared(READING_KIND) else find_memory(view, event)
     is_lasting = memory and is_open(view, memory) and memory.valid_to == NEVER
-    return memory if memory and is_lasting and memory.properties.get("text") == read_content(event) else None
+    text = str(memory.properties.get("text")) if memory else ""
+    is_read = text == read_content(event) or (sent_text is not None and text.split() == sent_text.split())
+    return memory if is_lasting and is_read else None
 
 
 def create_reading(item: ItemState, properties: Values, sources: Sequence[Source], key: str = "") -> AddItem:

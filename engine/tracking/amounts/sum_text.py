@@ -55,6 +55,8 @@ def write_sum(
     goals: Sequence[StoredGoal],
     missed: Sequence[StoredAmount],
     other_units: Sequence[str],
+    *,
+    has_sure_kinds: bool = False,
 ) -> str:
     """Return the lines for amounts of one unit, which are in order of their days. The sum leaves out the `missed`
     amounts, which may belong to it, and those in `other_units`."""
@@ -66,7 +68,9 @@ def write_sum(
     is_open = len(missed) > _FEW_MISSED
     targets, compared = [goal.target for goal in goals], [] if is_open else amounts
     lines = [headline, *(_write_goal(each, unit, compared, days) + caveat * (not is_open) for each in targets)]
-    is_listed = len(amounts) <= (MAX_DOUBTFUL if is_open or has_doubtful_kinds(amounts) else MAX_LISTED)
+    is_listed = len(amounts) <= (
+        MAX_DOUBTFUL if is_open or (has_doubtful_kinds(amounts) and not has_sure_kinds) else MAX_LISTED
+    )
     if is_listed:
         lines += _write_each(amounts)
     elif unit not in READINGS:

@@ -78,7 +78,7 @@ def summarize_amounts(
     missed = [other for each in topics[:1] if (other := find_missed_topic(each, amounts))]
     for topic in dict.fromkeys([*topics[:1], *missed, *topics[1:]]):
         for days in periods:
-            each = _create_sum(topic, days, amounts, goals, topics)
+            each = _create_sum(topic, days, amounts, goals, topics, has_sure_kinds=is_from_model)
             if not sums or (each.amounts and all(each.amounts != other.amounts for other in sums)):
                 sums.append(each)
     if (
@@ -134,7 +134,13 @@ def _resolve_days(first: str, last: str | None, month: str | None, today: date) 
 
 
 def _create_sum(
-    topic: Topic, days: Days, amounts: Sequence[StoredAmount], goals: Sequence[StoredGoal], topics: Sequence[Topic]
+    topic: Topic,
+    days: Days,
+    amounts: Sequence[StoredAmount],
+    goals: Sequence[StoredGoal],
+    topics: Sequence[Topic],
+    *,
+    has_sure_kinds: bool,
 ) -> Sum:
     selected, within = topic.select(amounts), days.select(amounts)
     own_goals = [
@@ -155,5 +161,7 @@ def _create_sum(
         text = write_rest(topic.name, topic.unit, summed, days)
     else:
         missed = other.select(within) if other else []
-        text = write_sum(topic.name, topic.unit, summed, days, own_goals, missed, other_units)
+        text = write_sum(
+            topic.name, topic.unit, summed, days, own_goals, missed, other_units, has_sure_kinds=has_sure_kinds
+        )
     return Sum(text, summed, own_goals, topic.unit, topic.kinds, sorted(topic.purposes), days.first, days.last)

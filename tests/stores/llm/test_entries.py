@@ -79,6 +79,13 @@ def test_refunds_and_shares(world, text, changes, values, is_one_call):
     assert [value for (value,) in read(world, "Insight", "value")] == values
 
 
+def test_rest_of_a_partly_forgotten_message_is_read(world):
+    say_without_model(world, f"Ich habe Schulden. {PAID}")
+    world.write(RetireItem(id=world.items_of_kind("Memory")[0].id, sentence="Ich habe Schulden."))
+    read_again(world, amounts=[AMOUNT])
+    assert read(world, "Insight", "value", "title") == [(12.5, "mittagessen")]
+
+
 def test_later_reading_replaces_an_earlier_one(world):
     world.say(COFFEE, amounts=[])
     read_again(world, amounts=[COFFEE_AMOUNT])

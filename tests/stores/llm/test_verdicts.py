@@ -306,3 +306,16 @@ def test_kill_neither_loses_nor_repeats_a_verdict(world, command):
     world.wait_for_facts()
     assert world.fact_texts() == [GRAZ]
     assert [each.properties["decision"] for each in world.items_of_kind("Proposal")] == ["accepted"]
+
+
+@pytest.mark.parametrize("is_one_call", [True, False])
+def test_fact_is_replaced_by_one_that_differs_only_in_its_text(world, is_one_call):
+    old, new = texts = "Ada plays chess on Mondays.", "Ada plays chess on Fridays."
+    facts = [fact(text, id=text, predicate="plays", object="chess", object_type=None, text=text) for text in texts]
+    verdicts = [verdict(new, old=old, new=new)]
+    if is_one_call:
+        world.say(old, new, facts=facts, verdicts=verdicts)
+    else:
+        world.say(old, facts=facts[:1])
+        world.say(new, facts=facts[1:], verdicts=verdicts)
+    assert world.fact_texts() == [PORTO, new]
