@@ -179,6 +179,22 @@ def load_node_updates(columns: Sequence[str]) -> str:
     return f"LOAD FROM $rows MATCH (n:Node) WHERE n.id = c_id SET {', '.join(fixed + assignments)}"
 
 
+def load_values(column: str) -> str:
+    """Set one column of the nodes in the Arrow table `$rows` (`c_id`, `c0`)."""
+    return f"LOAD FROM $rows MATCH (n:Node) WHERE n.id = c_id SET n.{quote(column)} = c0"
+
+
+def read_many_values(columns: Sequence[str]) -> str:
+    """Return the ids and these columns of the nodes in the Arrow table `$rows` (`c_id`)."""
+    names = ", ".join(f"n.{quote(name)}" for name in ("id", *columns))
+    return f"LOAD FROM $rows MATCH (n:Node) WHERE n.id = c_id RETURN {names}"
+
+
+def read_values(columns: Sequence[str]) -> str:
+    """Return these columns of the node `$id`."""
+    return f"MATCH (n:Node {{id: $id}}) RETURN {', '.join(f'n.{quote(name)}' for name in columns)}"
+
+
 READ_ERASED = "MATCH (n:Node {id: $id}) RETURN n.erased, n.dense"
 RETIRE_NODE = "MATCH (n:Node {id: $id}) SET n.retired = true"
 LOAD_RETIREMENTS = "LOAD FROM $rows MATCH (n:Node) WHERE n.id = c_id SET n.retired = true"

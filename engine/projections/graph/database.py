@@ -208,9 +208,9 @@ class GraphFile:
         finally:
             result.close()
 
-    def fetch_table(self, text: str) -> Any:
+    def fetch_table(self, text: str, parameters: Mapping[str, object] | None = None) -> Any:
         """Return the result of a statement as an Arrow table."""
-        result = self._write_connection.execute(text)
+        result = self._write_connection.execute(text, parameters)
         try:
             return result.get_as_arrow()
         finally:

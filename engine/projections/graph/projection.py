@@ -537,19 +537,45 @@ class GraphStore:
         self._file.load_rows(statement(columns), rows)
 
     def _update_nodes(self, nodes: Sequence[NodeRow], buffer: WriteBuffer) -> None:
-        if len(nodes) <= _MAX_SINGLE_WRITES:
-            for node in nodes:
-                columns = sorted(node.values)
-                null_columns = sorted(buffer.columns.get(node.kind, {}).keys() - node.values.keys())
-                parameters = {"id": node.id, "dense": node.dense, "labels": list(node.labels), "retired": node.retired}
-                statement = cypher.update_node(columns, null_columns, erased=node.erased)
-                self._file.execute(statement, parameters | _value_parameters(node, columns))
-            return
+        """Write new versions, without the strings that stay the same. If a string is set, Kùzu's next checkpoint
+        appends those of the nodes around it to the column once more, and most revisions keep the text."""
         for kind in {node.kind for node in nodes}:
             columns = sorted(buffer.columns.get(kind, {}))
-            names = [*(f"c_{name}" for name in cypher.NODE_COLUMNS), *(f"c{index}" for index in range(len(columns)))]
-            rows = nodes_to_arrow([node for node in nodes if node.kind == kind], columns, names)
-            self._file.load_rows(cypher.load_node_updates(columns), rows)
+            strings = [name for name in columns if cypher.engine_type(name) == "STRING"]
+            others = [name for name in columns if name not in strings]
+            kind_nodes = [node for node in nodes if node.kind == kind]
+            if len(nodes) > _MAX_SINGLE_WRITES:
+                self._load_node_updates(kind_nodes, strings, others)
+                continue
+            for node in kind_nodes:
+                self._update_node(node, [*others, *self._find_changed_columns(node, strings)])
+
+    def _find_changed_columns(self, node: NodeRow, columns: Sequence[str]) -> list[str]:
+        if not columns:
+            return []
+        (values,) = self._file.fetch_rows(cypher.read_values(columns), {"id": node.id})
+        return [name for name, value in zip(columns, values, strict=True) if node.values.get(name) != value]
+
+    def _update_node(self, node: NodeRow, columns: Sequence[str]) -> None:
+        value_columns = [name for name in columns if name in node.values]
+        null_columns = [name for name in columns if name not in node.values]
+        parameters = {"id": node.id, "dense": node.dense, "labels": list(node.labels), "retired": node.retired}
+        statement = cypher.update_node(value_columns, null_columns, erased=node.erased)
+        self._file.execute(statement, parameters | _value_parameters(node, value_columns))
+
+    def _load_node_updates(self, nodes: Sequence[NodeRow], strings: Sequence[str], others: Sequence[str]) -> None:
+        names = [*(f"c_{name}" for name in cypher.NODE_COLUMNS), *(f"c{index}" for index in range(len(others)))]
+        rows = nodes_to_arrow(nodes, others, names)
+        self._file.load_rows(cypher.load_node_updates(others), rows)
+        # Compared here: with the comparison in the statement that sets them, Kùzu leaves wrong values.
+        stored = self._file.fetch_table(cypher.read_many_values(strings), {"rows": rows.select(["c_id"])})
+        ids = stored.column(0).to_pylist()
+        for name, column in zip(strings, stored.columns[1:], strict=True):
+            old_values = dict(zip(ids, column.to_pylist(), strict=True))
+            if changed := [node for node in nodes if node.values.get(name) != old_values[node.id]]:
+                values = pa.array([node.values.get(name) for node in changed], pa.string())
+                changes = pa.table({"c_id": [node.id for node in changed], "c0": values})
+                self._file.load_rows(cypher.load_values(name), changes)
 
     def _create_relations(self, table: str, relations: RelationRows) -> None:
         rows = relations.rows()

@@ -27,6 +27,7 @@ from hypothesis import strategies as st
 
 from engine.environment import GraphEngine
 from engine.limits import Limits
+from engine.model.events import ItemRecorded, VersionsErased
 from engine.model.record_format import Record
 from engine.projections.contract import ProjectionError
 from engine.projections.graph import cypher, file_copy, projection
@@ -365,6 +366,58 @@ def test_content_erased_in_the_buffer_leaves_no_bytes(open_graph: GraphFactory) 
 
 
 # Files
+
+
+def write_text(world: World, text: str, root: int = 0) -> ItemRecorded:
+    event = world.write_item("Memory", root)
+    world.nodes[event.root]["values"]["text:string"] = text
+    return replace(event, properties={**event.properties, "text": text})
+
+
+@pytest.mark.parametrize("count", [10, 250])
+def test_revisions_that_keep_their_texts_do_not_store_them_again(open_graph: GraphFactory, count: int) -> None:
+    world = World(5)
+    texts = {root: world.rng.randbytes(200).hex() for root in range(1, 1_001)}
+    world.record(*(write_text(world, text) for text in texts.values()))
+    graph, page_counts = open_graph(world), []
+    statement = "CALL storage_info('Node') WHERE column_name = 'text:string_data' RETURN sum(num_pages)"
+    for _ in range(4):
+        world.record(*(write_text(world, texts[root], root) for root in world.rng.sample(world.roots, count)))
+        graph.apply(world.records)
+        graph.seal()
+        page_counts += graph._file.fetch_rows(statement)[0]
+    assert page_counts[-1] == page_counts[0] > 0
+    assert graph.dump() == world.expected_dump
+
+
+@pytest.mark.parametrize("count", [10, 250])
+def test_revision_keeps_the_text_of_a_version_that_is_erased_with_it(open_graph: GraphFactory, count: int) -> None:
+    """The erasure empties the row earlier in the same transaction, so the text counts as changed."""
+    world = World(5)
+    world.record(*(write_text(world, f"the text of memory {root}") for root in range(1, count + 1)))
+    graph = open_graph(world)
+    graph.apply(world.records)
+    graph.seal()
+    for root in world.roots:
+        revision = write_text(world, f"the text of memory {root}", root)
+        world.record(revision, VersionsErased(id=revision.id, root=root, versions=(root,), positions=(1,)))
+    graph.apply(world.records)
+    graph.settle()
+    assert graph.dump() == world.expected_dump
+
+
+@pytest.mark.slow
+def test_strings_that_change_back_and_forth_equal_the_journal(open_graph: GraphFactory) -> None:
+    """They are compared with new, revised and sealed rows, singly and in bulk."""
+    world = World(5)
+    graph = open_graph(world)
+    for step, count in enumerate((0, 400, 400, 100, 2_000, 100, 300, 2_000, 100)):
+        roots = world.rng.sample(world.roots, count)
+        world.record(*(world.write_item(world.nodes[root]["kind"], root) for root in roots))
+        world.add_bulk_records(600, 0)
+        graph.apply(world.records)
+        graph.seal() if step % 4 == 2 else graph.settle()
+        assert graph.dump() == world.expected_dump
 
 
 def write_in_steps(graph: GraphStore, world: World) -> None:
