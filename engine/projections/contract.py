@@ -5,7 +5,7 @@ deleted and rebuilt with the same results. If it cannot apply a record, it raise
 and rebuilt, because the journal is correct.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Protocol
 
 from engine.model.record_format import Record
@@ -79,6 +79,11 @@ class Projection(Protocol):
     def purge(self) -> bool:
         """Do the next step of removing stale bytes, while reads continue. Records may be applied between two steps.
         Return whether the purge is complete: all that was erased before its first step is gone."""
+        ...
+
+    def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
+        """Give back unused space of the files, if there is enough of it, while reads continue. Less is enough if the
+        store `is_idle`. Stop soon after `is_interrupted` returns true, and keep the old files then."""
         ...
 
     def release_memory(self) -> None:

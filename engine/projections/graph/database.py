@@ -275,9 +275,9 @@ class GraphFile:
     def _read_session(self, deadline_ms: int, *, waits: bool) -> Iterator[_Reader]:
         """Wait until no write excludes reads, and yield a connection for one read. Raise `GraphError` at the
         deadline."""
+        self._refuse_if_busy(waits=waits)  # A thread that opens the file holds the lock meanwhile.
         with self._condition:
-            if not (waits or self.is_readable):
-                raise GraphError("GRAPH_BUSY", "the graph is closed or being written")
+            self._refuse_if_busy(waits=waits)
             if not self._condition.wait_for(lambda: not self._is_exclusive, deadline_ms / 1000):
                 raise GraphError("GRAPH_DEADLINE", f"the graph was locked by a write for {deadline_ms:,} ms")
             self.open()
@@ -296,6 +296,10 @@ class GraphFile:
                     reader.connection.close()
                 self._read_connections.remove(reader.connection)
                 self._condition.notify_all()
+
+    def _refuse_if_busy(self, *, waits: bool) -> None:
+        if not (waits or self.is_readable):
+            raise GraphError("GRAPH_BUSY", "the graph is closed or being written")
 
     def _read_error(self, engine_message: str, deadline_ms: int) -> GraphError:
         if "Interrupted" in engine_message:

@@ -7,6 +7,7 @@ its seal, and the journal is applied from the sealed position. For the same reas
 store that failed to apply a record is invalid until it is cleared.
 """
 
+import shutil
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -34,7 +35,7 @@ from engine.projections.graph.database import (
     GraphFile,
     installed_version,
 )
-from engine.projections.graph.file_copy import copy_graph, create_schema
+from engine.projections.graph.file_copy import CopyInterruptedError, copy_graph, create_schema
 from engine.projections.graph.write_buffer import (
     PAGE_CACHE_BYTES_PER_ROW,
     VERSION_BYTES,
@@ -72,13 +73,13 @@ QUICK_CHECK_BYTES = 32 << 20
 CHECK_DELAY_MS = 10_000
 """Time from opening until a larger file is checked, unless it is needed before. No search reads it."""
 
-_COMPACTION_GROWTH = 1.5
+_COMPACTION_GROWTH, _BUSY_COMPACTION_GROWTH = 1.5, 2.0
 """The file is compacted once it has grown by this factor since the last time. The engine doubles the room of a column
-that is full, and leaves the old room unused, so a file that grows in small writes takes three times what it needs."""
-_MIN_COMPACTED_BYTES, _MAX_COMPACTED_BYTES = 8 << 20, 256 << 20
-"""A smaller file gains little. The largest takes some seconds, during which the store applies no records."""
-_MIN_COMPACTED_BYTES_ON_CLOSING = 32 << 20
-"""Less isn't worth delaying the end of a program."""
+that is full, and leaves the old room unused, so a file that is still being written soon has some of that again."""
+_MIN_COMPACTED_BYTES, _MIN_BUSY_COMPACTED_BYTES = 8 << 20, 64 << 20
+"""A smaller file gains little."""
+_MIN_COMPACTED_BYTES_ON_CLOSING, _MAX_COMPACTED_BYTES_ON_CLOSING = 32 << 20, 256 << 20
+"""Less isn't worth delaying the end of a program, and more could delay it by more than some seconds."""
 
 
 class GraphRows(NamedTuple):
@@ -136,6 +137,8 @@ class GraphStore:
         self._has_unsealed_writes = False
         self._unsealed_rows = self._unsealed_versions = 0
         self._is_invalid = False
+        self._failed_copy_size = 0
+        """Bytes of the file when its last copy failed. Each failure leaks a database, so the next try must wait."""
 
     def _initialize(self, is_new: bool) -> None:
         """Create the schema of a new file, then load columns and declarations. Called when the file is opened, also
@@ -218,28 +221,33 @@ class GraphStore:
                 return True
             self._open_to_write()
             self._write()
-            if (copy := self._copy_file()) is None:
+            if (copy := self._copy_file(lambda: False)) is None:
                 raise self._invalidate("the graph could not be copied to a new file")
             self._replace_file(copy)
             return True
 
-    def _copy_file(self) -> Path | None:
-        """Copy the rows to a new file while reads continue, and return its path; None if that failed. The new file is
-        in no seal, so it is deleted after a crash."""
+    def _copy_file(self, is_interrupted: Callable[[], bool]) -> Path | None:
+        """Copy the rows to a new file while reads continue, and return its path; None if that failed or was
+        interrupted. The new file is in no seal, so it is deleted after a crash."""
         new_path = self._file.path.with_name("graph.kuzu.new")
         new_file = GraphFile(new_path, self._engine, self._limits, lambda _: None)
         try:
             new_file.open()
-            copy_graph(self._file, new_file, sorted(self._columns), self._buffer.max_rows)
+            copy_graph(self._file, new_file, sorted(self._columns), self._buffer.max_rows, is_interrupted)
+            new_file.close()
+        except CopyInterruptedError:
             new_file.close()
         except Exception as error:  # The engine and Arrow raise many types, for example on a full disk.
             if new_file.is_open:
                 new_file.close(is_broken=True)
-            for path in new_path.parent.glob(f"{new_path.name}*"):
-                path.unlink()
+            self._failed_copy_size = self._file.path.stat().st_size
             log.warning("store not copied", store=self.name, problem=type(error).__name__)
-            return None
-        return new_path
+        else:
+            self._failed_copy_size = 0
+            return new_path
+        for path in new_path.parent.glob(f"{new_path.name}*"):
+            path.unlink()
+        return None
 
     def _replace_file(self, copy: Path) -> None:
         """Continue with a copy of the file. A crash between the replacement and the seal costs a rebuild."""
@@ -252,21 +260,36 @@ class GraphStore:
         self._write_seal()
         return_free_memory()
 
-    def _compact(self, min_bytes: int) -> None:
-        """Replace the open file, which was just sealed, by a copy without unused space, if that is due."""
+    def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
+        with self._lock:
+            if not self._file.is_open or self._is_invalid:
+                return
+            if is_idle:
+                self._checkpoint()  # This is when the file grows.
+            if is_idle and not self._buffer:
+                self._compact(_MIN_COMPACTED_BYTES, _COMPACTION_GROWTH, is_interrupted)
+            else:
+                self._compact(_MIN_BUSY_COMPACTED_BYTES, _BUSY_COMPACTION_GROWTH, is_interrupted)
+            if not is_idle:
+                self._open_to_write()  # Otherwise the next query would have to.
+
+    def _compact(self, min_bytes: int, growth: float, is_interrupted: Callable[[], bool]) -> None:
+        """Replace the open file by a copy without unused space, if that is due. Buffered records stay buffered."""
         size = self._file.path.stat().st_size
+        if size < max(min_bytes, growth * self._failed_copy_size) or is_interrupted():
+            return
         compact_size = int(self._compact_size_file.read_text()) if self._compact_size_file.exists() else 0
-        is_due = max(min_bytes, _COMPACTION_GROWTH * compact_size) <= size <= _MAX_COMPACTED_BYTES
-        if is_due and (copy := self._copy_file()):
-            self._replace_file(copy)
+        # A copy that filled the disk would make the journal refuse writes.
+        if growth * compact_size <= size < shutil.disk_usage(self._file.path).free:
+            self._checkpoint()  # So that a crash during the copy costs no rebuild.
+            if copy := self._copy_file(is_interrupted):
+                self._replace_file(copy)
 
     def release_memory(self) -> None:
         """Close the file after the reads that are running; its engine takes most of the memory of an idle tenant."""
         with self._lock:
             if self._file.is_open and not self._is_invalid:
                 self._checkpoint()
-                if not self._buffer:  # Otherwise the tenant is still being written, and the file would soon grow again.
-                    self._compact(_MIN_COMPACTED_BYTES)
                 self._file.release(interrupt_reads=False)
                 return_free_memory()
 
@@ -288,8 +311,8 @@ class GraphStore:
             try:
                 if self._is_checked and not self._is_invalid:
                     self.seal()
-                    if self._file.is_open:
-                        self._compact(_MIN_COMPACTED_BYTES_ON_CLOSING)
+                    if self._file.is_open and self._file.path.stat().st_size <= _MAX_COMPACTED_BYTES_ON_CLOSING:
+                        self._compact(_MIN_COMPACTED_BYTES_ON_CLOSING, _COMPACTION_GROWTH, lambda: False)
             finally:
                 self._file.close(is_broken=self._is_invalid)
 

@@ -12,7 +12,7 @@ document, and any of the words may match.
 """
 
 import shutil
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Callable, Iterator, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -327,6 +327,9 @@ class TextIndex:
                 self._kinds_path.write_bytes(orjson.dumps(kinds))
             self._checkpoint.update(self._traits, self._snapshot.sizes, self._snapshot.searcher.num_docs)
             self._seal.write(self._position)
+
+    def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
+        """Do nothing: Tantivy merges its segments by itself."""
 
     def release_memory(self) -> None:
         """Do nothing: the index is mapped into memory, and its writer is closed after each commit."""

@@ -13,7 +13,7 @@ only decides which rows are scored.
 
 import shutil
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import compress
 from pathlib import Path
@@ -250,6 +250,9 @@ class VectorIndex:
         self._remove_unused_files()
         self._builder.resume()
         return True
+
+    def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
+        """Do nothing: only erasures leave unused space, and `purge` handles those."""
 
     def release_memory(self) -> None:
         """Do nothing: the system takes mapped pages back when it needs them."""

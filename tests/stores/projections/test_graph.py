@@ -76,6 +76,10 @@ def open_graph(tmp_path: Path) -> Iterator[GraphFactory]:
         graph.close()
 
 
+def compact(graph: GraphStore, *, is_idle: bool = True) -> None:
+    graph.compact(is_idle=is_idle, is_interrupted=lambda: False)
+
+
 def apply_in_batches(
     graph: GraphStore, records: Sequence[Record], rng: random.Random, *, is_often_idle: bool = False
 ) -> None:
@@ -86,6 +90,7 @@ def apply_in_batches(
         graph.apply(records[offset : offset + batch_size])
         graph.settle()
         if is_often_idle:
+            compact(graph)
             graph.release_memory()
         offset += batch_size
 
@@ -433,17 +438,17 @@ def test_idle_store_is_compacted_once(open_graph: GraphFactory, tmp_path: Path) 
     graph = open_graph(world)
     write_in_steps(graph, world)
     size = path.stat().st_size
-    graph.release_memory()
+    compact(graph)
     assert path.stat().st_size < size
     graph.close()
     graph, digest = open_graph(world), file_digest(path)
     assert (graph.position, graph.dump()) == (len(world.records), world.expected_dump)
     file_number = path.stat().st_ino
-    graph.release_memory()
+    compact(graph)
     assert (path.stat().st_ino, file_digest(path)) == (file_number, digest)
 
 
-def test_store_with_buffered_records_is_compacted_only_on_closing(
+def test_small_store_with_buffered_records_is_compacted_only_on_closing(
     open_graph: GraphFactory, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(projection, "_MIN_COMPACTED_BYTES_ON_CLOSING", 0)
@@ -452,7 +457,7 @@ def test_store_with_buffered_records_is_compacted_only_on_closing(
     write_in_steps(graph, world)
     world.add_random_records(10)
     graph.apply(world.records)
-    graph.release_memory()
+    compact(graph)
     assert not size_file.exists()
     graph.close()
     assert int(size_file.read_text()) == (tmp_path / "tenant" / "graph.kuzu").stat().st_size
@@ -471,10 +476,49 @@ def test_compaction_that_fails_leaves_the_store_as_it_was(
     world = World(3)
     graph = open_graph(world)
     write_in_steps(graph, world)
-    graph.release_memory()
+    compact(graph)
     assert sorted(path.name for path in (tmp_path / "tenant").iterdir()) == ["graph.kuzu", "graph.seal"]
+    monkeypatch.setattr(projection, "copy_graph", lambda *_: pytest.fail("tried again before the file has grown"))
+    compact(graph)
     write_in_steps(graph, world)
     assert graph.dump() == world.expected_dump
+
+
+def test_compaction_waits_for_room_on_the_disk(open_graph: GraphFactory, tmp_path: Path, monkeypatch) -> None:
+    world, usage = World(3), shutil.disk_usage(tmp_path)
+    graph = open_graph(world)
+    write_in_steps(graph, world)
+    for free, is_compacted in ((1 << 20, False), (1 << 30, True)):
+        monkeypatch.setattr(shutil, "disk_usage", lambda _, free=free: usage._replace(free=free))
+        compact(graph)
+        assert (tmp_path / "tenant" / "graph.kuzu.size").exists() == is_compacted
+
+
+@pytest.mark.slow
+def test_busy_store_keeps_its_records_through_a_compaction(
+    open_graph: GraphFactory, tmp_path: Path, monkeypatch
+) -> None:
+    """Both unsealed and buffered ones. A crash during the copy or after it costs no rebuild."""
+
+    def copy_and_crash(*arguments: Any) -> None:
+        file_copy.copy_graph(*arguments)
+        shutil.copytree(tmp_path / "tenant", tmp_path / "during")
+
+    monkeypatch.setattr(projection, "_MIN_BUSY_COMPACTED_BYTES", 0)
+    monkeypatch.setattr(projection, "copy_graph", copy_and_crash)
+    world = World(3)
+    graph = open_graph(world)
+    world.add_random_records(120)
+    graph.apply(world.records[:60])
+    graph.settle()
+    graph.apply(world.records)
+    compact(graph, is_idle=False)
+    shutil.copytree(tmp_path / "tenant", tmp_path / "after")
+    for store in (graph, open_graph(world, "during"), open_graph(world, "after")):
+        assert store.position == 60
+        store.apply(world.records)
+        store.settle()
+        assert store.dump() == world.expected_dump
 
 
 def test_file_is_created_on_first_use(open_graph: GraphFactory, tmp_path: Path) -> None:
@@ -650,6 +694,8 @@ def apply_until_killed(directory: Path) -> None:
             graph.settle()
             if rng.random() < 0.2:
                 graph.seal()
+            if rng.random() < 0.2:
+                compact(graph)
             if rng.random() < 0.1:
                 graph.close()
                 graph = open_graph_in(directory, world)
