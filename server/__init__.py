@@ -1,3 +1,5 @@
 """The network side of MemQL: settings, logging, GraphQL and the command line. Only the engine accesses the stores."""
 
-__version__ = "0.5.0"
+from memql import __version__
+
+__all__ = ["__version__"]

@@ -67,6 +67,7 @@ class TenantRegistry:
         self.embedder = environment.embedder
         self.extractor = environment.extractor
         self.parser = environment.parser
+        self.reader = environment.reader
         self.attachment_readers = environment.attachment_readers
         self._environment = environment
         self.limits = environment.limits

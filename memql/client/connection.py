@@ -16,7 +16,7 @@ from . import operations
 from .core.errors import ClientError, ConnectError, ForbiddenError, NotFoundError, OperationError
 from .core.protocol import Document, Retries, RetryState
 from .core.transport import Transport
-from .local_server import LocalServer
+from .local_server import Address, LocalServer, fetch_missing_models
 from .shared_state import SharedState
 from .variables import add_arguments
 
@@ -42,7 +42,7 @@ class AsyncConnection(Transport):
         self.state = state = SharedState()
         self.local_server = server if isinstance(server, LocalServer) else None
         self.principal: str | None = None
-        self.after_start: Callable[[], Any] | None = None
+        self.after_start: list[Callable[[], Any]] = []
         """Called once the server of the directory is found, also by the copies of this connection for users."""
         self.unsent_time_zone: str | None = None
         """The principal's time zone, until the server has it."""
@@ -88,8 +88,13 @@ class AsyncConnection(Transport):
         """Find or start the server of the directory, if that has not been done."""
         if self.state.key is None:
             await self._find_local_server()
-            if self.after_start:
-                await self.after_start()
+            for call in self.after_start:
+                await call()
+
+    async def warn_of_missing_models(self) -> None:
+        """Say what isn't installed before the program adds messages, from which less would be derived."""
+        fetch = partial(fetch_missing_models, Address(self.url, self.state.key or ""))
+        self.state.note_missing_models(await asyncio.to_thread(fetch))
 
     async def warn_of_unread_messages(self) -> None:
         """Say what the language model hasn't read: nobody sees the log of a directory's server."""
@@ -130,12 +135,14 @@ class AsyncConnection(Transport):
                 self.state.warn_once(f"not all messages are memories yet, so results may lack some ({error.code})")
             self.state.note_read(self.principal, position)
         result = (data or await self.execute(document, variables))["result"]
+        reported = self.state.missing_models
         for notice in (result or {}).get("notices", ()):
-            if notice.startswith("there is no embedder") and "embedder" in result:
+            if notice.startswith("there is no embedder") and "embedder" in result and "embedder" not in reported:
                 self.state.warn_once(
                     "the server has no embedding model and searches by words alone: `memql embedder install`"
                 )
-            elif notice.startswith(("the server has no parser", "the embedding model can't read")):
+            lacks_parser = notice.startswith("the server has no parser") and "parser" not in reported
+            if lacks_parser or notice.startswith("the embedding model can't read"):
                 self.state.warn_once(notice)
         return result
 

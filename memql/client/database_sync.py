@@ -42,7 +42,7 @@ class Database(Queries):
         timeout: float = 60.0,
     ) -> Self:
         """Use the data directory at `path`, or a temporary one. If it has no server, one is started, which ends with
-        the last program that uses it.
+        the last program that uses it. A warning is logged if it lacks a model that `memql setup` installs.
 
         That server gets `settings`, such as `{"embedder": "none"}`. `program` is the command that starts `memql`; by
         default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
@@ -57,7 +57,9 @@ class Database(Queries):
         model = {name: value for name, value in (("language_model", language_model), ("embedder", embedder)) if value}
         server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {}), **model}), program=program)
         connection = Connection(server, tenant=tenant, timeout=timeout)
-        connection.after_start = connection.warn_of_unread_messages if language_model else None
+        connection.after_start.append(connection.warn_of_missing_models)
+        if language_model:
+            connection.after_start.append(connection.warn_of_unread_messages)
         connection.start()
         return cls(connection)
 

@@ -209,6 +209,18 @@ def to_options(settings: Mapping[str, object]) -> list[str]:
     return [f"--set={name}={text}" for name, text in texts.items()]
 
 
+def fetch_missing_models(address: Address) -> list[str]:
+    """Return the models that a server does without; none if it doesn't tell, as an older one."""
+    try:
+        headers = {"authorization": f"Bearer {address.key}"}
+        # As in `_responds`, the time to load certificates is saved, but only where there is no TLS.
+        verify = not address.url.startswith("http://")
+        report = httpx.get(f"{address.url}/readyz", headers=headers, trust_env=False, verify=verify).json()
+    except (httpx.HTTPError, ValueError):
+        return []
+    return list(report.get("missing_models", ()))
+
+
 def _responds(url: str) -> bool:
     """Return whether a server responds. It refuses connections while it starts."""
     try:

@@ -7,6 +7,11 @@ from dataclasses import dataclass, field
 
 REMEMBERED_WRITERS = 10_000
 """Users whose last events may not be memories yet. Those of earlier ones have long been consolidated."""
+_MODELS = {
+    "embedder": "no embedding model, so it searches by words alone",
+    "reader": "no reader, so it misses many tasks and amounts",
+    "parser": "no parser, so it finds only a few facts",
+}
 
 
 @dataclass(slots=True)
@@ -17,6 +22,8 @@ class SharedState:
     position: int = 0
     unread_events: dict[str | None, int] = field(default_factory=dict)
     """The position of the last events that no read has waited for: by user, and under None for all of them."""
+    missing_models: list[str] = field(default_factory=list)
+    """Those of which `open` has warned, so that searches needn't."""
     _warnings: set[str] = field(default_factory=set)
 
     def note_events(self, principal: str | None, position: int) -> None:
@@ -31,6 +38,12 @@ class SharedState:
         """Let further reads wait no more, unless events were added after this position."""
         if self.unread_events.get(principal) == position:
             self.unread_events.pop(principal, None)
+
+    def note_missing_models(self, names: list[str]) -> None:
+        """Log one warning for all models that the server lacks."""
+        self.missing_models = names
+        if lacks := "; ".join(text for name, text in _MODELS.items() if name in names):
+            self.warn_once(f"the server has {lacks}. Run `memql setup`, then start this program again")
 
     def warn_once(self, message: str) -> None:
         if message not in self._warnings:

@@ -53,6 +53,7 @@ COMMANDS: tuple[tuple[str, str, str], ...] = (
     (QUERY_FILES, "codegen", "codegen.codegen"),
     (QUERY_FILES, "catalog", "catalog.catalog"),
     (QUERY_FILES, "schema", "schema.print_schema"),
+    (SETUP, "setup", "setup.set_up"),
     (SETUP, "settings", "settings.print_settings"),
     (SETUP, "attach", "attach.attach"),
     (SETUP, "keys create", "keys.create_key"),
@@ -124,8 +125,9 @@ def memql(
 ) -> None:
     """Memory for AI agents: a knowledge graph in which everything has its source.
 
-    To begin, [bold]memql serve --demo[/bold] imports examples and shows three commands to try. With your own data, run
-    [bold]memql import talk.jsonl[/bold], then [bold]memql search "what does Ada drink?"[/bold]
+    To begin, [bold]memql setup[/bold] downloads the models, and [bold]memql serve --demo[/bold] imports examples and
+    shows three commands to try. With your own data, run [bold]memql import talk.jsonl[/bold], then
+    [bold]memql search "what does Ada drink?"[/bold]
 
     Commands use the server of the data directory if one is running, or the one at --url; otherwise they open the data
     directory themselves.

@@ -194,9 +194,9 @@ def _describe_missing_embedder(settings: "Settings") -> str:
     embedder = create_local_embedder(settings)
     if settings.embedder not in LOCAL_EMBEDDERS or embedder.has_weights:
         return ""
-    model = embedder.published
+    command = "setup --set embedder=multilingual" if settings.embedder == "multilingual" else "setup"
     consequence = "searches use words alone" if settings.embedder == "auto" else "texts can't be embedded"
-    remedy = f"run `{program_name()} {model.install_command}` ({model.megabytes} MB), then start the server again"
+    remedy = f"run `{program_name()} {command}`, then start the server again"
     return f"the embedding model is not installed, so {consequence}: {remedy}\n"
 
 

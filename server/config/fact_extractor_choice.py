@@ -58,10 +58,7 @@ def describe_untested_parser(parser: "Parser") -> str | None:
 def describe_parser_remedy() -> str:
     """Return what to do about a missing or untested model."""
     program = program_name()
-    return (
-        f"run `{program} parser install` (13 MB), start the server again, "
-        f"and read earlier messages with `{program} consolidate`"
-    )
+    return f"run `{program} setup`, start the server again, and read earlier messages with `{program} consolidate`"
 
 
 def choose_fact_extractor(settings: "Settings", clock: "Clock", parser: "Parser | None") -> "FactExtractor":

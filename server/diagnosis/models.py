@@ -21,9 +21,9 @@ _SENTENCE = "I moved to Porto last week."
 
 def check_embedder(settings: Settings) -> Iterator[Finding]:
     one_attempt = settings.model_copy(update={"embedding": settings.embedding.model_copy(update={"attempts": 1})})
-    embedder, install = create_embedder(one_attempt, SystemClock()), f"run `{program_name()} embedder install`"
+    embedder, install = create_embedder(one_attempt, SystemClock()), f"run `{program_name()} setup`"
     if settings.embedder == "multilingual":
-        install = f"run `{program_name()} embedder install --set embedder=multilingual`, or start the server"
+        install = f"run `{program_name()} setup --set embedder=multilingual`, or start the server"
     if embedder is None:
         message = "there is no embedding model, so searches use words alone"
         yield Finding("ok", message) if settings.embedder == "none" else Finding("warning", message, install)

@@ -90,8 +90,20 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
         "graph_engine": settings.graph_engine,
         "embedder": {"model": embedder.model, "state": embedder.state, "problem": embedder.problem or None},
         "fact_extractor": tenants.registry.extractor.method,
+        "missing_models": _list_missing_models(tenants, settings),
         "tenants": tenant_reports,
     } | ({"cluster": cluster} if cluster else {})
+
+
+def _list_missing_models(tenants: TenantAccess, settings: Settings) -> list[str]:
+    """Return the models that the server does without, although the settings don't turn them off."""
+    registry = tenants.registry
+    is_missing = {
+        "embedder": registry.embedder is None and settings.embedder != "none",
+        "reader": registry.reader is None and settings.embedder != "none",
+        "parser": registry.parser is None and settings.fact_extractor != "rules",
+    }
+    return [name for name in is_missing if is_missing[name]]
 
 
 def _tenant_report(tenant: Tenant) -> dict[str, Any]:

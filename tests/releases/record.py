@@ -39,7 +39,7 @@ _KEYS = "{ keys { id name principal role scopes createdAt createdBy expiresAt re
 def main() -> None:
     release = FOLDER / __version__
     if release.exists():
-        sys.exit(f"{release} exists, and a release is never rewritten. Raise the version in server/__init__.py first.")
+        sys.exit(f"{release} exists, and a release is never rewritten. Raise the version in memql/__init__.py first.")
     if shutil.which("etcd") is None:
         sys.exit("etcd is not installed: apt-get install etcd-server")
     with tempfile.TemporaryDirectory() as directory:

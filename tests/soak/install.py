@@ -124,13 +124,15 @@ def add_own_modules(user: User) -> None:
 
 def check_start_without_model(user: User) -> None:
     with user.serve(last_line="Ctrl-C stops it.") as output:
-        require(f"`{user.memql} embedder install`" in output, "the command that installs the model")
-        require(f"`{user.memql} parser install`" in output, "the command that installs the parser")
+        require(output.count(f"`{user.memql} setup`") == 2, "the command that installs both models")
+    program = "import memql; memql.open().close(); print('memql', memql.__version__)"
+    output = user.run(user.python, "-c", program)
+    require(output.count("`memql setup`") == 1, "one warning of `open` about the models")
+    require(user.run(user.memql, "--version").strip() in output, "the package to have the command's version")
 
 
 def check_demo(user: User) -> None:
-    user.run(user.memql, "embedder", "install")
-    user.run(user.memql, "parser", "install")
+    user.run(user.memql, "setup")
     facts = user.run(user.memql, "parser", "try", "I teach chemistry at a secondary school.", "--format", "json")
     require("Ada teaches chemistry at a secondary school" in facts, "the parser to find a fact")
     with user.serve("--demo", last_line="x-memql-tenant: demo") as output:

@@ -87,8 +87,8 @@ def test_unusable_settings_and_models_are_found(data: Path, tmp_path: Path) -> N
             "fact_extractor=openai", f"parser_directory={tmp_path}", f"llm.base_url={api.url}", "llm.model=m",
         )  # fmt: skip
     assert len(findings["settings"]) == 3
-    assert "embedder install" in findings["embedder"][0]
-    assert "parser install" in findings["parser"][0]
+    assert " setup`" in findings["embedder"][0]
+    assert " setup`" in findings["parser"][0]
     assert "MEMQL_LLM_KEY" in findings["language model"][0]
 
 
