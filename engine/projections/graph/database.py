@@ -68,6 +68,12 @@ def _import_engine(engine: GraphEngine) -> Any:
     return importlib.import_module(engine)
 
 
+def to_arrow(result: Any) -> Any:
+    """Return a result of the engine as an Arrow table. By default, the engine reserves room for ten million values.
+    While another thread is in `zero_new_memory`, filling that would stop all of Python for tenths of a second."""
+    return result.get_as_arrow(max(1, result.get_num_tuples()))
+
+
 @dataclass(frozen=True, slots=True)
 class _Reader:
     """A connection for reads, with its prepared statements by their text."""
@@ -212,7 +218,7 @@ class GraphFile:
         """Return the result of a statement as an Arrow table."""
         result = self._write_connection.execute(text, parameters)
         try:
-            return result.get_as_arrow()
+            return to_arrow(result)
         finally:
             result.close()
 

@@ -34,6 +34,7 @@ from engine.projections.graph.database import (
     GraphError,
     GraphFile,
     installed_version,
+    to_arrow,
 )
 from engine.projections.graph.file_copy import CopyInterruptedError, copy_graph, create_schema
 from engine.projections.graph.write_buffer import (
@@ -377,7 +378,7 @@ class GraphStore:
 
         def convert(result: Any) -> GraphRows:
             self._require_readable()
-            return GraphRows([column.to_numpy() for column in result.get_as_arrow().columns], self._written_position)
+            return GraphRows([column.to_numpy() for column in to_arrow(result).columns], self._written_position)
 
         self._require_readable()
         _require_read_statement(statement, parameters)
