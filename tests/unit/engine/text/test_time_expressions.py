@@ -1,5 +1,7 @@
 """Time expressions: sentences with the times that people find in them, and laws for any text."""
 
+import time
+import timeit
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from itertools import pairwise
@@ -78,8 +80,14 @@ def test_a_time_without_a_year_is_resolved_to_each_given_year() -> None:
 )
 @pytest.mark.slow
 def test_long_repetitive_texts_take_linear_time(parse: Callable[[str], list[object]], phrase: str) -> None:
-    """A pattern that backtracks would take hours for 50,000 characters."""
-    parse(phrase * (50_000 // len(phrase)))
+    """Sixteen times the text takes 256 times as long if a pattern backtracks. The ratio of CPU times depends neither on
+    the machine nor on its load."""
+
+    def measure(length: int) -> float:
+        texts = (phrase * (length // len(phrase) + extra) for extra in range(3))  # None is in a cache.
+        return min(timeit.repeat(lambda: parse(next(texts)), timer=time.thread_time, repeat=3, number=1))
+
+    assert measure(48_000) < 64 * measure(3_000) + 0.05
 
 
 @pytest.mark.parametrize(
