@@ -28,7 +28,7 @@ from engine.read.read_options import ReadOptions
 from tests.harness.repository import ROOT
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, CommandGenerator
-from tests.laws.test_tenant_laws import laws, open_tenant, read_everything, read_stores, write_step
+from tests.harness.worlds.law_tenant import laws, open_tenant, read_everything, read_stores, write_step
 
 
 def dump_columns(columns, adjacency):

@@ -16,6 +16,7 @@ import pytest
 
 from engine.model.commands import Principal
 from memql.types.values import iso
+from tests.harness.clients.answers import rows
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.servers.tenant_pair import TenantClient, create_keys
@@ -25,7 +26,6 @@ from tests.harness.worlds.sharing import MARKER, OWNERS, SharingWorld
 from tests.server.auth.test_field_access import HISTORY_NAMES, QUERIES, REQUEST_LIMITS, WITH_GRAPH_STORE, shared_schema
 from tests.server.auth.test_subscription_access import MessageRecorder, wait_until_quiet
 from tests.server.conftest import Caller
-from tests.server.graphql.test_answers import rows
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(300)]
 

@@ -1,125 +1,42 @@
 """Laws that hold for any data: live stores equal rebuilt ones, AS OF returns past results, repeated commands apply
 once, and principals see only permitted items."""
 
-import os
 import tempfile
 import threading
 from collections import Counter
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 import pytest
-from hypothesis import HealthCheck, example, given, settings
+from hypothesis import example, given
 from hypothesis import strategies as st
 
-from engine.clock import SystemClock
-from engine.environment import Environment, GraphEngine
 from engine.journal.recovery import verify_journal
 from engine.lifecycle.workers.vector_worker import VectorWorker
-from engine.limits import Limits
 from engine.model.commands import Embedding, EraseItem, NameEntity, Principal, Remember
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.projections.graph.projection import GraphStore
 from engine.projections.texts.projection import TextIndex
-from engine.projections.vectors.nearest import normalize
 from engine.projections.vectors.projection import VectorIndex
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import LASTING
 from memql.errors import Refusal
-from tests.harness.example_counts import count_examples
 from tests.harness.files import find_in_files
-from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.ledger import SteppingClock
 from tests.harness.other_engine import run_tests_with_ladybug
-from tests.harness.store_searches import search_text, search_vector
-from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, WORDS, CommandGenerator, Step
-
-GRAPH_ENGINE: GraphEngine = "ladybug" if os.environ.get("MEMQL_TEST_GRAPH") == "ladybug" else "kuzu"
-LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0, seal_records=7, small_tenant_items=0)
-
-laws = settings(
-    max_examples=count_examples(12),
-    deadline=None,
-    suppress_health_check=[HealthCheck.too_slow, HealthCheck.data_too_large],
-    print_blob=True,
+from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, CommandGenerator, Step
+from tests.harness.worlds.law_tenant import (
+    GRAPH_ENGINE,
+    LIMITS,
+    laws,
+    open_tenant,
+    read_everything,
+    read_stores,
+    write_step,
 )
-
-
-@contextmanager
-def open_tenant(directory: Path | None = None, *, consolidate: bool = False) -> Iterator[Tenant]:
-    with tempfile.TemporaryDirectory() as folder:
-        embedder = HashEmbedder() if consolidate else None
-        environment = Environment(SystemClock(), LIMITS, GRAPH_ENGINE, embedder, consolidate)
-        tenant = Tenant.open("t", directory or Path(folder), environment)
-        assert isinstance(tenant, Tenant), tenant
-        try:
-            yield tenant
-        finally:
-            tenant.close()
-
-
-def write_step(tenant: Tenant, world: CommandGenerator, step: Step, key: str | None = None) -> Receipt | Refusal:
-    command, principal = world.create_command(step)
-    result = tenant.write_sync(command, principal, key)
-    if isinstance(result, Receipt):
-        world.add_ids(command, result.ids)
-    return result
-
-
-def read_stores(tenant: Tenant) -> dict[str, Any]:
-    """Return the content of the stores, the in-memory columns and the catalog."""
-    assert tenant.wait_for_stores(60), tenant.statuses()
-    columns = {
-        name: tenant.columns.column(name).tolist()
-        for name in ("root", "born", "died", "owner", "valid_to", "author", "stream")
-    }
-    relation_columns = {
-        name: tenant.adjacency.column(name).tolist() for name in ("source", "target", "born", "died", "weight")
-    }
-    return {
-        "graph": tenant.stores.graph.dump(),
-        "vectors": tenant.stores.vectors.dump(),
-        "texts": tenant.stores.texts.dump(),
-        "columns": columns,
-        "relations": relation_columns,
-        "state": tenant.columns.state,
-        "erased": tenant.columns.erased_dense_ids,
-        "catalog": tenant.catalog,
-    }
-
-
-def read_everything(view: ReadView) -> dict[str, Any]:
-    """Return everything that a principal sees: items with their history and relations, and the results of searches."""
-    items = view.page(limit=1_000)
-    assert isinstance(items, list)
-    roots = [item.root for item in items]
-    steps = view.expand(roots, "any")
-    query = normalize(_query_vector())
-    assert query is not None
-    vector_hits = search_vector(view, "toy", query[0], limit=5)
-    assert isinstance(vector_hits, list)
-    text_hits = {word: search_text(view, word, limit=1_000) for word in WORDS[:3]}
-    return {
-        "items": items,
-        "steps": list(zip(steps.rows.tolist(), steps.origins.tolist(), steps.ends.tolist(), strict=True)),
-        "relations": view.relations(steps.rows),
-        "history": [view.history(item.id) for item in items],
-        "sources": view.sources(roots),
-        "vector_hits": [(hit.item.dense, round(hit.score, 5)) for hit in vector_hits],
-        # AS OF finds the same texts as before, but ranks them by the current statistics of the index.
-        "text_hits": {
-            word: sorted(hit.item.dense for hit in hits) for word, hits in text_hits.items() if isinstance(hits, list)
-        },
-    }
-
-
-def _query_vector() -> Any:
-    return np.array([[1.0, 2.0, 1.0, 0.5]])
 
 
 @laws

@@ -13,7 +13,7 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.store_searches import search_text
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, WORDS, CommandGenerator, Step
-from tests.laws.test_tenant_laws import laws, open_tenant, write_step
+from tests.harness.worlds.law_tenant import laws, open_tenant, write_step
 
 
 def read_content(view: ReadView) -> dict[str, Any]:

@@ -29,11 +29,11 @@ from server.cluster import status
 from server.importers.times import parse_zone
 from server.installation import PROGRAM
 from server.webhooks.sender import WebhookRequest, WebhookSender
+from tests.harness.clients.backup_commands import run
 from tests.harness.repository import ROOT
 from tests.harness.servers.certificates import Authority
 from tests.harness.servers.s3_server import use_endpoint
 from tests.harness.waiting import wait_until
-from tests.server.cli.test_backup import run
 
 LISTING = (
     b"<ListBucketResult><Contents><Key>f/00000001.manifest</Key><Size>1</Size>"

@@ -1,44 +1,22 @@
 """The commands `memql backup` and `memql restore`, and the maintenance of tenants, while a server runs and without
 one."""
 
-import json
 import shutil
 import threading
 from pathlib import Path
-from typing import Any
 
 import httpx
 import pytest
-from typer.testing import CliRunner, Result
 
 from engine.backup.manifest import read_document
 from engine.backup.storage import open_storage
 from engine.clock import SystemClock
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE, CredentialDatabase
 from server.auth.key_backup import SERVER_FOLDER
-from server.cli.main import app
 from server.cli.options import ExitCode
+from tests.harness.clients.backup_commands import REMEMBER, read_texts, run, run_json
 from tests.harness.servers.serve_command import run_server
 from tests.harness.waiting import MAX_SECONDS
-
-REMEMBER = "mutation ($text: String!) { remember(input: {text: $text, idempotencyKey: $text}) { __typename } }"
-
-
-def run(*words: str | Path, **environment: str) -> Result:
-    return CliRunner(env={"MEMQL_EMBEDDER": "none", **environment}).invoke(app, [str(word) for word in words])
-
-
-def run_json(*words: str | Path, **environment: str) -> Any:
-    result = run(*words, "--format", "json", **environment)
-    assert result.exit_code == ExitCode.OK, result.output
-    return json.loads(result.stdout)
-
-
-def read_texts(data: Path, tenant: str, **environment: str) -> list[str]:
-    """Return the texts of all memories in the tenant."""
-    query = "MATCH (m:Memory) RETURN m.text AS text ORDER BY text"
-    rows = run_json("query", query, "--data", data, "--tenant", tenant, **environment)["rows"]
-    return [row["text"] for row in rows]
 
 
 @pytest.mark.slow

@@ -9,9 +9,9 @@ import pytest
 from server.cli.options import ExitCode
 from server.config.settings import Settings
 from server.diagnosis.network import check_public_address, check_settings
+from tests.harness.clients.backup_commands import run
 from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.servers.free_ports import find_free_ports
-from tests.server.cli.test_backup import run
 from tests.server.conftest import needs_owner
 
 

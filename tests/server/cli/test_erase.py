@@ -8,8 +8,8 @@ import pytest
 
 from server.cli.options import ExitCode
 from server.installation import PROGRAM
+from tests.harness.clients.command_line import CommandLine, memql
 from tests.harness.files import find_in_files
-from tests.server.cli.test_import import CommandLine, memql
 
 __all__ = ["memql"]
 

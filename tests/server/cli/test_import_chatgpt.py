@@ -13,8 +13,8 @@ from server.cli.options import ExitCode
 from server.importers.lines import EventLine, RefusedLine
 from server.importers.readers.chatgpt import read_chatgpt
 from server.importers.sources import ReadOptions
-from tests.server.cli.test_import import conversation, counts, message
-from tests.server.cli.test_import import memql as memql_fixture
+from tests.harness.clients.command_line import conversation, counts, message
+from tests.harness.clients.command_line import memql as memql_fixture
 
 memql = memql_fixture
 

@@ -6,10 +6,10 @@ import pytest
 
 from engine.model.item_names import digest_texts
 from server.cli.options import ExitCode
+from tests.harness.clients.command_line import counts
+from tests.harness.clients.command_line import memql as memql_fixture
 from tests.harness.document_files import create_samples
 from tests.harness.import_samples import SAMPLES, TELEGRAM_CHAT, build, to_bytes
-from tests.server.cli.test_import import counts
-from tests.server.cli.test_import import memql as memql_fixture
 
 memql = memql_fixture
 

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from server.cli.options import ExitCode
-from tests.server.cli.test_import import counts
-from tests.server.cli.test_import import memql as memql_fixture
+from tests.harness.clients.command_line import counts
+from tests.harness.clients.command_line import memql as memql_fixture
 
 memql = memql_fixture
 

@@ -8,9 +8,9 @@ import pytest
 
 import memql as client
 from server.cli.options import ExitCode
+from tests.harness.clients.command_line import counts, start_command
+from tests.harness.clients.command_line import memql as memql_fixture
 from tests.harness.document_files import create_pdf, draw
-from tests.server.cli.test_import import counts, start_command
-from tests.server.cli.test_import import memql as memql_fixture
 
 memql = memql_fixture
 

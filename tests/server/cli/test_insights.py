@@ -3,8 +3,8 @@
 import json
 
 from server.cli.options import ExitCode
+from tests.harness.clients.command_line import CommandLine, memql
 from tests.harness.worlds.village import SUBJECTS, tell_stories
-from tests.server.cli.test_import import CommandLine, memql
 
 __all__ = ["memql"]
 

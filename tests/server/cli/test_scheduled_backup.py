@@ -12,9 +12,9 @@ from server.backup_schedule import find_backup_age, find_backup_problems
 from server.cli.options import ExitCode
 from server.config.settings import Settings
 from server.diagnosis.files import check_backups
+from tests.harness.clients.backup_commands import REMEMBER, read_texts, run, run_json
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import MAX_SECONDS
-from tests.server.cli.test_backup import REMEMBER, read_texts, run, run_json
 
 
 @pytest.mark.slow

@@ -13,8 +13,8 @@ from typer.testing import CliRunner
 from server.cli.main import app
 from server.cli.options import ExitCode
 from server.cli.shell.script import split_statements
+from tests.harness.clients.command_line import CommandLine, memql
 from tests.harness.manual.pages import read_examples
-from tests.server.cli.test_import import CommandLine, memql
 
 __all__ = ["memql"]
 

@@ -16,7 +16,7 @@ from server.importers.jsonl import read_jsonl
 from server.importers.lines import RefusedLine
 from server.importers.sources import ReadOptions
 from server.text_files import decode_text, open_as_utf8
-from tests.server.cli.test_import import memql as memql_fixture
+from tests.harness.clients.command_line import memql as memql_fixture
 
 memql = memql_fixture
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from server.cli.options import ExitCode
-from tests.server.cli.test_import import CommandLine, memql
+from tests.harness.clients.command_line import CommandLine, memql
 
 __all__ = ["memql"]
 

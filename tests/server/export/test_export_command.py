@@ -8,9 +8,9 @@ import httpx
 import pytest
 
 from server.cli.options import ExitCode
+from tests.harness.clients.backup_commands import run, run_json
 from tests.harness.servers.serve_command import run_server
 from tests.harness.waiting import MAX_SECONDS
-from tests.server.cli.test_backup import run, run_json
 
 ANSWER = "{ answer: %s { __typename ... on Receipt { position ids } ... on Error { message } } }"
 

@@ -10,10 +10,10 @@ from engine.lifecycle.batch import WORKER
 from engine.model.commands import AddItem, FoldState, Principal, StateInput
 from engine.read.search_counts import FILE_NAME, QUARTER_HOUR
 from engine.refusals import unwrap
+from tests.harness.clients.answers import ANN, BOB, DAY, answer, remember, rows, wait_for_usage
 from tests.harness.fake_clock import ManualClock
 from tests.harness.hash_embedder import HashEmbedder
 from tests.server.conftest import Caller, needs_owner
-from tests.server.graphql.test_answers import ANN, BOB, DAY, answer, remember, rows, wait_for_usage
 
 ERASE = """mutation ($owner: ID!) { erase(input: {selection: {owner: $owner}}) {
     __typename ... on Error { problems { code } } } }"""

@@ -14,6 +14,18 @@ from server.graphql.subscriptions.operation_stream import Caller as StreamCaller
 from server.graphql.subscriptions.operation_stream import Operation as StreamOperation
 from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_http import Endpoint
+from tests.harness.clients.answers import (
+    ANN,
+    BOB,
+    DAY,
+    USAGE,
+    answer,
+    given,
+    list_answers,
+    remember,
+    rows,
+    wait_for_usage,
+)
 from tests.harness.files import find_in_files
 from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.live_tenant import ManualClock
@@ -25,9 +37,6 @@ ANSWER = """query ($id: ID!) { item(id: $id) { ... on AgentAnswer {
     content question author recipient owner feedback outdated unknownCitations stream { name }
     givenItems { label cited reliedOn implied change
         item { kind version properties lineage { nodes { passage { text } } } } current { version } } } } }"""
-USAGE = "query ($id: ID!) { item(id: $id) { usage { citeCount helpfulCount wrongCount activation } } }"
-DAY = 86_400_000_000
-ANN, BOB = Principal("ann", is_end_user=True), Principal("bob", is_end_user=True)
 
 
 @pytest.fixture
@@ -41,43 +50,8 @@ async def learning(open_server: Callable[..., Any], clock: ManualClock) -> Async
         yield caller
 
 
-async def remember(caller: Caller, *texts: str, **fields: Any) -> list[str]:
-    return [(await caller.do("remember", text=text, **fields))["ids"][0] for text in texts]
-
-
-def given(*ids: str) -> list[dict[str, str]]:
-    return [{"id": id_, "label": str(number)} for number, id_ in enumerate(ids, 1)]
-
-
-async def answer(caller: Caller, content: str, *ids: str, **fields: Any) -> str:
-    return (await caller.do("recordAnswer", content=content, givenItems=given(*ids), **fields))["ids"][0]
-
-
 async def read_answer(caller: Caller, id_: str) -> dict[str, Any]:
     return (await caller.ask(ANSWER, id=id_))["item"]
-
-
-async def list_answers(caller: Caller, arguments: str = "first: 50") -> list[str]:
-    return [
-        node["id"]
-        for node in (await caller.ask(f"{{ answers({arguments}) {{ nodes {{ id }} }} }}"))["answers"]["nodes"]
-    ]
-
-
-async def rows(caller: Caller, query: str) -> list[Any]:
-    document = "query ($q: String!) { memql(query: $q) { ... on MemqlResult { rows } ... on MemqlError { message } } }"
-    result = (await caller.ask(document, q=query))["memql"]
-    assert "rows" in result, result
-    return result["rows"]
-
-
-async def wait_for_usage(caller: Caller, id_: str, **expected: int) -> dict[str, Any]:
-    async with asyncio.timeout(MAX_SECONDS):
-        while True:
-            usage = (await caller.ask(USAGE, id=id_))["item"]["usage"]
-            if expected.items() <= usage.items():
-                return usage
-            await asyncio.sleep(0.01)
 
 
 # Recording

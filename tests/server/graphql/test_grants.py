@@ -8,16 +8,14 @@ import pytest
 
 from engine.model.commands import Principal
 from memql.types.values import iso
+from tests.harness.clients.answers import DAY, answer, list_answers, remember, rows
+from tests.harness.clients.grants import GRANTS, find_code, share, texts
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.worlds.live_tenant import ManualClock
 from tests.server.conftest import Caller, needs_owner
-from tests.server.graphql.test_answers import DAY, answer, list_answers, remember, rows
 
 pytestmark = needs_owner
 
-GRANTS = """query ($received: Boolean) { grants(received: $received) { nodes {
-    name owner recipient sharedBy sharedStream { name }
-    sharedItems(first: 1) { totalCount nodes { properties } } } } }"""
 SEARCH = """query ($after: String) { search(input: {text: "boiler"}, first: 1, after: $after) {
     pageInfo { endCursor } nodes { sharedBy properties } } }"""
 
@@ -47,19 +45,6 @@ async def say(caller: Caller, stream: str, *texts: str) -> None:
     events = [{"content": text, "author": "Ann"} for text in texts]
     await caller.do("recordEvents", stream={"key": stream}, events=events)
     await caller.ask("{ position(waitForMemories: true) }")
-
-
-async def share(caller: Caller, **fields: Any) -> str:
-    return (await caller.do("createGrant", **{"recipient": "bob", **fields}))["ids"][0]
-
-
-async def texts(caller: Caller, kinds: str = "Memory", time: str = "") -> list[str]:
-    query = f"MATCH (m:{kinds}) {time} RETURN m.{'content' if kinds == 'Event' else 'text'} AS text ORDER BY text"
-    return [text for (text,) in await rows(caller, query)]
-
-
-async def find_code(caller: Caller, mutation: str, **fields: Any) -> str:
-    return (await caller.refused(mutation, **fields))["problems"][0]["code"]
 
 
 # What a grant selects

@@ -4,9 +4,9 @@ from collections.abc import Callable
 from typing import Any
 
 from engine.model.commands import Principal
+from tests.harness.clients.answers import ANN, DAY, answer, remember, wait_for_usage
 from tests.harness.fake_clock import ManualClock
 from tests.server.conftest import Caller, needs_owner
-from tests.server.graphql.test_answers import ANN, DAY, answer, remember, wait_for_usage
 from tests.server.graphql.test_retention import ADD, APPLY
 
 PREVIEW = """query ($rule: RetentionPreviewInput!) { retentionPreview(rule: $rule, first: 2) {

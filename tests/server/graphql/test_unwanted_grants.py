@@ -10,9 +10,9 @@ from engine.model.commands import Principal
 from server.cli.output import summarize_item
 from server.cli.search import SEARCH_QUERY
 from server.mcp.tools import create_mcp_server
+from tests.harness.clients.answers import answer, list_answers, remember, rows
+from tests.harness.clients.grants import GRANTS, find_code, share, texts
 from tests.server.conftest import Caller, needs_owner
-from tests.server.graphql.test_answers import answer, list_answers, remember, rows
-from tests.server.graphql.test_grants import GRANTS, find_code, share, texts
 
 pytestmark = needs_owner
 

@@ -10,7 +10,7 @@ from typing import Any
 import httpx
 import pytest
 
-from tests.server.http.test_limits import READER, client_as
+from tests.harness.clients.identities import READER, client_as
 
 
 @pytest.fixture

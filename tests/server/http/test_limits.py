@@ -7,33 +7,14 @@ from typing import Any
 
 import httpx
 import pytest
-from starlette.applications import Starlette
-from starlette.middleware import Middleware
-from starlette.routing import Route
 
-from engine.clock import SystemClock
 from engine.model.commands import Principal
 from server.auth.identity import LOCAL, Identity, Scope
 from server.config.request_limits import RequestLimits
 from server.graphql.policy import cost_rates as rates
 from server.graphql.policy.cost_rates import RateLimiter
 from server.graphql.schema import make_schema
-from server.graphql.tenant_access import TenantAccess
-from server.http.app import RequestMiddleware
-from server.http.graphql_http import Endpoint
-from tests.server.conftest import fixed_identity
-
-READER = Identity(Principal("usr_reader"), frozenset({Scope.READ}), key="reader")
-ADMIN = Identity(Principal("usr_admin"), frozenset(Scope), key="admin")
-
-
-def client_as(caller: Any, identity: Identity, limits: RequestLimits | None = None) -> httpx.AsyncClient:
-    """Return a client of the same tenants that is authenticated as `identity`, with other limits."""
-    endpoint = Endpoint(TenantAccess(caller.tenants), fixed_identity(identity), "default", limits or RequestLimits())
-    app = Starlette(
-        routes=[Route("/graphql", endpoint)], middleware=[Middleware(RequestMiddleware, clock=SystemClock())]
-    )
-    return httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://localhost")
+from tests.harness.clients.identities import ADMIN, READER, client_as
 
 
 async def post_query(client: httpx.AsyncClient, query: str, **variables: Any) -> Any:

@@ -11,8 +11,8 @@ import pytest
 from engine.limits import Limits
 from server.auth.identity import LOCAL
 from server.graphql.connections.response_builder import ResponseBuilder
+from tests.harness.clients.identities import READER, client_as
 from tests.harness.servers.internal_details import find_internals
-from tests.server.http.test_limits import READER, client_as
 
 JSON_HEADERS = {"content-type": "application/json"}
 EXPECTED_CODES = {

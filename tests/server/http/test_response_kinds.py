@@ -4,7 +4,7 @@ import pytest
 
 from server.config.auth_settings import Auth
 from server.config.request_limits import RequestLimits
-from tests.server.http.test_limits import READER, client_as
+from tests.harness.clients.identities import READER, client_as
 
 BROWSER = {"user-agent": "Mozilla/5.0"}
 BOTH_TYPES = {"accept": "application/json, text/event-stream"}

@@ -12,7 +12,7 @@ from server.cli.main import app
 from server.config.request_limits import RequestLimits
 from server.graphql.execution.documents import document_id, read_manifests
 from server.graphql.schema import make_schema
-from tests.server.http.test_limits import ADMIN, READER, client_as
+from tests.harness.clients.identities import ADMIN, READER, client_as
 
 PAGE = "query Page($n: Int! = 5) { memories(first: $n) { nodes { text } } }"
 WRITE = "mutation Write($t: String!) { remember(input: {text: $t}) { __typename } }"

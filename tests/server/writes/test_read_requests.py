@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.server.writes.test_write_statements import run_query, run_statement
+from tests.harness.clients.statements import run_query, run_statement
 
 STATEMENTS = [
     "CREATE (b:Boat) RETURN b",

@@ -14,7 +14,7 @@ from engine.projections.vectors import space
 from tests.harness.files import read_files
 from tests.harness.minilm_model import MODEL, needs_model
 from tests.harness.worlds.consolidation import ADA, World
-from tests.stores.projections.test_vectors import (
+from tests.harness.worlds.vector_records import (
     dense_ids_of,
     erasure,
     items,

@@ -26,10 +26,10 @@ from typing import Any
 import pytest
 from graphql import OperationType, parse
 
+from tests.harness.manual.printed_lines import find_missing_line
 from tests.harness.repository import ROOT
 from tests.system.documentation.test_memql_manual import demonstration as demonstration_fixture
 from tests.system.documentation.test_memql_manual import serve_in_process
-from tests.system.documentation.test_readme import find_missing_line
 
 PAGES_WITH_DEMO = ("reference/graphql.md", "guides/search.md")
 PAGES = (*PAGES_WITH_DEMO, "guides/users.md", "guides/tasks.md", "guides/language-model.md", "reference/security.md")

@@ -5,9 +5,9 @@ from functools import partial
 import pytest
 
 import memql
+from tests.harness.manual.printed_lines import find_missing_line
 from tests.harness.repository import ROOT
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
-from tests.system.documentation.test_readme import find_missing_line
 
 READERS = {
     "agent": (("guides/agent.md", "reference/python.md"), 8),

@@ -35,6 +35,7 @@ from pathlib import Path
 import pytest
 from platformdirs import user_data_path
 
+from tests.harness.manual.printed_lines import find_missing_line
 from tests.harness.repository import ROOT, copy_sources
 from tests.harness.servers import forked_process
 from tests.harness.servers.forked_process import ForkServer
@@ -137,36 +138,6 @@ def _has_closed_quotes(text: str) -> bool:
     except ValueError:
         return False
     return True
-
-
-def line_pattern(line: str) -> str:
-    """Return a regular expression for a printed line in which numbers, ids and spaces may differ."""
-    parts = []
-    for token in re.split(r"(\b[a-z]+_[0-9A-HJKMNP-TV-Z]{26}\b|\d+(?:[.,]\d+)*|…|\s+)", line.strip()):
-        if re.fullmatch(r"[a-z]+_[0-9A-Z]{26}", token):
-            parts.append(r"[a-z]+_[0-9A-Z]{26}")
-        elif re.fullmatch(r"\d+(?:[.,]\d+)*", token):
-            parts.append(r"\d+(?:[.,]\d+)*(?:e-?\d+)?")
-        elif token == "…":
-            parts.append(".*?")
-        elif token.isspace():
-            parts.append(r"\s+")
-        else:
-            parts.append(re.escape(token))
-    return "".join(parts)
-
-
-def find_missing_line(expected: str, output: str) -> str:
-    """Return the first expected line that was not printed, or an empty string."""
-    offset = 0
-    for line in expected.splitlines():
-        if not line.strip():
-            continue
-        match = re.compile(line_pattern(line), re.DOTALL).search(output, offset)
-        if not match:
-            return line
-        offset = match.end()
-    return ""
 
 
 # Following a page

@@ -13,7 +13,7 @@ from engine.model.erased_content import ErasedContent, erase_frames
 from engine.model.events import ItemErased, LossAccepted, StateFolded, Vector
 from engine.model.record_format import GENESIS, RecordDamage, decode_record, encode_record, mark_missing_content
 from engine.model.rounded_vectors import are_rounded, pack_vectors, round_vectors, unpack_vectors
-from tests.unit.engine.test_record_format import RECORDS, encode_events, fixed_entropy, memory_event
+from tests.harness.worlds.generated_records import RECORDS, encode_events, fixed_entropy, memory_event
 
 VECTORS = np.random.default_rng(1).standard_normal((3, 384)).astype("<f4")
 ROUNDED = round_vectors(VECTORS)
