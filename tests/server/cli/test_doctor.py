@@ -87,9 +87,10 @@ def test_unusable_settings_and_models_are_found(data: Path, tmp_path: Path) -> N
             "fact_extractor=openai", f"parser_directory={tmp_path}", f"llm.base_url={api.url}", "llm.model=m",
         )  # fmt: skip
     assert len(findings["settings"]) == 3
-    assert " setup`" in findings["embedder"][0]
+    assert "embedder install" in findings["embedder"][0]
     assert " setup`" in findings["parser"][0]
     assert "MEMQL_LLM_KEY" in findings["language model"][0]
+    assert " setup`" in diagnose(data, "embedder=auto", f"embedding.minilm_directory={tmp_path}")["embedder"][0]
 
 
 def test_invalid_default_tenant_is_found(tmp_path: Path) -> None:
