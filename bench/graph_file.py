@@ -9,7 +9,7 @@ seconds show the growth of an hour.
 import argparse
 import gc
 import time
-from contextlib import closing
+from contextlib import closing, suppress
 
 import numpy as np
 
@@ -44,7 +44,8 @@ def measure_tenant(tenant: Tenant, memory_count: int, seconds: float, revised_pr
             unwrap(execute(view, query, {}))
         phase = "during a copy" if path.with_name("graph.kuzu.new").exists() else "at other times"
         durations.setdefault(phase, []).append((written - start, time.perf_counter() - written))
-        files.append(path.stat())
+        with suppress(FileNotFoundError):  # The store has failed, which it logs, and is rebuilt.
+            files.append(path.stat())
         time.sleep(0.02)
     assert tenant.wait_for_stores(600)
     tenant.stores.graph.purge()

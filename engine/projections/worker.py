@@ -31,8 +31,6 @@ _MAX_GATHERED_RECORDS = 64
 """A store that is further behind applies its records at once."""
 _MAX_PURGE_DELAY = 60.0
 """Longest time in seconds that erased content waits for a purge."""
-_COMPACTION_DELAY_FACTOR = 9
-"""A busy store isn't compacted for this many times the duration of its last compaction: a tenth of the time at most."""
 _SEAL_DELAY_FACTOR = 10
 """While a projection catches up, it is sealed only after this many times `seal_records`."""
 
@@ -82,8 +80,6 @@ class ProjectionWorker(Worker):
         self._purged_position = 0
         """The files have no content that was erased up to this position."""
         self._awaited_purge_position = 0
-        self._compact_at = 0.0
-        """The earliest time of the next compaction, unless the store is idle."""
 
     # Called by other threads
 
@@ -338,15 +334,12 @@ class ProjectionWorker(Worker):
     def _compact(self, *, is_idle: bool) -> None:
         """Let the store give back unused space. New records wait in the journal meanwhile, so the copy needs no
         catching up of its own, and an erasure among them is applied and purged as any other."""
-        started_at = self._clock.monotonic()
-        if self._phase is not WorkerPhase.FOLLOWING or not (is_idle or started_at >= self._compact_at):
+        if self._phase is not WorkerPhase.FOLLOWING:
             return
         with self._condition:
             self._condition.notify_all()  # Whoever waits for the purge before it need not wait for this too.
         self.projection.compact(is_idle=is_idle, is_interrupted=self._has_urgent_work)
         self._plan_purge()  # A compacted file has no stale bytes.
-        now = self._clock.monotonic()
-        self._compact_at = max(self._compact_at, now + (now - started_at) * _COMPACTION_DELAY_FACTOR)
 
     def _has_urgent_work(self) -> bool:
         """Return whether another thread waits for this one."""
