@@ -42,16 +42,24 @@ class PlainSentences:
             ]
         )
 
-    def write_context(self, request: str, max_bytes: int) -> tuple[str, set[str]]:
-        """Return the text, and the IDs of the messages that it quotes."""
+    def rank_messages(self, request: str) -> list[str]:
+        """Return the IDs of the messages, by their best sentences."""
+        return list(dict.fromkeys(self._sentences[index][0]["id"] for index in self._rank(request)))
+
+    def _rank(self, request: str) -> list[int]:
         wanted, count = find_words(request), len(self._words)
         overlaps = np.array(
             [sum(math.log(count / self._frequencies[word]) for word in each & wanted) for each in self._words]
         )
         cosines = self._vectors @ unwrap(self._embedder.embed_queries([request]))[0]
         z_cosines, z_overlaps = ((each - each.mean()) / (each.std() or 1) for each in (cosines, overlaps))
+        ranking: list[int] = np.argsort(-(z_cosines + 0.3 * z_overlaps + 1.5 * self._is_statement)).tolist()
+        return ranking
+
+    def write_context(self, request: str, max_bytes: int) -> tuple[str, set[str]]:
+        """Return the text, and the IDs of the messages that it quotes."""
         lines: dict[int, str] = {}
-        for index in np.argsort(-(z_cosines + 0.3 * z_overlaps + 1.5 * self._is_statement))[:200].tolist():
+        for index in self._rank(request)[:200]:
             message, text = self._sentences[index]
             line = f"{message['time'][:10]} {message.get('author', message['role'])}: {text}\n"
             if len(line.encode()) <= max_bytes:
