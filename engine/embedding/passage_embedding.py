@@ -10,6 +10,7 @@ from engine.model.commands import Embedding
 from engine.model.rounded_vectors import round_vectors
 from engine.text.control_characters import remove_control_characters
 from engine.text.machine_text import find_log_words
+from engine.text.outline import write_outline
 from engine.text.passages import Span, split_passages
 from engine.text.sentences import find_embedded_sentences
 from engine.turns import TURN_CHARACTERS, InTurns, finish
@@ -23,19 +24,20 @@ _COMPARED_LOG_PASSAGES = 64
 
 
 def embed_accepted_texts(
-    embedder: Embedder, texts: Sequence[str], spoken: Set[str] = frozenset()
+    embedder: Embedder, texts: Sequence[str], spoken: Set[str] = frozenset(), outlined: Set[str] = frozenset()
 ) -> list[Embedding | Refusal] | Refusal:
     """Return for each text its embedding, or why the embedder rejects this text. Return a refusal alone if the
-    embedder is not available. The texts in `spoken` are messages of people: their sentences get vectors too."""
-    return finish(embed_in_turns(embedder, texts, spoken, {}))
+    embedder is not available. The texts in `spoken` are messages of people: their sentences get vectors too.
+    Those in `outlined` get only the vector of their outline."""
+    return finish(embed_in_turns(embedder, texts, spoken, outlined, {}))
 
 
 def embed_in_turns(
-    embedder: Embedder, texts: Sequence[str], spoken: Set[str], vectors: dict[str, bytes]
+    embedder: Embedder, texts: Sequence[str], spoken: Set[str], outlined: Set[str], vectors: dict[str, bytes]
 ) -> InTurns[list[Embedding | Refusal] | Refusal]:
     """Do the same as `embed_accepted_texts`, with a turn for each call of the embedder. `vectors` has those of
     the passages that need no call, and gets those of the others."""
-    embeddings = (yield from _embed_all(embedder, texts, spoken, vectors)) if texts else []
+    embeddings = (yield from _embed_all(embedder, texts, spoken, outlined, vectors)) if texts else []
     if not isinstance(embeddings, Refusal):
         return [*embeddings]
     if embeddings.reason is not Reason.INVALID:
@@ -44,7 +46,7 @@ def embed_in_turns(
         return [embeddings]
     results: list[Embedding | Refusal] = []
     for half in (texts[: len(texts) // 2], texts[len(texts) // 2 :]):
-        half_results = yield from embed_in_turns(embedder, half, spoken, vectors)
+        half_results = yield from embed_in_turns(embedder, half, spoken, outlined, vectors)
         if isinstance(half_results, Refusal):
             return half_results
         results += half_results
@@ -52,14 +54,19 @@ def embed_in_turns(
 
 
 def _embed_all(
-    embedder: Embedder, texts: Sequence[str], spoken: Set[str], vectors: dict[str, bytes]
+    embedder: Embedder, texts: Sequence[str], spoken: Set[str], outlined: Set[str], vectors: dict[str, bytes]
 ) -> InTurns[list[Embedding] | Refusal]:
+    outlines = {text: write_outline(text) for text in texts if text in outlined and text not in spoken}
     passages_by_text = [
-        split_passages(text, embedder.passage_tokens, embedder.count_tokens)
+        [(0, len(outlines[text]))]
+        if text in outlines
+        else split_passages(text, embedder.passage_tokens, embedder.count_tokens)
         + (find_embedded_sentences(text) if text in spoken else [])
         for text in texts
     ]
-    parts_by_text = [list(_read_parts(text, spans)) for text, spans in zip(texts, passages_by_text, strict=True)]
+    parts_by_text = [
+        list(_read_parts(outlines.get(text, text), spans)) for text, spans in zip(texts, passages_by_text, strict=True)
+    ]
     distinct_parts = list(dict.fromkeys(part for parts in parts_by_text for part in parts if part not in vectors))
     for number, call in enumerate(_split_calls(embedder, distinct_parts)):
         if number:

@@ -49,6 +49,7 @@ from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, describe_for_log, unwrap
 from engine.text.event_text import clean_content, read_content, read_memory_text
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
+from engine.text.outline import is_outlined
 from engine.text.questions import question_share
 from engine.text.speakers import is_from_person
 from engine.turns import TURN_CHARACTERS, InTurns
@@ -141,7 +142,9 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
     spoken = [(each.event.owner, read_content(each.event)) for each in batch.pending if is_from_person(each.event)]
     recent = batch.recent_vectors if context.embedder.is_symmetric and len(spoken) <= MAX_TEXTS else None
     vectors = {text: vector for owner, text in spoken if recent and (vector := recent.find(owner, text))}
-    results = unwrap((yield from embed_in_turns(context.embedder, texts, {text for _, text in spoken}, vectors)))
+    outlined = {text for each, text in zip(batch.pending, texts, strict=True) if is_outlined(each.event, text)}
+    work = embed_in_turns(context.embedder, texts, {text for _, text in spoken}, outlined, vectors)
+    results = unwrap((yield from work))
     for owner, text in spoken:
         if recent and text in vectors:
             recent.add(owner, text, vectors[text])

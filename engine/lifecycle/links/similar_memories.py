@@ -24,7 +24,9 @@ from engine.projections.vectors.nearest import (
 )
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION
+from engine.text.outline import is_outlined
 from engine.turns import InTurns
 from memql.types.values import instant
 
@@ -115,7 +117,7 @@ def _search_similar(
     similar: list[list[SimilarMemory]] = [[] for _ in embedded.events]
     numbers_by_scope: dict[tuple[str, str], list[int]] = {}
     for number, event in enumerate(embedded.events):
-        if embedded.has_vector[number] and limit:
+        if embedded.has_vector[number] and limit and not is_outlined(event, read_content(event)):
             scope = ("", ORGANIZATION) if event.domain == ORGANIZATION else (event.owner, event.domain)
             numbers_by_scope.setdefault(scope, []).append(number)
     for (owner, domain), numbers in numbers_by_scope.items():

@@ -26,6 +26,7 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_bug, unwrap
 from engine.tenant_interface import TenantInterface
+from engine.text.outline import is_outlined
 from engine.text.sentences import find_embedded_sentences
 from engine.text.speakers import is_from_person
 from engine.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
@@ -163,7 +164,8 @@ class VectorWorker(Worker):
     def _embed(self, items: Sequence[tuple[ItemState, str]]) -> list[VectorInput]:
         """Return the vectors of these items, without those whose text the embedder refuses."""
         spoken = {text for item, text in items if _has_sentences(item)}
-        results = unwrap(embed_accepted_texts(self._embedder, [text for _, text in items], spoken))
+        outlined = {text for item, text in items if is_outlined(item, text)}
+        results = unwrap(embed_accepted_texts(self._embedder, [text for _, text in items], spoken, outlined))
         vectors = []
         for (item, _), result in zip(items, results, strict=True):
             if isinstance(result, Refusal):
