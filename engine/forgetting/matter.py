@@ -261,10 +261,12 @@ def _add_further_matters(
     parts = (part for clause in candidates.plea.clauses for part in words.FURTHER_OBJECT.split(clause))
     topics = list(dict.fromkeys(filter(None, map(remove_plea_words, parts))))
     places = [(each.message, each.sentence) for each in options if each.message and each.sentence]
-    found = [sentence.text for own in matter.sentences.values() for sentence in own]
+    found_text = " ".join(sentence.text for own in matter.sentences.values() for sentence in own)
+    found = set(remove_plea_words(found_text).casefold().split())
     for topic in topics if len(topics) > 1 and not candidates.plea.language else ():
-        # "My sister and the money" is one matter, and other talk of either has nothing to do with it.
-        if not read_terms(topic).isdisjoint(read_terms(" ".join(found))):
+        # "My sister and the money" is one matter, and other talk of either has nothing to do with it. Any word
+        # that differs, even by its ending, may name a second secret.
+        if found.issuperset(topic.casefold().split()):
             continue
         cosines = {place: compare(model, [topic], [place[1].text]) for place in places}
         message, sentence = place = max(cosines, key=cosines.__getitem__)
