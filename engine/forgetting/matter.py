@@ -144,7 +144,7 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
     """Return what a plea is about; None if it is likely none, or about nothing that the person has told."""
     candidates, clauses = find_candidates(message, plea, archive, model), " ".join(plea.clauses)
     options = _prefer_unhidden(list(candidates), archive)
-    ranked = rank_candidates(_prefer_named(options, read_terms(candidates.topic)), plea)
+    ranked = rank_candidates(options, plea)
     # That the matter is unknown is no reason to pass over a fair guess.
     guesses = (each for each, share in ranked if (each.message or each.is_ahead) and share >= _POSSIBLE_MATTER)
     best = next(guesses, ranked[0][0])
@@ -188,12 +188,6 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
         if best.is_ahead and matter.extent is Extent.MATTER:
             _add_following(matter, message, plea, candidates.chat, model)
     return matter
-
-
-def _prefer_named(options: list[Candidate], terms: frozenset[str]) -> list[Candidate]:
-    """If a sentence has all the words of a plea, leave out those with only one: they may just name the same person."""
-    is_named = len(terms) > 1 and any(each.sentence and terms <= read_terms(each.sentence.text) for each in options)
-    return [each for each in options if not (is_named and 0 < each.signals.get("words", 0) < 1)]
 
 
 def _prefer_unhidden(options: list[Candidate], archive: Archive) -> list[Candidate]:
@@ -261,13 +255,7 @@ def _add_further_matters(
     parts = (part for clause in candidates.plea.clauses for part in words.FURTHER_OBJECT.split(clause))
     topics = list(dict.fromkeys(filter(None, map(remove_plea_words, parts))))
     places = [(each.message, each.sentence) for each in options if each.message and each.sentence]
-    found_text = " ".join(sentence.text for own in matter.sentences.values() for sentence in own)
-    found = set(remove_plea_words(found_text).casefold().split())
     for topic in topics if len(topics) > 1 and not candidates.plea.language else ():
-        # "My sister and the money" is one matter, and other talk of either has nothing to do with it. Any word
-        # that differs, even by its ending, may name a second secret.
-        if found.issuperset(topic.casefold().split()):
-            continue
         cosines = {place: compare(model, [topic], [place[1].text]) for place in places}
         message, sentence = place = max(cosines, key=cosines.__getitem__)
         if cosines[place] >= _NAMED:
