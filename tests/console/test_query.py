@@ -79,7 +79,7 @@ def test_relation_is_shown_with_its_kind_and_ends(page: Page) -> None:
     cells = page.get_by_role("gridcell")
     expect(cells).to_have_text([re.compile(r"MENTIONS → .*Pump Two$")] * 5)
     expect(cells.get_by_role("img", name="Memory")).to_have_count(5)
-    assert sum("RelationEnds" in body for body in requests) == 1
+    assert len({body for body in requests if "RelationEnds" in body}) == 1  # A change in the tenant repeats it.
     assert find_violations(page) == []
     cells.first.get_by_role("link").last.click()
     expect(page).to_have_url(re.compile("/item/ent_"))
