@@ -18,8 +18,7 @@ from server.config.settings import Settings, load_settings
 from tests.harness.manual.client_reference import CLASSES, list_methods
 from tests.harness.manual.generated_blocks import BLOCK, CONTENTS, GENERATORS, update_page
 from tests.harness.manual.pages import Example, find_examples, find_headings, find_links
-from tests.harness.repository import ROOT
-from tests.test_tidy import TEXT_SUFFIXES, files, report
+from tests.harness.repository import ROOT, TEXT_SUFFIXES, files, report
 
 DOCS = ROOT / "docs"
 PAGES = (*sorted(DOCS.rglob("*.md")), ROOT / "CONTRIBUTING.md")

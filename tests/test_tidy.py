@@ -2,7 +2,6 @@
 and that no text is unfinished. The sources are read, not imported."""
 
 import ast
-import os
 import re
 import sys
 import tomllib
@@ -14,7 +13,8 @@ from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parent.parent
+from tests.harness.repository import ROOT, TEXT_SUFFIXES, files, report
+
 LAYERS = ("memql", "engine", "server")
 """From the bottom up: a layer imports only those before it."""
 PYTHON_FOLDERS = (*LAYERS, "tests", "bench", "training")
@@ -107,25 +107,12 @@ NO_ENGLISH_READING = (
 )
 """Modules and constants whose words only look like English."""
 
-TEXT_SUFFIXES = frozenset({"", *".py .md .toml .sh .lark .memql .yml .yaml .ts .tsx .conf .service .tpl".split()})
-OUR_DOT_FOLDERS = frozenset({".ci", ".github"})
-SKIPPED_FOLDERS = frozenset({"node_modules", "dist", "generated", "__pycache__"})
-RELEASES = ROOT / "tests" / "releases"
-"""Each folder in it records a release and is never rewritten, so no rule applies to it."""
+
+REPEATED_SUITES = ("tests.server.processes.test_graphql_suite",)
+"""Modules that import tests in order to run them again with other fixtures."""
 
 
 # Reading the tree
-
-
-def files(folder: Path) -> Iterator[Path]:
-    """Yield every file that is edited here. Folders of tools begin with a dot; of those only two are ours."""
-    for directory, folders, names in os.walk(folder):
-        if Path(directory) == RELEASES:
-            folders.clear()
-        folders[:] = sorted(
-            name for name in folders if name not in SKIPPED_FOLDERS and (name in OUR_DOT_FOLDERS or name[0] != ".")
-        )
-        yield from (Path(directory, name) for name in sorted(names) if not name.startswith("."))
 
 
 def python_files(*folders: str) -> Iterator[Path]:
@@ -348,12 +335,6 @@ def find_unfinished_lines(text: str) -> Iterator[str]:
 # The rules, applied to the tree
 
 
-def report(problems: Iterable[str | None]) -> None:
-    """Fail with all problems, one a line."""
-    lines = sorted({problem.replace(f"{ROOT}/", "") for problem in problems if problem})
-    assert not lines, "\n".join([f"{len(lines)} problems", *lines])
-
-
 def test_files_do_not_import_each_other_in_circles() -> None:
     """Imports for type annotations count too. Only the packages in `MUTUALLY_RECURSIVE` may do it."""
     report(find_cycles(merge_recursive_packages(import_graph())))
@@ -371,6 +352,16 @@ def test_modules_import_only_what_they_may() -> None:
         refuse_import(module_name(path), name)
         for path in python_files(*LAYERS)
         for name in imported_names(parse(path), _importer_name(path))
+    )
+
+
+def test_no_module_imports_from_a_test_module() -> None:
+    report(
+        f"{path} imports {name}; shared code belongs in tests/harness"
+        for path in python_files("tests", "bench", "training")
+        if module_name(path) not in REPEATED_SUITES
+        for name in imported_names(parse(path), _importer_name(path))
+        if any(part.startswith("test_") for part in name.split("."))
     )
 
 

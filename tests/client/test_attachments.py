@@ -1,17 +1,14 @@
 """Messages with pictures, recordings and files, on a server without models for them."""
 
-import json
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
 from memql.client import LimitExceededError
 from memql.client.event_keys import assign_keys
 from memql.client.messages import read_messages
+from tests.harness.clients.chats import FORMS
 
-FORMS = [json.loads(line) for line in Path(__file__).with_name("attachment_messages.jsonl").read_text().splitlines()]
-"""The tests of the TypeScript client read them too."""
 CAPTION = {"type": "text", "text": "My dog is called Rex."}
 NOTED = {"role": "assistant", "content": "Noted."}
 

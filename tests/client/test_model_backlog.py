@@ -6,9 +6,9 @@ import pytest
 import memql
 from server.config.settings import Settings
 from server.diagnosis.model_backlog import check_model_backlog
-from tests.client.test_summaries import open_with_model, respond
 from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
+from tests.harness.summarized_chat import open_with_model, respond
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.slow

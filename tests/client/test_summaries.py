@@ -10,25 +10,15 @@ import pytest
 
 import memql
 from memql.client import UnavailableError
-from tests.harness.chat_api import chat_response, read_data
+from tests.harness.chat_api import read_data
 from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.files import find_in_files
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
+from tests.harness.summarized_chat import SUMMARY, TALK, open_with_model, respond
 from tests.harness.waiting import wait_until
-from tests.stores.llm.test_compression import SUMMARY, TALK
 
 MESSAGES = [{"role": "user", "content": text, "time": "2026-03-14T12:00:00Z"} for text in TALK]
 METHODS = "MATCH (i:Insight {category: 'conversation'}) RETURN i.method AS method"
-
-
-def open_with_model(path, api, **limits):
-    settings = {**SETTINGS, "llm.base_url": api.url, "llm.attempts": 1}
-    settings |= {f"limits.{name}": value for name, value in limits.items()}
-    return memql.open(path, language_model="ollama:tiny:1b", settings=settings, program=forked_program())
-
-
-def respond(handler):
-    chat_response(SUMMARY if "messages" in read_data(handler.recorded_request) else {"facts": []})(handler)
 
 
 @pytest.mark.slow

@@ -9,15 +9,8 @@ import pytest
 
 import memql
 from memql.client import AuthenticationError, ConnectError, InvalidInputError, NotFoundError, Retries, StatementError
+from tests.harness.clients.chats import CHAT
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
-
-CHAT = [
-    {"role": "system", "content": "You are a cook."},
-    {"role": "user", "content": "I am allergic to peanuts."},
-    {"role": "assistant", "content": None, "tool_calls": [{"id": "c1", "function": {"name": "find", "n": 2**70}}]},
-    {"role": "tool", "tool_call_id": "c1", "content": "\x1b[31mpeanuts: 3 recipes\x1b[0m \ud83d"},
-    {"role": "assistant", "content": "Then no satay."},
-]
 
 
 def texts(items):

@@ -13,6 +13,7 @@ from typer.testing import CliRunner
 from server.cli.main import app
 from tests.console.layout import find_layout_faults
 from tests.harness.accessibility import find_violations
+from tests.harness.console_pages import NEW_PASSWORD, PASSWORD, choose_password, press, sign_in
 from tests.harness.servers.certificates import Authority
 from tests.harness.servers.free_ports import find_free_ports
 from tests.harness.servers.nginx_process import requires_nginx, run_nginx
@@ -21,7 +22,6 @@ from tests.harness.servers.server_process import ServerProcess
 
 pytestmark = requires_nginx
 
-PASSWORD, NEW_PASSWORD = "correct horse battery", "staple gun in a café"
 NGINX = """server {{
     listen 127.0.0.1:{port} ssl; ssl_certificate {certificate}; ssl_certificate_key {key};
     location /memory/ {{
@@ -73,22 +73,6 @@ def page(browser: Browser, site: Site) -> Iterator[Page]:
     yield page
     context.close()
     assert problems == []
-
-
-def press(page: Page, name: str) -> None:
-    page.get_by_role("button", name=name, exact=True).last.click()
-
-
-def sign_in(page: Page, name: str, password: str) -> None:
-    page.get_by_label("Name").fill(name)
-    page.get_by_label("Password").fill(password)
-    press(page, "Sign in")
-
-
-def choose_password(page: Page, password: str) -> None:
-    page.get_by_label("New password").fill(password)
-    page.get_by_label("Repeat it").fill(password)
-    page.get_by_label("Repeat it").press("Enter")
 
 
 def test_person_is_invited_and_changes_the_password(page: Page, site: Site) -> None:

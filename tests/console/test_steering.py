@@ -9,8 +9,8 @@ import memql
 from memql.client import Database
 from tests.console.api import execute
 from tests.console.layout import find_layout_faults
-from tests.console.test_users import find_section
 from tests.harness.accessibility import find_violations
+from tests.harness.console_pages import find_section
 from tests.harness.servers.rest_clients import create_key
 from tests.harness.servers.server_process import ServerProcess
 

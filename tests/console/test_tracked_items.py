@@ -5,12 +5,13 @@ from collections.abc import Iterator
 from itertools import count, groupby
 
 import pytest
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import Page, expect
 
 import memql
 from memql.client import Database, User
 from tests.console.api import execute
 from tests.harness.accessibility import find_violations
+from tests.harness.console_pages import find_section
 from tests.harness.repository import ROOT
 from tests.harness.servers.server_process import ServerProcess
 
@@ -36,10 +37,6 @@ def tess(page: Page, db: Database) -> User:
     assert user.tasks()
     page.goto(f"/users?tenant={TENANT}&user={user.id}")
     return user
-
-
-def find_section(page: Page, title: str) -> Locator:
-    return page.locator("section", has=page.get_by_role("heading", name=title, exact=True))
 
 
 def test_a_task_leads_to_its_sentence_and_is_finished_and_reopened(page: Page, tess: User) -> None:

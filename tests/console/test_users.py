@@ -7,13 +7,14 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import Page, expect
 
 import memql
 from memql.client import Database
 from server.cli.demo import CHATS_TENANT, import_chats
 from tests.console.api import execute, write
 from tests.harness.accessibility import find_violations
+from tests.harness.console_pages import find_section
 from tests.harness.repository import ROOT
 from tests.harness.servers.server_process import ServerProcess
 
@@ -29,10 +30,6 @@ def db(example_server: ServerProcess) -> Iterator[Database]:
         ).result()
     with memql.connect(example_server.url, tenant=CHATS_TENANT) as db:
         yield db
-
-
-def find_section(page: Page, title: str) -> Locator:
-    return page.locator("section", has=page.get_by_role("heading", name=title, exact=True))
 
 
 def read_context(page: Page) -> str:

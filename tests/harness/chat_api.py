@@ -6,12 +6,19 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from engine.llm.language_model import LanguageModelOptions
 from tests.harness.embedding_api import Api, RecordedRequest, RequestHandler, Responder, serve_api
 
 INPUT_TOKENS, OUTPUT_TOKENS = 100, 10
 """The usage that each response reports."""
 
 Data = dict[str, Any]
+
+OPTIONS = LanguageModelOptions(
+    base_url="", model="m", timeout_seconds=20, attempts=3, wait_seconds=20, breaker_failures=100, rest_seconds=30,
+    output_tokens=100, request_characters=1_000, context_characters=100, calls_per_segment=100,
+    tokens_per_segment=100_000, calls_per_day=1_000, tokens_per_day=1_000_000,
+)  # fmt: skip
 
 
 def read_data(request: RecordedRequest) -> Data:
@@ -60,3 +67,8 @@ def serve_model(find_facts: Callable[[Data], list[Data]] = lambda data: []) -> I
 
     with serve_api(respond) as api:
         yield api
+
+
+def requests(api: Api) -> list[Data]:
+    """Return the data of all requests."""
+    return [read_data(request) for request in api.requests]

@@ -15,38 +15,24 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from engine.clock import SystemClock
-from engine.journal.item_index import ItemIndex
-from engine.journal.recovery import accept_loss, open_journal, rebuild_index
+from engine.journal.recovery import accept_loss, rebuild_index
 from engine.model.commands import EraseItem, Principal, Remember
 from engine.projections.columns import checkpoint_writer
-from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.array_file import map_arrays
-from engine.projections.columns.checkpoint import FILE_NAME, open_columns
+from engine.projections.columns.checkpoint import FILE_NAME
 from engine.projections.columns.end_index import EndIndex
-from engine.projections.columns.visibility import Columns
 from engine.read.read_options import ReadOptions
 from tests.harness.repository import ROOT
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, CommandGenerator
-from tests.harness.worlds.law_tenant import laws, open_tenant, read_everything, read_stores, write_step
-
-
-def dump_columns(columns, adjacency):
-    arrays = [{name: array.tolist() for name, array in each.snapshot().items()} for each in (columns, adjacency)]
-    rows = [adjacency.rows_at(np.array([root])).tolist() for root in range(columns.count)]
-    return arrays, rows, columns.state, columns.names, columns.erased_dense_ids, columns.position
-
-
-def check_opening(directory):
-    """Assert that the columns open as the index has them. Return whether the checkpoint was used."""
-    journal, index = open_journal(directory, SystemClock())
-    try:
-        opened, columns = open_columns(directory, journal, index), Columns(ItemIndex(journal.db), journal.position)
-        assert dump_columns(*opened[:2]) == dump_columns(columns, Adjacency(index, columns, journal.position))
-        assert (directory / FILE_NAME).exists() == bool(opened.checkpoint_size)
-        return bool(opened.checkpoint_size)
-    finally:
-        journal.close()
+from tests.harness.worlds.law_tenant import (
+    check_opening,
+    laws,
+    open_tenant,
+    read_everything,
+    read_stores,
+    write_step,
+)
 
 
 def read_answers(tenant):

@@ -17,14 +17,14 @@ import pytest
 from engine.model.commands import Principal
 from memql.types.values import iso
 from tests.harness.clients.answers import rows
+from tests.harness.clients.field_queries import HISTORY_NAMES, QUERIES, REQUEST_LIMITS, WITH_GRAPH_STORE, shared_schema
+from tests.harness.clients.field_subscriptions import MessageRecorder, wait_until_quiet
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.servers.tenant_pair import TenantClient, create_keys
 from tests.harness.waiting import until
 from tests.harness.worlds.live_tenant import ManualClock
 from tests.harness.worlds.sharing import MARKER, OWNERS, SharingWorld
-from tests.server.auth.test_field_access import HISTORY_NAMES, QUERIES, REQUEST_LIMITS, WITH_GRAPH_STORE, shared_schema
-from tests.server.auth.test_subscription_access import MessageRecorder, wait_until_quiet
 from tests.server.conftest import Caller
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(300)]

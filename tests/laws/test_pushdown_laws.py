@@ -44,7 +44,7 @@ from tests.harness.other_engine import run_tests_with_ladybug
 from tests.harness.store_calls import graph_statements
 from tests.harness.worlds import tenants
 from tests.harness.worlds.commands import ADMIN, STEPS, Step
-from tests.laws.test_query_laws import (
+from tests.harness.worlds.law_queries import (
     PATTERNS,
     PRINCIPALS,
     RULE_TEST_QUERIES,

@@ -1,8 +1,10 @@
-"""Find the recorded releases, unpack their files, and compare answers with the recorded ones."""
+"""Find the recorded releases, unpack their files, and compare answers and errors with the expected ones."""
 
 import json
+import sqlite3
 import tarfile
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 FOLDER = Path(__file__).parent
@@ -79,3 +81,16 @@ def find_differences(recorded, current, place: str) -> Iterator[str]:
             yield from find_differences(*pair, f"{place}[{index}]")
     elif recorded != current:
         yield f"{place} was {recorded!r:.300}, and is now {current!r:.300}"
+
+
+def execute_sql(path, script):
+    with closing(sqlite3.connect(path)) as db:
+        db.executescript(script)
+
+
+def check_newer_format_error(message, code):
+    message = " ".join(message.split())
+    assert code in message
+    assert "written by a newer version of MemQL" in message
+    assert "install that version, or a later one" in message
+    assert "damage" not in message.lower()

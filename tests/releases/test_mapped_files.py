@@ -16,8 +16,8 @@ from engine.journal.salvage import JOURNAL_FILE, connect_read_only, read_uid, wa
 from engine.model.record_format import GENESIS
 from engine.projections.columns.column_file import ColumnFile
 from engine.projections.columns.visibility import Columns
+from tests.harness.worlds.law_tenant import check_opening
 from tests.harness.worlds.vector_records import open_index
-from tests.laws.test_checkpoint_laws import check_opening
 from tests.releases.release_files import FOLDER, unpack
 
 

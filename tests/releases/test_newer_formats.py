@@ -20,7 +20,7 @@ from server.auth import credential_database
 from server.auth.credential_database import KEYS_FILE, KEYS_FORMAT, SECRET_FILE, CredentialDatabase
 from server.auth.key_backup import read_key_files, restore_key_files
 from server.cli.main import app
-from tests.releases.release_files import FOLDER, unpack
+from tests.releases.release_files import FOLDER, check_newer_format_error, execute_sql, unpack
 
 JOURNAL = "tenants/default/journal.db"
 
@@ -28,11 +28,6 @@ JOURNAL = "tenants/default/journal.db"
 @pytest.fixture(autouse=True)
 def unpack_journals_and_keys(data):
     unpack(FOLDER / "0.1.0" / "data.tar.xz", data, lambda name: "default/journal." in name or name.startswith("keys."))
-
-
-def execute(path, script):
-    with closing(sqlite3.connect(path)) as db:
-        db.executescript(script)
 
 
 def read_version(path):
@@ -48,14 +43,6 @@ def read_files(data):
 
 def run_memql(data, *arguments):
     return CliRunner().invoke(app, [*map(str, arguments), "--data", str(data), "--set", "embedder=none"])
-
-
-def check_message(message, code):
-    message = " ".join(message.split())
-    assert code in message
-    assert "written by a newer version of MemQL" in message
-    assert "install that version, or a later one" in message
-    assert "damage" not in message.lower()
 
 
 @pytest.mark.parametrize(
@@ -77,11 +64,11 @@ async def test_first_packed_row_or_newer_record_makes_the_file_newer(mutation, a
 
 
 def raise_file_version(data):
-    execute(data / JOURNAL, f"PRAGMA user_version = {MAX_FILE_VERSION + 1}")
+    execute_sql(data / JOURNAL, f"PRAGMA user_version = {MAX_FILE_VERSION + 1}")
 
 
 def rename_tables(data):
-    execute(data / JOURNAL, f"ALTER TABLE meta RENAME TO facts; PRAGMA user_version = {MAX_FILE_VERSION + 1}")
+    execute_sql(data / JOURNAL, f"ALTER TABLE meta RENAME TO facts; PRAGMA user_version = {MAX_FILE_VERSION + 1}")
 
 
 def append_newer_record(data):
@@ -107,7 +94,7 @@ async def test_server_neither_opens_nor_recovers_a_newer_journal(open_server):
     async with open_server() as caller:
         for document in ("{ position }", recover):
             (error,) = await caller.errors(document)
-            check_message(str(error), "JOURNAL_NEWER")
+            check_newer_format_error(str(error), "JOURNAL_NEWER")
 
 
 @pytest.mark.usefixtures("newer_journal")
@@ -124,7 +111,7 @@ def check_commands_refuse(data, tmp_path):
     ):
         result = run_memql(data, *arguments)
         assert result.exit_code == 1, result.output
-        check_message(result.output, "JOURNAL_NEWER")
+        check_newer_format_error(result.output, "JOURNAL_NEWER")
 
 
 def test_newer_record_before_the_last_ones_is_not_taken_for_damage(data, tmp_path, monkeypatch):
@@ -149,7 +136,7 @@ def test_backup_with_newer_records_is_refused(data, tmp_path):
     segment, _ = write_segment(storage, tenant_folder("default"), 1, records, "0")
     with pytest.raises(RefusedError) as refused:
         list(read_segments(storage, Manifest(1, 0, (segment,))))
-    check_message(str(refused.value), "BACKUP_NEWER")
+    check_newer_format_error(str(refused.value), "BACKUP_NEWER")
 
 
 def test_keys_file_without_a_number_is_the_first_version(data):
@@ -161,17 +148,17 @@ def test_keys_file_without_a_number_is_the_first_version(data):
 
 def test_server_does_not_start_with_newer_keys(data):
     """It does not even create the secret, which a newer release may keep elsewhere."""
-    execute(data / KEYS_FILE, f"PRAGMA user_version = {KEYS_FORMAT + 1}")
+    execute_sql(data / KEYS_FILE, f"PRAGMA user_version = {KEYS_FORMAT + 1}")
     (data / SECRET_FILE).unlink()
     before = read_files(data)
     result = run_memql(data, "serve", "--port", "0")
     assert result.exit_code == 1
-    check_message(result.output, "KEYS_NEWER")
+    check_newer_format_error(result.output, "KEYS_NEWER")
     assert read_files(data) == before
 
 
 def test_newer_keys_are_neither_backed_up_nor_restored(data, tmp_path, monkeypatch):
-    execute(data / KEYS_FILE, f"PRAGMA user_version = {KEYS_FORMAT + 1}")
+    execute_sql(data / KEYS_FILE, f"PRAGMA user_version = {KEYS_FORMAT + 1}")
     with pytest.raises(RefusedError, match="KEYS_NEWER"):
         read_key_files(data)
     with monkeypatch.context() as patch:  # as the newer release

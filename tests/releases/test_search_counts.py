@@ -8,8 +8,7 @@ import lzma
 import pytest
 
 from engine.read.search_counts import FILE_FORMAT, FILE_NAME
-from tests.releases.release_files import FOLDER, unpack
-from tests.releases.test_newer_formats import check_message, execute
+from tests.releases.release_files import FOLDER, check_newer_format_error, execute_sql, unpack
 
 SEARCHES = '{ analytics(to: "2026-03-02") { totals { searches emptySearches } users { principal searches } } }'
 LIMITS = {"search_count_days": 36_500}
@@ -32,11 +31,11 @@ async def test_first_format_is_read(open_server):
 
 
 async def test_newer_format_is_left_alone_until_a_user_is_erased(path, open_server):
-    execute(path, f"PRAGMA user_version = {FILE_FORMAT + 1}")
+    execute_sql(path, f"PRAGMA user_version = {FILE_FORMAT + 1}")
     before = path.read_bytes()
     async with open_server(limits=LIMITS) as caller:
         (error,) = await caller.errors(SEARCHES)
-        check_message(str(error), "SEARCH_COUNTS_NEWER")
+        check_newer_format_error(str(error), "SEARCH_COUNTS_NEWER")
         assert path.read_bytes() == before
         await caller.ask('mutation { erase(input: {selection: {owner: "ann"}}) { ... on Error { message } } }')
         assert not path.exists()

@@ -11,12 +11,11 @@ from obstore.store import MemoryStore
 
 from engine.backup.manifest import read_document, read_manifest, write_document
 from engine.backup.storage import BackupStorage, DirectoryStorage, ObjectStorage
-from engine.backup.tenant_backup import TenantBackup, back_up_tenant
-from engine.backup.tenant_restore import RestoredJournal, RestoreSource, restore_journal
+from engine.backup.tenant_backup import back_up_tenant
+from engine.backup.tenant_restore import RestoreSource, restore_journal
 from engine.backup.workspace import RestoreWorkspace
 from engine.clock import SystemClock
 from engine.environment import Environment
-from engine.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.commands import (
     CONSOLIDATION_ID,
@@ -37,29 +36,13 @@ from engine.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
+from tests.harness.backups import back_up, restore
 from tests.harness.files import find_in_files
 from tests.harness.ledger import ME, Ledger
 from tests.harness.oracle.query_results import run_questions
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.commands import ADMIN
 from tests.harness.worlds.tenants import fill, grow, open_tenant
-
-
-def back_up(directory: Path, storage: BackupStorage) -> TenantBackup:
-    backup = back_up_tenant(directory, storage, "t", SystemClock(), lambda position, end: None)
-    assert isinstance(backup, TenantBackup), backup
-    return backup
-
-
-def restore(storage: BackupStorage, directory: Path, **end: int) -> RestoredJournal:
-    """Restore the backup to a new directory, whose journal must be intact."""
-    directory.mkdir(parents=True)
-    source = RestoreSource(storage, "t", **end)
-    journal = restore_journal(source, directory, SystemClock(), "ada", lambda position, end: None)
-    verification = verify_journal(directory)
-    assert verification.is_intact, verification
-    assert verification.is_index_valid
-    return journal
 
 
 @pytest.fixture(params=["directory", "object store"])

@@ -14,8 +14,8 @@ from engine.backup.storage import StorageError, open_storage
 from engine.backup.store_errors import describe_failure
 from engine.model.commands import Remember
 from server.cli.main import app
+from tests.harness.backups import back_up, restore
 from tests.harness.servers.s3_server import BUCKET, requires_s3, run_s3_server, use_endpoint
-from tests.stores.test_backup import back_up, restore
 
 
 @pytest.fixture(scope="module")

@@ -12,10 +12,10 @@ import pytest
 from engine.backup.manifest import read_manifest
 from engine.backup.storage import open_storage
 from server.installation import PROGRAM
+from tests.harness.backups import read_backup
 from tests.harness.servers.s3_server import BUCKET, requires_s3, run_s3_server, use_endpoint
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import wait_until
-from tests.server.cli.test_backup_rounds import read_backup
 
 REMEMBER = "mutation ($text: String!) { remember(input: {text: $text}) { ... on Receipt { ids position } } }"
 ERASE = "mutation ($id: ID!) { erase(input: {selection: {ids: [$id]}}) { ... on ErasePayload { purged } } }"

@@ -10,11 +10,11 @@ import pytest
 
 from server.cluster.etcd import Get, prefix_end
 from server.cluster.etcd_client import EtcdClient
+from tests.harness.servers.certificates import certificate
 from tests.harness.servers.etcd_process import find_owner, requires_etcd, run_etcd
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
 from tests.harness.waiting import wait_until
-from tests.system.test_serve_tls import certificate
 
 __all__ = ["certificate"]
 

@@ -1,11 +1,25 @@
 """Chats of a user through the client, and what became of the requests to forget in them."""
 
+import json
+from pathlib import Path
+
 from tests.harness.clients.operations import mutate
 
 PROPOSALS = (
     "MATCH (p:Proposal) WHERE p.category = 'plea' AND p.decision IS NULL RETURN p.id AS id, p.command AS command"
 )
 _ALL_KINDS = ["Memory", "Event", "Fact", "Entity", "Insight", "Task"]
+
+FORMS = [json.loads(line) for line in Path(__file__).with_name("attachment_messages.jsonl").read_text().splitlines()]
+"""Messages with attachments, in the forms that both clients must read."""
+
+CHAT = [
+    {"role": "system", "content": "You are a cook."},
+    {"role": "user", "content": "I am allergic to peanuts."},
+    {"role": "assistant", "content": None, "tool_calls": [{"id": "c1", "function": {"name": "find", "n": 2**70}}]},
+    {"role": "tool", "tool_call_id": "c1", "content": "\x1b[31mpeanuts: 3 recipes\x1b[0m \ud83d"},
+    {"role": "assistant", "content": "Then no satay."},
+]
 
 
 def to_messages(*texts):

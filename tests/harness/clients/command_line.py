@@ -20,6 +20,7 @@ from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cli.main import app
 from server.cli.options import ExitCode
+from tests.harness.embedding_api import Api
 from tests.harness.servers.forked_process import ForkedProcess, shared_fork_server
 
 
@@ -102,3 +103,8 @@ def conversation(id_: str, title: str | None, *nodes: dict[str, Any], last_node:
 def start_command(memql: CommandLine, *arguments: str, **files: int) -> ForkedProcess:
     options = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, **files}
     return shared_fork_server().start("server.cli", *arguments, "--data", str(memql.data), **options)
+
+
+def try_model(api: Api, *words: str) -> Result:
+    options = ("--set", "fact_extractor=openai", "--set", f"llm.base_url={api.url}", "--set", "llm.attempts=1")
+    return CliRunner().invoke(app, ["model", "try", *words, *options], env={"COLUMNS": "200"})

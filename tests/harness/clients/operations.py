@@ -4,6 +4,13 @@ from collections import defaultdict
 
 from tests.harness.waiting import wait_until
 
+ADD_RETENTION_RULE = """mutation ($input: RememberItemInput!) { answer: rememberItem(input: $input) {
+    ... on RememberItemPayload { item { ... on RetentionRule { name query allOwners } } }
+    ... on Error { message } } }"""
+APPLY_RETENTION_RULES = """mutation ($input: ApplyRetentionRulesInput!) { answer: applyRetentionRules(input: $input) {
+    ... on ApplyRetentionRulesPayload { isDone results { name itemCount items problem } }
+    ... on Error { message } } }"""
+
 
 def mutate(caller, name, selection="__typename", /, **fields):
     """Return the payload of a mutation, or its `problems`."""

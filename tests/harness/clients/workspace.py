@@ -21,7 +21,9 @@ from engine.tenant.tenant import Tenant
 from server.cli.main import app
 from server.cli.options import ExitCode
 from tests.harness.repository import ROOT
+from tests.harness.servers.free_ports import find_free_ports
 from tests.harness.servers.serve_command import run_server
+from tests.harness.waiting import MAX_SECONDS
 
 OPERATIONS = """
 # The best matches for a question.
@@ -78,6 +80,13 @@ type Tick implements Message { cursor: String! n: Int! text: String! }
 type ResumeAfter { after: String }
 union TickEvent = Tick | ResumeAfter
 type Subscription { ticks(after: String): TickEvent! }
+"""
+
+CHANGES = """
+subscription Changes {
+  memoryChanged { ... on MemoryChanged { memory { text } } ... on SubscriptionStarted { cursor } }
+}
+mutation Note($text: String!) { remember(input: {text: $text}) { ... on Receipt { ids } } }
 """
 
 
@@ -156,3 +165,18 @@ def run_mypy(folder: Path, *files: str) -> subprocess.CompletedProcess[str]:
 
 def run_command(command: list[str], folder: Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=300, check=False)
+
+
+def run_during_restart(workspace: Workspace, command: list[str], folder: Path, crash: bool) -> tuple[int, str]:
+    """Run a client process while the server restarts. Return its exit code, and what it printed after the restart."""
+    (port,) = find_free_ports(1)
+    with run_server_process(workspace.folder / "data", port, crash):
+        arguments = [*command, f"http://127.0.0.1:{port}"]
+        process = subprocess.Popen(arguments, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        assert process.stdin
+        assert process.stdout
+        assert process.stdout.readline() == "one\n"
+    with run_server_process(workspace.folder / "data", port):
+        process.stdin.write("restarted\n")
+        output, _ = process.communicate(timeout=MAX_SECONDS)
+    return process.returncode, output

@@ -11,6 +11,8 @@ import re
 import zlib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from difflib import unified_diff
+from pprint import pformat
 from typing import Any
 
 import httpx
@@ -320,3 +322,18 @@ async def create_tenant_pair(server: Any, *, consolidate: bool = False) -> tuple
         await create_keys(server, client)
         await client.apply_history(consolidate=consolidate)
     return clients
+
+
+def compare(request: str, actual: Any, expected: Any) -> list[str]:
+    """Compare two responses. Return the request with the lines that differ, or an empty list if they are equal."""
+    codes = {error["extensions"]["code"] for error in actual.get("errors", ())}
+    assert not codes & {"GRAPHQL_INVALID", "INTERNAL"}, (request, actual)
+    if actual == expected:
+        return []
+    before, after = (pformat(each, width=120, sort_dicts=False).splitlines() for each in (actual, expected))
+    diff = [
+        line
+        for line in unified_diff(before, after, PRIVATE_TENANT, PUBLIC_TENANT, n=0, lineterm="")
+        if not line.startswith("@@")
+    ]
+    return [f"{request}\n" + "\n".join(diff)] if diff else []

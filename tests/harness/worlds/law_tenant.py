@@ -12,8 +12,13 @@ from hypothesis import HealthCheck, settings
 
 from engine.clock import SystemClock
 from engine.environment import Environment, GraphEngine
+from engine.journal.item_index import ItemIndex
+from engine.journal.recovery import open_journal
 from engine.limits import Limits
 from engine.model.record_format import Receipt
+from engine.projections.columns.adjacency import Adjacency
+from engine.projections.columns.checkpoint import FILE_NAME, open_columns
+from engine.projections.columns.visibility import Columns
 from engine.projections.vectors.nearest import normalize
 from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
@@ -103,3 +108,21 @@ def read_everything(view: ReadView) -> dict[str, Any]:
 
 def _query_vector() -> Any:
     return np.array([[1.0, 2.0, 1.0, 0.5]])
+
+
+def dump_columns(columns, adjacency):
+    arrays = [{name: array.tolist() for name, array in each.snapshot().items()} for each in (columns, adjacency)]
+    rows = [adjacency.rows_at(np.array([root])).tolist() for root in range(columns.count)]
+    return arrays, rows, columns.state, columns.names, columns.erased_dense_ids, columns.position
+
+
+def check_opening(directory):
+    """Assert that the columns open as the index has them. Return whether the checkpoint was used."""
+    journal, index = open_journal(directory, SystemClock())
+    try:
+        opened, columns = open_columns(directory, journal, index), Columns(ItemIndex(journal.db), journal.position)
+        assert dump_columns(*opened[:2]) == dump_columns(columns, Adjacency(index, columns, journal.position))
+        assert (directory / FILE_NAME).exists() == bool(opened.checkpoint_size)
+        return bool(opened.checkpoint_size)
+    finally:
+        journal.close()

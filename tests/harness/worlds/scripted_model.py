@@ -13,11 +13,10 @@ from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import EventInput, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from tests.harness.chat_api import Data, chat_response, read_data
+from tests.harness.chat_api import OPTIONS, Data, chat_response, read_data
 from tests.harness.embedding_api import RequestHandler, serve_api
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADA, World
-from tests.stores.llm.test_language_model import OPTIONS
 
 
 class ScriptedWorld(World):

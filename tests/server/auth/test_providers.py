@@ -22,9 +22,10 @@ from server.config.auth_settings import Auth, Jwt, Oidc
 from server.config.settings import Settings
 from server.diagnosis.network import check_access
 from tests.harness.repository import ROOT
-from tests.system import test_serve_tls
+from tests.harness.servers.certificates import certificate
 
-certificate = test_serve_tls.certificate
+__all__ = ["certificate"]
+
 
 GOOGLE = "https://accounts.google.com"
 PERSONAL = "9188040d-6c67-4c5b-b112-36a304b66dad"

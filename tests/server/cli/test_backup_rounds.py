@@ -3,7 +3,6 @@
 import shutil
 from contextlib import closing
 
-import pyarrow
 import pytest
 
 from engine.backup.backup_log import read_backup_log
@@ -16,16 +15,11 @@ from server.backup_schedule import find_backup_problems
 from server.config.backup_settings import BackupSettings
 from server.config.settings import Settings
 from server.continuous_backup import ContinuousBackup
+from tests.harness.backups import read_backup
 from tests.harness.files import read_files
 from tests.server.conftest import needs_owner
 
 pytestmark = needs_owner
-
-
-def read_backup(storage):
-    """Return the content of all files of records, also of those that no manifest names."""
-    contents = (storage.read(name) for name in storage.list_files("tenants/default") if name.endswith(".records"))
-    return b"".join(pyarrow.input_stream(pyarrow.py_buffer(it), compression="zstd").read() for it in contents if it)
 
 
 @pytest.fixture

@@ -17,6 +17,7 @@ from server.cli.options import ExitCode
 from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings
 from tests.harness.chat_api import Data, chat_response, fact, fact_of_event, read_data, serve_model
+from tests.harness.clients.command_line import try_model
 from tests.harness.embedding_api import Api, status_response
 from tests.harness.manual.pages import read_examples
 from tests.harness.repository import ROOT
@@ -36,11 +37,6 @@ def api() -> Iterator[Api]:
 
     with serve_model(find_facts) as running_api:
         yield running_api
-
-
-def try_model(api: Api, *words: str) -> Result:
-    options = ("--set", "fact_extractor=openai", "--set", f"llm.base_url={api.url}", "--set", "llm.attempts=1")
-    return CliRunner().invoke(app, ["model", "try", *words, *options], env={"COLUMNS": "200"})
 
 
 def test_page_shows_a_valid_file_and_the_output_of_the_command(

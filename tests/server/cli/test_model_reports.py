@@ -6,8 +6,8 @@ from engine.clock import SystemClock
 from server.config.fact_extractor_choice import create_language_model
 from server.config.settings import Settings
 from tests.harness.chat_api import chat_response, fact, serve_model
+from tests.harness.clients.command_line import try_model
 from tests.harness.embedding_api import silent_response, status_response
-from tests.server.cli.test_model import try_model
 
 HOME = "I live in Porto and work at Norvik."
 

@@ -9,10 +9,9 @@ import pytest
 from engine.clock import SystemClock
 from engine.llm.language_model import LanguageModel
 from engine.llm.model_extractor import ModelFactExtractor
-from tests.harness.chat_api import INPUT_TOKENS, chat_response, read_data
+from tests.harness.chat_api import INPUT_TOKENS, OPTIONS, chat_response, read_data
 from tests.harness.embedding_api import Api, serve_api, status_response
 from tests.server.conftest import Caller
-from tests.stores.llm.test_language_model import OPTIONS
 
 ASK = """mutation ($input: AskInput!) { ask(input: $input) { ... on Error { problems { code } } ... on AskPayload {
     notices answer { content question model inputTokens stream { name } givenItems { cited item { id } } } } } }"""

@@ -3,14 +3,10 @@
 from collections.abc import Callable
 from typing import Any
 
+from tests.harness.clients.operations import ADD_RETENTION_RULE, APPLY_RETENTION_RULES
+
 SEARCH = '{ search(input: {text: "tea"}) { nodes { id } } }'
 USAGE = "{ memories { nodes { text usage { searchCount lastFoundAt } } } }"
-ADD = """mutation ($input: RememberItemInput!) { answer: rememberItem(input: $input) {
-    ... on RememberItemPayload { item { ... on RetentionRule { name query allOwners } } }
-    ... on Error { message } } }"""
-APPLY = """mutation ($input: ApplyRetentionRulesInput!) { answer: applyRetentionRules(input: $input) {
-    ... on ApplyRetentionRulesPayload { isDone results { name itemCount items problem } }
-    ... on Error { message } } }"""
 
 
 async def test_unused_memories_are_forgotten(open_server: Callable[..., Any]) -> None:
@@ -23,10 +19,10 @@ async def test_unused_memories_are_forgotten(open_server: Callable[..., Any]) ->
         assert nodes[0]["usage"]["lastFoundAt"] is not None
         assert nodes[1]["usage"] == {"searchCount": 0, "lastFoundAt": None}
         rule = {"name": "unused", "query": "MATCH (m:Memory) WHERE m.access_count = 0 RETURN m"}
-        added = await caller.ask(ADD, input={"kind": "RetentionRule", "properties": rule})
+        added = await caller.ask(ADD_RETENTION_RULE, input={"kind": "RetentionRule", "properties": rule})
         assert added["answer"]["item"] == rule | {"allOwners": False}
-        preview = (await caller.ask(APPLY, input={"dryRun": True}))["answer"]["results"][0]
+        preview = (await caller.ask(APPLY_RETENTION_RULES, input={"dryRun": True}))["answer"]["results"][0]
         assert (preview["itemCount"], len(preview["items"])) == (1, 1)
-        answer = (await caller.ask(APPLY, input={}))["answer"]
+        answer = (await caller.ask(APPLY_RETENTION_RULES, input={}))["answer"]
         assert answer == {"isDone": True, "results": [{"name": "unused", "itemCount": 1, "items": [], "problem": None}]}
         assert [node["text"] for node in (await caller.ask(USAGE))["memories"]["nodes"]] == ["Ada drinks tea"]

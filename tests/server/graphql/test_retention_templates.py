@@ -5,9 +5,9 @@ from typing import Any
 
 from engine.model.commands import Principal
 from tests.harness.clients.answers import ANN, DAY, answer, remember, wait_for_usage
+from tests.harness.clients.operations import ADD_RETENTION_RULE, APPLY_RETENTION_RULES
 from tests.harness.fake_clock import ManualClock
 from tests.server.conftest import Caller, needs_owner
-from tests.server.graphql.test_retention import ADD, APPLY
 
 PREVIEW = """query ($rule: RetentionPreviewInput!) { retentionPreview(rule: $rule, first: 2) {
     query itemCount isCountExact items { id } } }"""
@@ -45,9 +45,11 @@ async def test_each_ready_rule_forgets_what_its_preview_shows(open_server: Calla
         }
         assert (await preview(caller, template="inactive", threshold=0.5))["itemCount"] == 2
         assert (await preview(caller, template="unimportant", threshold=1e-9, days=1))["itemCount"] == 0
-        assert (await caller.ask(APPLY, input={}))["answer"]["results"] == []
-        await caller.ask(ADD, input={"kind": "RetentionRule", "properties": {"query": previews["inactive"]["query"]}})
-        assert (await caller.ask(APPLY, input={}))["answer"]["results"][0]["itemCount"] == 1
+        assert (await caller.ask(APPLY_RETENTION_RULES, input={}))["answer"]["results"] == []
+        await caller.ask(
+            ADD_RETENTION_RULE, input={"kind": "RetentionRule", "properties": {"query": previews["inactive"]["query"]}}
+        )
+        assert (await caller.ask(APPLY_RETENTION_RULES, input={}))["answer"]["results"][0]["itemCount"] == 1
         assert (await preview(caller, template="old"))["items"] == [cited]
 
 
@@ -138,6 +140,6 @@ async def test_settings_of_a_tenant_apply_at_once(open_server: Callable[..., Any
         assert await query_rows(caller, activation) == [[0.25]]
         await record_chat(caller)
         clock.time += 11 * DAY
-        await caller.ask(APPLY, input={})
+        await caller.ask(APPLY_RETENTION_RULES, input={})
         texts = await query_rows(caller, "MATCH (m:Memory) RETURN m.text ORDER BY m.text")
         assert texts == [["Ada drinks tea"], ["Refunds are paid by bank transfer."]]

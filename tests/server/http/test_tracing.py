@@ -22,11 +22,10 @@ from server.config.settings import Settings
 from server.config.trace_export import create_tracer_provider, find_exporter, find_tracing_problem
 from server.diagnosis.network import check_settings
 from server.http.app import make_app
-from tests.harness.chat_api import chat_response
+from tests.harness.chat_api import OPTIONS, chat_response
 from tests.harness.embedding_api import WIDTH, serve_api
 from tests.harness.servers.trace_collector import Collector, run_collector
 from tests.server.conftest import ForeignTenants, listen, needs_owner
-from tests.stores.llm.test_language_model import OPTIONS
 
 pytestmark = needs_owner
 

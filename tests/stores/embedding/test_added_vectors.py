@@ -3,20 +3,19 @@
 from collections.abc import Iterator
 from pathlib import Path
 
-import numpy as np
 import pytest
 
 from engine.journal.recovery import verify_journal
 from engine.lifecycle.workers import vector_worker
 from engine.model.commands import EraseItem, ReviseItem
 from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADMIN, World
+from tests.harness.worlds.memory_vectors import find_vectors, use_embedder, wait_for_vectors
 
 TEXTS = [f"The lighthouse number {number} has a red door." for number in range(5)]
 
@@ -35,34 +34,6 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
     assert len(new_world.memory_texts()) == len(TEXTS)
     yield new_world
     new_world.tenant.close()
-
-
-def use_embedder(world: World, embedder: HashEmbedder) -> None:
-    world.embedder = embedder
-    world.reopen()
-
-
-def find_vectors(world: World) -> dict[str, bytes]:
-    """Return the vectors of the embedder's model that the memories have, by their texts."""
-    embedder = world.embedder
-    assert embedder
-
-    def query(view: ReadView) -> dict[str, bytes]:
-        dense_ids = np.flatnonzero(view.scope.visible_of_kinds("Memory"))
-        vectors = view.stores.vectors.unit_vectors(embedder.model, embedder.width, dense_ids)
-        items = zip(view.items(dense_ids.tolist()), vectors, strict=True)
-        return {
-            str(item.properties["text"]): vector.tobytes() for item, vector in items if vector.any() and not item.erased
-        }
-
-    vectors = world.tenant.read_sync(query, ADMIN, ReadOptions(stores=("vectors",)))
-    assert isinstance(vectors, dict), vectors
-    return vectors
-
-
-def wait_for_vectors(world: World, count: int) -> dict[str, bytes]:
-    wait_until(lambda: len(find_vectors(world)) >= count)
-    return find_vectors(world)
 
 
 @pytest.mark.slow

@@ -5,7 +5,6 @@ The quality of the vectors is not tested.
 
 import logging
 import threading
-from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
@@ -13,7 +12,7 @@ import numpy as np
 import pytest
 
 from engine.embedding.calibration import REFERENCE
-from engine.embedding.openai_compatible import EmbeddingApiOptions, RemoteEmbedder
+from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.openai_api.client import OPENAI_URL
 from memql.errors import Reason, Refusal
 from tests.harness.embedding_api import (
@@ -24,7 +23,6 @@ from tests.harness.embedding_api import (
     no_response,
     oversized_response,
     raw_response,
-    serve_api,
     silent_response,
     slow_response,
     status_response,
@@ -34,41 +32,9 @@ from tests.harness.embedding_api import (
     vector_response,
 )
 from tests.harness.fake_clock import FakeClock
+from tests.harness.remote_embedder import KEY, OPTIONS, EmbedderFactory, api, clock, create_embedder
 
-OPTIONS = EmbeddingApiOptions(
-    base_url="", model="m", dimensions=WIDTH, ask_dimensions=False, text_characters=1_000, batch_texts=10,
-    batch_characters=5_000, timeout_seconds=20, attempts=3, wait_seconds=20, breaker_failures=100, rest_seconds=30,
-    price=0, spend=0,
-)  # fmt: skip
-KEY = "sk-very-secret"
-
-EmbedderFactory = Callable[..., RemoteEmbedder]
-
-
-@pytest.fixture
-def api() -> Iterator[Api]:
-    with serve_api() as running_api:
-        yield running_api
-
-
-@pytest.fixture
-def clock() -> FakeClock:
-    return FakeClock()
-
-
-@pytest.fixture
-def create_embedder(api: Api, clock: FakeClock) -> Iterator[EmbedderFactory]:
-    """Creates embedders for the API, with the given options changed."""
-    embedders: list[RemoteEmbedder] = []
-
-    def create(key: str = KEY, **options: Any) -> RemoteEmbedder:
-        remote = RemoteEmbedder(replace(OPTIONS, base_url=api.url, **options), clock, key, clock.wait)
-        embedders.append(remote)
-        return remote
-
-    yield create
-    for remote in embedders:
-        remote.close()
+__all__ = ["api", "clock", "create_embedder"]
 
 
 def expect_refusal(result: object) -> str:

@@ -10,12 +10,12 @@ from engine.embedding.openai_compatible import SMALLER_BATCH_SECONDS
 from engine.model.commands import Remember
 from memql.errors import Reason
 from tests.harness.embedding_api import status_response, valid_response, vector
+from tests.harness.remote_embedder import api, clock, create_embedder
 from tests.harness.worlds.consolidation import World
-from tests.stores.embedding import test_openai_compatible
-from tests.stores.embedding.test_added_vectors import find_vectors, use_embedder, wait_for_vectors
+from tests.harness.worlds.memory_vectors import find_vectors, use_embedder, wait_for_vectors
 
-api, clock = test_openai_compatible.api, test_openai_compatible.clock
-create_embedder = test_openai_compatible.create_embedder
+__all__ = ["api", "clock", "create_embedder"]
+
 
 TEXTS = [f"The {'very ' * number}old mill has wheel number {number}." for number in range(25)]
 

@@ -8,31 +8,19 @@ from engine.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, EventInput, RecordEvents, Relate, RetireItem, ReviseItem, Undo
 from engine.model.tracked_items import is_tracked
 from engine.refusals import unwrap
-from tests.harness.chat_api import chat_response
+from tests.harness.chat_api import chat_response, requests
 from tests.harness.embedding_api import status_response
+from tests.harness.model_extractor import api, create_extractor
+from tests.harness.summarized_chat import FILLER, SUMMARY, TALK
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO, NOON, World
-from tests.stores.llm import test_model_extractor
-from tests.stores.llm.test_model_extractor import requests
 
-api, create_extractor = test_model_extractor.api, test_model_extractor.create_extractor
+__all__ = ["api", "create_extractor"]
 
-FILLER = " That sounds interesting, and it feels like something worth a longer chat when there is more time for it."
-TALK = [
-    text + FILLER
-    for text in (
-        "I live in Old Harbour Town.",
-        "We decided to use Redis for the job queue.",
-        "How is the weather?",
-        "Is it raining?",
-        "Actually, we dropped Redis for the job queue.",
-        "Any quinces?",
-    )
-]
+
 LOG = "\n".join(
     ["$ make up", *["10:00:01 INFO waiting"] * 3_000, "ERROR port 80 is busy", "$ make up PORT=81", "ready"]
 )
-SUMMARY = {"summary": "They gave up on Redis.", "messages": [2, 5]}
 
 
 @pytest.fixture

@@ -10,12 +10,12 @@ from engine.model.commands import EventInput, RecordEvents
 from memql.errors import Refusal
 from tests.harness.chat_api import chat_response, is_probe, read_data
 from tests.harness.embedding_api import raw_response, status_response, truncated_response
+from tests.harness.model_extractor import api, create_events, create_extractor, extract
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import World
-from tests.stores.llm import test_model_extractor
-from tests.stores.llm.test_model_extractor import create_events, extract
 
-api, create_extractor = test_model_extractor.api, test_model_extractor.create_extractor
+__all__ = ["api", "create_extractor"]
+
 
 TEXTS = [f"I live in house {number}." for number in range(6)]
 MODERATION = {"code": 403, "metadata": {"reasons": ["violence"]}}

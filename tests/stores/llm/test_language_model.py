@@ -14,12 +14,12 @@ import pytest
 from pydantic import BaseModel, ConfigDict
 
 from engine.clock import SystemClock
-from engine.llm.language_model import LanguageModel, LanguageModelOptions, Prompt
+from engine.llm.language_model import LanguageModel, Prompt
 from engine.llm.usage import UsageBudget
 from engine.openai_api.failure import Failure
 from engine.text.fact_extractor import ModelUsage
 from memql.errors import Reason
-from tests.harness.chat_api import INPUT_TOKENS, OUTPUT_TOKENS, chat_response, is_probe, serve_model
+from tests.harness.chat_api import INPUT_TOKENS, OPTIONS, OUTPUT_TOKENS, chat_response, is_probe, serve_model
 from tests.harness.embedding_api import (
     Api,
     RequestHandler,
@@ -33,11 +33,6 @@ from tests.harness.embedding_api import (
 from tests.harness.fake_clock import FakeClock
 from tests.harness.waiting import MAX_SECONDS
 
-OPTIONS = LanguageModelOptions(
-    base_url="", model="m", timeout_seconds=20, attempts=3, wait_seconds=20, breaker_failures=100, rest_seconds=30,
-    output_tokens=100, request_characters=1_000, context_characters=100, calls_per_segment=100,
-    tokens_per_segment=100_000, calls_per_day=1_000, tokens_per_day=1_000_000,
-)  # fmt: skip
 KEY = "sk-very-secret"
 VALID = {"answer": 4}
 

@@ -1,79 +1,27 @@
 """Facts that a language model finds, from events to validated facts. No model runs: the replies are written here."""
 
-from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
 import pytest
 
 from engine.llm.findings import ModelExtraction
-from engine.llm.language_model import LanguageModel
-from engine.llm.model_extractor import ModelFactExtractor
-from engine.model.state import NEVER, ItemState
-from engine.text.fact_extractor import EntityDescription, Extraction, FactExtractor, ModelUsage
+from engine.text.fact_extractor import EntityDescription, Extraction, ModelUsage
 from memql.catalog.predicates import Predicate
 from memql.errors import Reason, Refusal
 from memql.types.values import iso
 from tests.harness.chat_api import (
     INPUT_TOKENS,
+    OPTIONS,
     OUTPUT_TOKENS,
-    Data,
     chat_response,
     fact,
-    fact_of_event,
-    read_data,
-    serve_model,
+    requests,
 )
 from tests.harness.embedding_api import Api, status_response
-from tests.harness.fake_clock import FakeClock
-from tests.stores.llm.test_language_model import OPTIONS
+from tests.harness.model_extractor import MOMENT, ExtractorFactory, api, create_events, create_extractor, extract
 
-MOMENT = 1_777_885_200_000_000
-"""Monday, 4 May 2026, 9:00."""
-ExtractorFactory = Callable[..., ModelFactExtractor]
-
-
-@pytest.fixture
-def api() -> Iterator[Api]:
-    """A model for which every event tells that Ada lives in its last word."""
-    with serve_model(lambda data: [fact_of_event(event) for event in data["events"]]) as running_api:
-        yield running_api
-
-
-@pytest.fixture
-def create_extractor(api: Api) -> Iterator[ExtractorFactory]:
-    models: list[LanguageModel] = []
-
-    def create(**options: Any) -> ModelFactExtractor:
-        clock = FakeClock()
-        models.append(LanguageModel(replace(OPTIONS, base_url=api.url, **options), clock, "", clock.wait))
-        return ModelFactExtractor(models[-1], clock)
-
-    yield create
-    for model in models:
-        model.close()
-
-
-def create_events(*texts: str) -> list[ItemState]:
-    return [
-        ItemState(
-            f"evt_{number}", number, number, 1, "Event", "ada", "user", 0, 1, NEVER, MOMENT, NEVER, MOMENT, NEVER, (),
-            {"content": text, "author": "Ada"}, erased=False,
-        )
-        for number, text in enumerate(texts)
-    ]  # fmt: skip
-
-
-def extract(extractor: FactExtractor, *texts: str, first_new: int = 0) -> Extraction:
-    events = create_events(*texts)
-    result = extractor.extract(events, {event.id for event in events[first_new:]}, ["Ada"])
-    assert isinstance(result, Extraction), result
-    return result
-
-
-def requests(api: Api) -> list[Data]:
-    """Return the data of all requests."""
-    return [read_data(request) for request in api.requests]
+__all__ = ["api", "create_extractor"]
 
 
 def test_times_are_those_of_the_speaker(create_extractor: ExtractorFactory, api: Api) -> None:

@@ -18,12 +18,11 @@ from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import EraseItem, EventInput, Principal, RecordEvents, RetireItem
 from engine.refusals import RefusedError
 from engine.text.rule_extractor import RuleFactExtractor
-from tests.harness.chat_api import chat_response, fact_of_event, read_data
+from tests.harness.chat_api import OPTIONS, chat_response, fact_of_event, read_data
 from tests.harness.embedding_api import serve_api, status_response
+from tests.harness.summarized_chat import SUMMARY, TALK
 from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, BO, NOON, World
-from tests.stores.llm.test_compression import SUMMARY, TALK
-from tests.stores.llm.test_language_model import OPTIONS
 
 pytestmark = pytest.mark.slow
 

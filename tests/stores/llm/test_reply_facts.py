@@ -8,13 +8,12 @@ from engine.model.catalog_commands import DeclareKind
 from engine.model.commands import CONSOLIDATION_ID, EventInput, RecordEvents, Remember
 from engine.text.fact_extractor import EntityDescription
 from memql.errors import Refusal
-from tests.harness.chat_api import chat_response, fact
+from tests.harness.chat_api import chat_response, fact, requests
+from tests.harness.model_extractor import api, create_events, create_extractor, extract
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO, World
-from tests.stores.llm import test_model_extractor
-from tests.stores.llm.test_model_extractor import create_events, extract, requests
 
-api, create_extractor = test_model_extractor.api, test_model_extractor.create_extractor
+__all__ = ["api", "create_extractor"]
 
 
 def reply(api, *facts):

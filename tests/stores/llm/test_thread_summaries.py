@@ -7,11 +7,12 @@ from engine.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, RetireItem, ReviseItem
 from tests.harness.chat_api import chat_response, read_data
 from tests.harness.files import find_in_files
+from tests.harness.model_extractor import api, create_extractor
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADA, World
-from tests.stores.llm import test_model_extractor
 
-api, create_extractor = test_model_extractor.api, test_model_extractor.create_extractor
+__all__ = ["api", "create_extractor"]
+
 
 TITLE = '"Quiet Harbour Dredging Survey"'
 FIRST = (

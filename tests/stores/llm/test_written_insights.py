@@ -5,13 +5,13 @@ import pytest
 from engine.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, NameEntity, Relate, Remember, RememberFact, RetireItem, ReviseItem
 from engine.refusals import unwrap
-from tests.harness.chat_api import chat_response
+from tests.harness.chat_api import chat_response, requests
 from tests.harness.embedding_api import status_response
+from tests.harness.model_extractor import api, create_extractor
 from tests.harness.worlds.consolidation import ADA, BO, World
-from tests.stores.llm import test_model_extractor
-from tests.stores.llm.test_model_extractor import requests
 
-api, create_extractor = test_model_extractor.api, test_model_extractor.create_extractor
+__all__ = ["api", "create_extractor"]
+
 
 SUMMARY = {"summary": "Mina likes chess and rowing.", "facts": [1, 2]}
 

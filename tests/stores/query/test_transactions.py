@@ -7,7 +7,7 @@ import pytest
 from engine.query.queries import run
 from memql.types.values import instant
 from tests.harness.worlds.consolidation import ADA, BO
-from tests.stores.query.test_updates import harbour, interrupt_commit, with_settings
+from tests.harness.worlds.harbour import harbour, interrupt_commit, with_settings
 
 __all__ = ["harbour"]
 

@@ -1,21 +1,19 @@
 """A generated client with a subscription to a real server, which stops in the meantime and starts again."""
 
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-from tests.harness.clients.workspace import Workspace, create_workspace, run_codegen, run_command, run_server_process
-from tests.harness.servers.free_ports import find_free_ports
-from tests.harness.waiting import MAX_SECONDS
-
-CHANGES = """
-subscription Changes {
-  memoryChanged { ... on MemoryChanged { memory { text } } ... on SubscriptionStarted { cursor } }
-}
-mutation Note($text: String!) { remember(input: {text: $text}) { ... on Receipt { ids } } }
-"""
+from tests.harness.clients.workspace import (
+    CHANGES,
+    Workspace,
+    create_workspace,
+    run_codegen,
+    run_command,
+    run_during_restart,
+    run_server_process,
+)
 
 USAGE = """
 import asyncio
@@ -62,21 +60,6 @@ def test_subscription_continues_after_server_restart(crash: bool, tmp_path: Path
     run_codegen(workspace.folder / "memories", workspace.folder / "changes.graphql")
     command = [sys.executable, "-W", "error", "uses.py"]
     assert run_during_restart(workspace, command, workspace.folder, crash) == (0, "two\nthree\n")
-
-
-def run_during_restart(workspace: Workspace, command: list[str], folder: Path, crash: bool) -> tuple[int, str]:
-    """Run a client process while the server restarts. Return its exit code, and what it printed after the restart."""
-    (port,) = find_free_ports(1)
-    with run_server_process(workspace.folder / "data", port, crash):
-        arguments = [*command, f"http://127.0.0.1:{port}"]
-        process = subprocess.Popen(arguments, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        assert process.stdin
-        assert process.stdout
-        assert process.stdout.readline() == "one\n"
-    with run_server_process(workspace.folder / "data", port):
-        process.stdin.write("restarted\n")
-        output, _ = process.communicate(timeout=MAX_SECONDS)
-    return process.returncode, output
 
 
 TRUSTED_USAGE = """

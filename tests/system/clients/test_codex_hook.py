@@ -6,9 +6,9 @@ import pytest
 
 import memql
 from memql.adapters.coding_agents import HookEvent, name_project
+from tests.harness.clients.hook_agent import Agent
 from tests.harness.program_messages import SCHEDULED
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
-from tests.system.clients.test_hook import Agent
 
 
 @pytest.fixture

@@ -9,34 +9,11 @@ import pytest
 
 import memql
 from memql.adapters.coding_agents import name_project
+from tests.harness.clients.hook_agent import Agent
 from tests.harness.files import find_in_files
-from tests.harness.repository import ROOT
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.harness.waiting import wait_until
-
-ENVIRONMENT = {"PYTHONPATH": str(ROOT), "MEMQL_EMBEDDER": "none"}
-
-
-class Agent:
-    """Sends the events of one session in one folder."""
-
-    def __init__(self, name, folder, *options, timeout=60):
-        command = [*forked_program(), "hook", "--print-settings", name, f"--timeout={timeout}", *options]
-        self.hooks = json.loads(subprocess.run(command, capture_output=True, check=True).stdout)["hooks"]
-        self.fields = {"session_id": "s1", "cwd": str(folder)}
-        if name == "cursor":
-            self.fields = {"conversation_id": "g1", "workspace_roots": [str(folder)]}
-
-    def send(self, event, **fields):
-        (entry,) = self.hooks[event]
-        command = entry["hooks"][0]["command"] if "hooks" in entry else entry["command"]
-        text = json.dumps({"hook_event_name": event, **self.fields, **fields})
-        environment = {name: value for name, value in os.environ.items() if name != "CLAUDE_PROJECT_DIR"} | ENVIRONMENT
-        process = subprocess.run(
-            command, shell=True, input=text, capture_output=True, text=True, env=environment, check=True
-        )
-        return json.loads(process.stdout or "null")
 
 
 @pytest.fixture

@@ -13,10 +13,17 @@ from server.graphql.schema import schema_text
 from tests.harness.clients import workspace as operations
 from tests.harness.clients.node import find_node
 from tests.harness.clients.unusual_schemas import generate_clients
-from tests.harness.clients.workspace import Workspace, first_code_block, run_codegen, run_command, run_server_process
+from tests.harness.clients.workspace import (
+    CHANGES,
+    Workspace,
+    first_code_block,
+    run_codegen,
+    run_command,
+    run_during_restart,
+    run_server_process,
+)
 from tests.harness.repository import ROOT
 from tests.harness.servers.unreliable_connections import LAST_TICK, serve_ticks, unreliable_proxy
-from tests.system.clients.test_client_restart import CHANGES, run_during_restart
 
 TYPESCRIPT_FOLDER = ROOT / "tests" / "harness" / "npm" / "typescript"
 

@@ -14,8 +14,7 @@ import memql
 from memql.client.event_keys import assign_keys
 from memql.client.messages import read_messages
 from server import __version__
-from tests.client.test_attachments import FORMS
-from tests.client.test_user import CHAT
+from tests.harness.clients.chats import CHAT, FORMS
 from tests.harness.clients.node import find_node
 from tests.harness.manual.pages import read_examples
 from tests.harness.minilm_model import needs_model

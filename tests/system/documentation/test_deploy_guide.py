@@ -19,8 +19,8 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.console.conftest import launch_chromium
-from tests.console.test_sign_in import PASSWORD, choose_password, press, sign_in
 from tests.harness.clients.node import find_node
+from tests.harness.console_pages import PASSWORD, choose_password, press, sign_in
 from tests.harness.manual.pages import find_examples, read_examples
 from tests.harness.repository import ROOT, copy_sources
 from tests.harness.servers import openid_provider

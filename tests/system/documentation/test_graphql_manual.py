@@ -26,10 +26,11 @@ from typing import Any
 import pytest
 from graphql import OperationType, parse
 
+from tests.harness.manual.demo_data import demonstration, serve_in_process
 from tests.harness.manual.printed_lines import find_missing_line
 from tests.harness.repository import ROOT
-from tests.system.documentation.test_memql_manual import demonstration as demonstration_fixture
-from tests.system.documentation.test_memql_manual import serve_in_process
+
+__all__ = ["demonstration"]
 
 PAGES_WITH_DEMO = ("reference/graphql.md", "guides/search.md")
 PAGES = (*PAGES_WITH_DEMO, "guides/users.md", "guides/tasks.md", "guides/language-model.md", "reference/security.md")
@@ -39,7 +40,6 @@ OPERATION = re.compile(
 VARIABLE = re.compile(r"# \$(?P<name>\w+) = (?P<value>.+)\n")
 HEADER = re.compile(r"^# (?P<name>[A-Z][\w-]+): (?P<value>.+)\n", re.MULTILINE)
 WIDTH = 110
-demonstration = demonstration_fixture
 """The fixture of `test_manual`, made available in this module."""
 
 

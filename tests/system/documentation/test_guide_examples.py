@@ -4,7 +4,6 @@ an application with MCP. Each test provides that, and runs the example as the pa
 import json
 import os
 import re
-import shlex
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -18,41 +17,11 @@ from mcp.client.streamable_http import streamable_http_client
 import memql
 from tests.harness.import_samples import SAMPLES, build
 from tests.harness.manual.pages import read_examples
+from tests.harness.manual.shell import Shell
 from tests.harness.repository import ROOT
-from tests.harness.servers.opened_directory import forked_program
 from tests.harness.servers.serve_command import run_server
 from tests.harness.servers.trace_collector import run_collector
 from tests.harness.waiting import MAX_SECONDS, wait_until
-
-
-class Shell:
-    """A shell in an empty home directory, with the command `memql`."""
-
-    def __init__(self, home: Path) -> None:
-        self.home, self.data = home, home / "data"
-        command = home / "bin" / "memql"
-        command.parent.mkdir()
-        command.write_text(f'#!/bin/sh\nexec {shlex.join(forked_program())} "$@"\n')
-        command.chmod(0o755)
-        self.variables = os.environ | {
-            "HOME": str(home), "PATH": f"{command.parent}:{os.environ['PATH']}", "MEMQL_DATA": str(self.data),
-            "MEMQL_EMBEDDER": "none", "MEMQL_PORT": "0",
-        }  # fmt: skip
-
-    def run(self, commands: str) -> str:
-        result = subprocess.run(
-            ["bash", "-eo", "pipefail", "-c", commands], cwd=self.home, env=self.variables, stdin=subprocess.DEVNULL,
-            capture_output=True, text=True, timeout=MAX_SECONDS, check=False,
-        )  # fmt: skip
-        assert result.returncode == 0, f"{commands}\n{result.stdout}{result.stderr}"
-        return result.stdout
-
-    def write(self, name: str, content: bytes) -> None:
-        (self.home / name).parent.mkdir(parents=True, exist_ok=True)
-        (self.home / name).write_bytes(content)
-
-    def export(self, options: str = "") -> str:
-        return self.run(f"memql export --current {options}")
 
 
 @pytest.fixture

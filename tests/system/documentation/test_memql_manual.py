@@ -20,33 +20,21 @@ import re
 import shutil
 import subprocess
 import sys
-from collections.abc import AsyncIterator, Iterator
-from contextlib import asynccontextmanager, closing
+from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import chain
 from pathlib import Path
 from typing import Any
 
-import httpx
 import pytest
 
-from engine.clock import SystemClock
-from engine.environment import Environment
-from engine.limits import Limits
-from engine.tenant.registry import TenantRegistry
-from engine.tenant.tenant import Tenant
 from memql.error_codes import CODES
 from memql.errors import Refusal
-from server.cli.connection import Client
-from server.cli.demo import TENANT, _example_files, _read_lines
 from server.cli.statement_results import print_result, run_statement
-from server.config.fact_extractor_choice import choose_fact_extractor, create_parser
-from server.config.settings import Settings
-from server.http.app import make_app
-from server.importers.recorder import LineRecorder, wait_for_memories
-from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.manual.demo_data import demonstration, serve_in_process
 from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT
+
+__all__ = ["demonstration"]
 
 DOCS = ROOT / "docs"
 MANUAL = DOCS / "reference/memql.md"
@@ -65,8 +53,6 @@ QUERY = re.compile(
 POSITION = re.compile(r"position \d+")
 """The number of records that consolidation writes depends on the timing of the events."""
 PARAMETER = re.compile(r"// \$(?P<name>\w+) = (?P<value>.+)\n")
-PARSER = create_parser(Settings(fact_extractor="auto"))
-"""As by default; None if its model is not installed. All tests share it, so that the model is loaded once."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,47 +77,6 @@ def find_examples(body: str) -> Iterator[Example]:
     for block in QUERY.finditer(body):
         params = {parameter["name"]: json.loads(parameter["value"]) for parameter in PARAMETER.finditer(block["query"])}
         yield Example(block["query"], params, block["output"])
-
-
-@asynccontextmanager
-async def serve_in_process(data: Path) -> AsyncIterator[Client]:
-    """Run the application on this data directory, and yield a client that calls it without a network."""
-    settings = Settings(data=data)
-    environment = Environment(
-        SystemClock(), settings.limits, embedder=HashEmbedder(), consolidate=True,
-        extractor=choose_fact_extractor(settings, SystemClock(), PARSER), parser=PARSER,
-    )  # fmt: skip
-    tenants = TenantRegistry(data, environment)
-    app = make_app(settings, tenants, SystemClock())
-    async with app.router.lifespan_context(app):
-        transport = httpx.ASGITransport(app)
-        headers = {"x-memql-tenant": TENANT}
-        async with httpx.AsyncClient(transport=transport, base_url="http://localhost", headers=headers) as http:
-            yield Client(http, is_in_process=True)
-
-
-@pytest.fixture(scope="module")
-def demonstration(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A data directory with the demo data, recorded and consolidated."""
-    data = tmp_path_factory.mktemp("manual") / "data"
-
-    (data / "tenants" / TENANT).mkdir(parents=True)
-
-    async def record() -> None:
-        async with serve_in_process(data) as client:
-            lines = chain.from_iterable(map(_read_lines, _example_files(ROOT / "examples" / "cliff-lift")))
-            count = await LineRecorder(client, lambda bad: pytest.fail(str(bad.problem))).record_lines(
-                lines, lambda count: None
-            )
-            assert await wait_for_memories(client, count.position) is None
-
-    asyncio.run(record())
-    # Plans name the graph store only if it has caught up, as it has soon after a server's first pattern.
-    tenant = Tenant.open(TENANT, data / "tenants" / TENANT, Environment(SystemClock(), Limits()))
-    assert isinstance(tenant, Tenant)
-    with closing(tenant):
-        assert tenant.wait_for_stores(60)
-    return data
 
 
 @pytest.mark.parametrize(("page", "title"), find_parts())

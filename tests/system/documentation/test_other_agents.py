@@ -6,9 +6,9 @@ import httpx
 
 import memql
 from tests.harness.manual.pages import read_examples
+from tests.harness.manual.shell import Shell
 from tests.harness.program_messages import SCHEDULED
 from tests.harness.servers.serve_command import run_server
-from tests.system.documentation.test_guide_examples import Shell
 
 
 def test_key_and_hooks(tmp_path):
