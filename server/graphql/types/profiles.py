@@ -20,7 +20,7 @@ PROFILE_COST = Cost(weight=50)
 class ProfileSectionKind(Enum):
     ABOUT = member("about", "Who or what it is: name, home, work, and other lasting attributes.")
     CONSTRAINTS = member("constraints", "Allergies, diet and medical conditions.")
-    INSTRUCTIONS = member("instructions", "Standing instructions, and how things are done.")
+    INSTRUCTIONS = member("instructions", "Lasting instructions, and how things are done.")
     PREFERENCES = member("preferences", "Likes, dislikes and habits.")
     PEOPLE = member("people", "Family, friends, colleagues and pets.")
     CONNECTIONS = member("connections", "Facts about others whose object it is, such as who owns it.")

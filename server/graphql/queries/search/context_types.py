@@ -17,7 +17,7 @@ MAX_OMITTED = 10
 
 @strawberry.enum(description="Why a line is in a context.")
 class ContextLineReason(Enum):
-    ALWAYS = member("always", "It holds for any request: the name, health and diet, or a standing instruction.")
+    ALWAYS = member("always", "It holds for any request: the name, health and diet, or a lasting instruction.")
     MATCH = member("match", "It matches the request.")
     LATER = member("later", "It was said later than the line `origin`, and may be about the same thing.")
     NEEDED = member(

@@ -72,7 +72,7 @@ MaxTokens = Annotated[int, strawberry.argument(description="Maximum number of to
 HasProfile = Annotated[
     bool,
     strawberry.argument(
-        description="Whether the text has your pinned lines: by default your name, health and diet, and standing "
+        description="Whether the text has your pinned lines: by default your name, health and diet, and lasting "
         "instructions. The filter doesn't apply to the lines of the profile, but leaves out the instructions of other "
         "projects and agents than it names. They count towards `maxTokens`."
     ),
