@@ -22,13 +22,14 @@ from engine.tracking.quantities import DISTANCES, UNKNOWN_CURRENCY, find_units, 
 @dataclass(frozen=True, slots=True)
 class Topic:
     """What is summed. Without kinds and purposes, it is everything of the unit. `is_rest`: it has the amounts that
-    may belong to the topic `name`."""
+    may belong to the topic `name`. `names_things`: it is some things of a kind, to which no other thing belongs."""
 
     name: str
     unit: str = ""
     kinds: tuple[str, ...] = ()
     purposes: frozenset[str] = frozenset()
     is_rest: bool = False
+    names_things: bool = False
 
     def includes(self, amount: StoredAmount) -> bool:
         """Return whether an amount is about this, whatever its unit."""
@@ -70,7 +71,8 @@ def find_named_things(text: str, topic: Topic, amounts: Sequence[StoredAmount]) 
     if not purposes or all(each.purpose in purposes for each in selected):
         return None
     used = set(find_stems(" ".join(purposes)))
-    return Topic(", ".join(word for key, word in words.items() if key in used), topic.unit, (), purposes)
+    name = ", ".join(word for key, word in words.items() if key in used)
+    return Topic(name, topic.unit, (), purposes, names_things=True)
 
 
 def find_missed_topic(topic: Topic, amounts: Sequence[StoredAmount]) -> Topic | None:
@@ -81,6 +83,7 @@ def find_missed_topic(topic: Topic, amounts: Sequence[StoredAmount]) -> Topic | 
     purposes = frozenset(
         each.purpose
         for each in missed
+        if not (topic.names_things and each.purpose)
         if not each.kinds or general.intersection(each.kinds[:1]) or (is_guessing and not find_kinds(each.purpose))
     )
     purposes -= {each.purpose for each in topic.select(amounts)}

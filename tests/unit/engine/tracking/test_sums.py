@@ -123,3 +123,10 @@ def test_a_budget_without_a_currency_is_in_the_commonest():
 def test_amounts_are_written_as_people_do():
     written = [format_amount(*each) for each in [(4.2, "GBP"), (120, "CHF"), (8579, "steps"), (90, "minutes")]]
     assert written == ["£4.20", "120 CHF", "8,579 steps", "90 minutes (1.5 hours)"]
+
+
+def test_no_other_thing_may_be_one_of_the_named_things():
+    clothes = [store(50, "USD", name, "clothes", 3) for name in ("jacket", "boots", "jeans")]
+    others = [store(9, "USD", "whatsit", None, 4), store(7, "USD", "", None, 5)]
+    total, possible = summarize("How much did I spend on the jacket and the boots?", [*clothes, *others])
+    assert (total.amounts, possible.amounts) == (clothes[:2], others[1:])
