@@ -29,7 +29,7 @@ from engine.text.annotation.annotation import LIKELY, SURELY_MATERIAL
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.labels.classifier import Vector, find_classifier
-from engine.text.labels.labels import Act, Ask, Label, Subject
+from engine.text.labels.labels import MIN_SMALL_TALK, Act, Ask, Label, Subject
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
@@ -43,8 +43,6 @@ _HEAD_CHARACTERS = 1_000
 _BEFORE_ALL = -(2**62)
 _BYTES_PER_CHARACTER = 50
 """Memory of a message with all that is known about its sentences."""
-_MIN_SMALL_TALK = 0.8
-"""The probability from which a sentence counts as small talk. It is high, since no context has such a one."""
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
 _READING_LABELS = {
     TRANSCRIPTION: "{} (a recording, transcribed by a model)",
@@ -137,7 +135,7 @@ class Sentence(AnnotatedSentence):
     @cached_property
     def is_small_talk(self) -> bool:
         is_spoken = bool(self.message.item.stream) and not self.message.is_section
-        return self.is_noise or (is_spoken and self.labels[Act.SMALLTALK] >= _MIN_SMALL_TALK)
+        return self.is_noise or (is_spoken and self.labels[Act.SMALLTALK] >= MIN_SMALL_TALK)
 
     @cached_property
     def asks(self) -> bool:

@@ -10,6 +10,7 @@ from engine.embedding.contract import Embedder
 from engine.lifecycle.batch import Batch, PendingEvent, SimilarMemory, StepContext
 from engine.lifecycle.store_reads import read_when_ready
 from engine.model.commands import Embedding, Relate
+from engine.model.documents import is_section
 from engine.model.events import Vector
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
@@ -26,9 +27,14 @@ from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION
+from engine.text.labels.classifier import load_word_classifier
+from engine.text.labels.labels import MIN_SMALL_TALK, Act
 from engine.text.outline import is_outlined
+from engine.text.sentences import split_sentences
 from engine.turns import InTurns
 from memql.types.values import instant
+
+_MAX_SMALL_TALK_CHARACTERS = 200
 
 
 def find_similar_memories(context: StepContext, batch: Batch) -> InTurns[None]:
@@ -117,7 +123,7 @@ def _search_similar(
     similar: list[list[SimilarMemory]] = [[] for _ in embedded.events]
     numbers_by_scope: dict[tuple[str, str], list[int]] = {}
     for number, event in enumerate(embedded.events):
-        if embedded.has_vector[number] and limit and not is_outlined(event, read_content(event)):
+        if embedded.has_vector[number] and limit and _needs_links(event):
             scope = ("", ORGANIZATION) if event.domain == ORGANIZATION else (event.owner, event.domain)
             numbers_by_scope.setdefault(scope, []).append(number)
     for (owner, domain), numbers in numbers_by_scope.items():
@@ -130,6 +136,15 @@ def _search_similar(
         for number, stored in zip(numbers, hits, strict=True):
             similar[number] = _merge_batch_memories(embedded, number, stored, ids, min_cosine, limit)
     return similar
+
+
+def _needs_links(event: ItemState) -> bool:
+    """A long reply needs none. Nor does small talk, which would get the most: all greetings resemble each other."""
+    text = read_content(event) if event.kind == "Event" else str(event.properties.get("text") or "")
+    if len(text) > _MAX_SMALL_TALK_CHARACTERS or not event.stream or is_section(event):
+        return not is_outlined(event, text)
+    labels = map(load_word_classifier().classify, split_sentences(text) or [text])
+    return any(each[Act.SMALLTALK] < MIN_SMALL_TALK for each in labels)
 
 
 def _linkable_mask(scope: Scope, domain: str) -> Mask:

@@ -9,6 +9,8 @@ from numpy.typing import NDArray
 
 MIN_PROBABILITY = 0.3
 """From here on, a sentence has a label. The mean F1 is highest at about this value."""
+MIN_SMALL_TALK = 0.8
+"""The probability from which a sentence counts as small talk. It is high, since no context has such a one."""
 _NO_SIGNAL = 0.2
 
 
