@@ -86,9 +86,11 @@ class History:
         probabilities: Probabilities = self._labels[:, [COLUMNS[each] for each in labels]].max(axis=1)
         return probabilities
 
-    def read_annotations(self, act: Act) -> Probabilities:
-        """Return the probability that a sentence does this in its conversation, by its annotation."""
-        probabilities: Probabilities = self._table.acts[self._is_wanted, COLUMNS[act]]
+    def read_annotations(self, *acts: Act) -> Probabilities:
+        """Return the probability of the likeliest of these acts in a sentence's conversation, by its annotation."""
+        probabilities: Probabilities = self._table.acts[:, [COLUMNS[each] for each in acts]].max(axis=1)[
+            self._is_wanted
+        ]
         return probabilities
 
     def match_subjects(self, labels: Labels) -> Probabilities:
@@ -110,16 +112,17 @@ class History:
 
     def find_terms(self, terms: Sequence[str]) -> Iterator[tuple[str, Numbers, NDArray[np.bool_]]]:
         """Yield those of the terms that some sentence has, each with these rows, and whether it is a name there."""
-        hashes, (stored, rows, is_name) = np.array([hash(term) for term in terms], np.int64), self._terms
-        firsts, ends = stored.searchsorted(hashes).tolist(), stored.searchsorted(hashes, "right").tolist()
+        table, hashes = self._table, np.array([hash(term) for term in terms], np.int64)
+        firsts, ends = table.hashes.searchsorted(hashes).tolist(), table.hashes.searchsorted(hashes, "right").tolist()
         for term, first, end in zip(terms, firsts, ends, strict=True):
-            if first < end:
-                yield term, rows[first:end], is_name[first:end]
+            rows = table.term_rows[first:end]
+            if (is_wanted := self._is_wanted[rows]).any():
+                yield term, self._own_rows[rows[is_wanted]], table.is_name[first:end][is_wanted]
 
     @cached_property
-    def _terms(self) -> tuple[Numbers, Numbers, NDArray[np.bool_]]:
-        terms = self._table.terms[self._is_wanted[self._table.terms["row"]]]
-        return terms["hash"].copy(), (np.cumsum(self._is_wanted) - 1)[terms["row"]], terms["is_name"]
+    def _own_rows(self) -> Numbers:
+        """For each wanted row of the table, that of this history."""
+        return np.cumsum(self._is_wanted) - 1
 
     def read_sentences(self, rows: Iterable[int]) -> list[Sentence | None]:
         """Return the sentences of these rows; None for one in another part of a long text than the context has read."""

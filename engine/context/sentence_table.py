@@ -35,14 +35,16 @@ _MAX_CACHED_MEMORIES, _BATCH_MEMORIES = 10_000, 100
 @dataclass(frozen=True, slots=True)
 class SentenceTable:
     """The sentences of the versions `dense_ids`, the probabilities of their acts and subjects in the shape (sentences,
-    labels), those of the acts in their annotations, and their terms in the order of their hashes. `vector_state` is
-    that of the reader that labelled them."""
+    labels), those of the acts in their annotations, and the sorted `hashes` of their terms, each with its row and
+    whether it is a name there. `vector_state` is that of the reader that labelled them."""
 
     dense_ids: Numbers
     rows: NDArray[np.void]
     labels: NDArray[np.float32]
     acts: NDArray[np.float32]
-    terms: NDArray[np.void]
+    hashes: Numbers
+    term_rows: NDArray[np.int32]
+    is_name: NDArray[np.bool_]
     vector_state: int = 0
 
 
@@ -51,7 +53,9 @@ _EMPTY = SentenceTable(
     np.empty(0, _ROW),
     np.empty((0, SUBJECT_COLUMNS.stop), np.float32),
     np.empty((0, len(Act)), np.float32),
-    np.empty(0, _TERM),
+    np.empty(0, np.int64),
+    np.empty(0, np.int32),
+    np.empty(0, np.bool_),
 )
 
 
@@ -71,16 +75,19 @@ def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
         for row, each in enumerate(sentences, len(table.rows))
         for term in each.terms
     ]
-    terms = np.concatenate([table.terms, np.array(new_terms, _TERM)])
+    terms = np.array(sorted(new_terms), _TERM)
+    places = table.hashes.searchsorted(terms["hash"], "right")
     table = SentenceTable(
         np.concatenate([table.dense_ids, missing]),
         np.concatenate([table.rows, rows]),
         np.vstack([table.labels, *map(_read_labels, sentences)]),
         np.vstack([table.acts, *([each.annotation[act] for act in Act] for each in sentences)], dtype=np.float32),
-        terms[np.argsort(terms["hash"], kind="stable")],
+        np.insert(table.hashes, places, terms["hash"]),
+        np.insert(table.term_rows, places, terms["row"]),
+        np.insert(table.is_name, places, terms["is_name"]),
         reader.vector_state,
     )
-    size = table.rows.nbytes + table.labels.nbytes + table.acts.nbytes + table.terms.nbytes
+    size = table.rows.nbytes + table.labels.nbytes + table.acts.nbytes + len(table.hashes) * _TERM.itemsize
     cache.add_analysis(owner, table, size, reader.erasure_count)
     return table
 
