@@ -28,7 +28,7 @@ from bench.harness.histories import History, read_histories
 from bench.harness.plain_sentences import PlainSentences, find_words
 from bench.locomo import create_embedder
 from engine.context.tokens import BYTES_PER_TOKEN
-from memql.client import User
+from memql.client import Database
 
 Question: TypeAlias = Mapping[str, Any]
 Result: TypeAlias = dict[str, Any]
@@ -70,12 +70,10 @@ def read_history(question: Question) -> History:
     return History(sorted(filter(None, conversations), key=lambda messages: messages[0]["time"]), ())
 
 
-def measure_memql(user: User, question: Question) -> Result:
-    ids, text, now = (
-        record_history(user, read_history(question)),
-        question["question"],
-        parse_time(question["question_date"]),
-    )
+def measure_memql(db: Database, question: Question) -> Result:
+    user, text, now = db.user(question["question_id"]), question["question"], parse_time(question["question_date"])
+    ids = record_history(user, read_history(question))
+    db.graphql("{ position(waitForMemories: true) }")  # A client waits only for its own writes, not a stopped run's.
     ranking = [ids[it.id] for hit in user.search(text, limit=_HITS) for it in hit.sources if it.id in ids]
     return score(question, ranking, {tokens: user.context(text, max_tokens=tokens, now=now).text for tokens in BUDGETS})
 
@@ -153,9 +151,7 @@ def main() -> None:
             id_, now = question["question_id"], parse_time(question["question_date"]).isoformat()
             for method in ("memql", "plain")[: 1 + options.plain]:
                 if not (file := options.directory / method / f"{id_}.json").exists():
-                    write_json(
-                        file, measure_plain(question) if method == "plain" else measure_memql(db.user(id_), question)
-                    )
+                    write_json(file, measure_plain(question) if method == "plain" else measure_memql(db, question))
                 results[method].append(json.loads(file.read_bytes()))
             line = {"question": question["question"], "answer": str(question["answer"]), "now": now}
             write_json(options.directory / "questions" / f"{id_}.jsonl", line)
