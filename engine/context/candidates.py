@@ -41,6 +41,7 @@ _MIN_SECTION_RELEVANCE = 0.25
 _MIN_RELEVANCE = 0.2
 """Twice that of a hit."""
 _CLEAR_SIGNAL = 0.4
+_OWN_LIFE = (Act.ABOUT, Act.EVENT, Act.CHANGE, Act.INSTRUCTION)
 _CALLERS_SIGNALS = ("graph", "importance", "recency", "use")
 
 _Values: TypeAlias = NDArray[np.float64]
@@ -190,6 +191,7 @@ def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: 
         "subject, for advice": needs[Ask.ADVICE] * subjects,
         "lasting, for advice": needs[Ask.ADVICE] * lasting,
         "about the user": needs[Ask.PROFILE] * to_signal(history.read_probabilities(Act.ABOUT)),
+        "own life, for an open request": _measure_openness(needs) * history.read_annotations(*_OWN_LIFE) ** 0.5,
         "task": needs[Ask.TASKS] * to_signal(history.read_probabilities(*TASKS)),
     }
     scores = np.sum([SENTENCE_WEIGHTS[name] * values for name, values in signals.items()], axis=0)
@@ -257,6 +259,11 @@ def _read_needs(request: Request) -> dict[Ask, float]:
     return needs
 
 
+def _measure_openness(needs: Mapping[Ask, float]) -> float:
+    """Return how certain it is that the request looks up nothing in particular."""
+    return 1 - max(needs[ask] for ask in (Ask.FACT, Ask.AMOUNT, Ask.LIST, Ask.TASKS, Ask.REPLY))
+
+
 def _read_form(sentence: Sentence) -> tuple[float, ...]:
     message = sentence.message
     is_reply = bool(message.role) and not message.is_by_person
@@ -275,6 +282,9 @@ def _read_signals(sentences: Sequence[Sentence], request: Request, needs: Mappin
     subjects, is_statement = labels[:, SUBJECT_COLUMNS], 1 - is_reply - is_not_meant
     # No product of matrices: its last bits depend on the row, and equal sentences must have equal scores.
     subject = to_signal(np.minimum((subjects * request.labels.subjects).sum(axis=1), 1))
+    own_life = np.array(
+        [(it.annotation if it.message.annotation else it.labels).find_max(_OWN_LIFE) for it in sentences]
+    )
 
     def read_acts(*acts: Act) -> _Values:
         """Return the signal of the likeliest of these acts. A reply has none, nor has what isn't meant."""
@@ -296,6 +306,7 @@ def _read_signals(sentences: Sequence[Sentence], request: Request, needs: Mappin
         "wanted reply": needs[Ask.REPLY] * is_reply,
         "not meant": is_not_meant,
         "first person": is_statement * is_about_speaker,
+        "own life, for an open request": _measure_openness(needs) * is_statement * own_life**0.5,
         "subject, for advice": needs[Ask.ADVICE] * is_statement * subject,
         "health, for advice": needs[Ask.ADVICE] * read_acts(Act.HEALTH),
         "lasting, for advice": needs[Ask.ADVICE] * read_acts(*LASTING),

@@ -2,13 +2,14 @@
 
 hits of the search
   → candidates         sentences with their scores                     history, candidates
+  → need               how many of them the request may get            memory_need
   → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/
   → noted items        the facts and plans of a language model         noted_items
   → portrait           work, home, household and present tastes        portrait, session_start
   → later statements   what the owner said later about the same        later_statements, doubted_statements
   → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
-  → text               numbered lines under their days                 text, notes
+  → text               numbered lines under their days                 text, notes, relative_dates
 """
 
 from collections.abc import Mapping, Sequence
@@ -20,12 +21,14 @@ from engine.context.doubted_statements import DoubtedStatements
 from engine.context.draft import Cause, Draft, Reason
 from engine.context.history import Histories
 from engine.context.later_statements import LaterStatements
+from engine.context.memory_need import limit_matches
 from engine.context.messages import name_labels
 from engine.context.noted_items import find_noted_items
 from engine.context.omissions import Omission
 from engine.context.pinned_lines import PinnedLine, describe_fact, find_pinned_lines
 from engine.context.portrait import Portrait
 from engine.context.profile_facts import ProfileStatement, find_profile_statements
+from engine.context.relative_dates import select_dated
 from engine.context.request import Request
 from engine.context.selection import Selection
 from engine.context.session_start import add_decisions, add_last_session
@@ -50,6 +53,8 @@ _QUOTED_SHARE = 1 / 3
 """The share up to which quotations that always hold go before the clear matches. They are less certain than facts."""
 _FACTS_SHARE, _LEADING_FACTS, _LEADING_SENTENCES = 0.85, 3, 2
 """The share that the text may take with a language model's facts, and what goes before the rest of them."""
+_PORTRAIT_MATCHES = 5
+"""A request that may get fewer matches gets no home, work or tastes for its subject alone."""
 _TOKENS_PER_SUPPLEMENT, _CLEAR_SIGNAL = 150, 0.55
 
 
@@ -101,6 +106,8 @@ def write_context(
     histories = Histories(corpus, [*request.labels.select(Subject)], ranking.dense_ids)
     history = histories.read(view.scope.principal.id)
     candidates = [] if request.is_overview else find_candidates(corpus, request, ranking, history)
+    if (limit := limit_matches(request, candidates)) is not None:
+        candidates = _keep_best(candidates, limit)
     is_whole = not is_own_profile or request.asks_about_user
     statements = find_profile_statements(corpus, None if is_whole else request, profile) if profile else []
     own = general = OwnStatements(corpus, profile if is_own_profile else None)
@@ -117,6 +124,7 @@ def write_context(
     max_bytes = request.max_tokens * BYTES_PER_TOKEN
     remarks = remarks if 2 * measure_size(remarks) <= max_bytes else ""
     draft = Draft(corpus, profile, messages, DoubtedStatements(corpus, messages))
+    draft.dated = select_dated(request, candidates)
     selection = Selection(corpus, request, LaterStatements(histories), draft, max_bytes - measure_size(remarks))
 
     own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request))
@@ -131,8 +139,10 @@ def write_context(
     if profile and is_own_profile:
         noted = find_noted_items(corpus, request, own_items.now)
         add_named_tasks(draft, own_items, () if draft.state else noted.tasks, budget)
-        _add_noted_facts(selection, noted.facts[: _LEADING_FACTS if has_state else None], candidates)
-    portrait, facts = Portrait(own, history, request), [each for each in statements if not each.is_always]
+        _add_noted_facts(selection, noted.facts[: _LEADING_FACTS if has_state else limit], candidates)
+    is_personal = limit is None or limit >= _PORTRAIT_MATCHES
+    portrait = Portrait(own, history, request, is_personal=is_personal)
+    facts = [each for each in statements if not each.is_always and (is_whole or is_personal or each.line.has_own_words)]
     portrait.add_circumstances(selection)
     facts = [
         line
@@ -154,8 +164,16 @@ def write_context(
         selection.add_pinned(line)
     for fact in (each for each in facts if each.sentence not in draft.sentences):
         selection.add_statement(fact)
+    selection.complete_replies()
     omitted = [line for line in pinned if line.fact not in draft.statements and not selection.says(line.sentences[0])]
     return replace(_describe(draft, selection, candidates, remarks), omitted_pin_count=len(omitted))
+
+
+def _keep_best(candidates: Sequence[Candidate], count: int) -> list[Candidate]:
+    """Return the candidates with at most `count` relevant ones, besides sections: a document may serve any work."""
+    relevant = [each.sentence for each in candidates if each.is_relevant and not each.sentence.message.is_section]
+    surplus = set(relevant[count:])
+    return [replace(each, is_relevant=False) if each.sentence in surplus else each for each in candidates]
 
 
 def _add_noted_facts(selection: Selection, facts: Sequence[ProfileStatement], candidates: Sequence[Candidate]) -> None:

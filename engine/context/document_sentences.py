@@ -6,7 +6,7 @@ with the sentence before it, which may be the question that it answers.
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence, Set
 from itertools import chain, islice, pairwise, takewhile
 
 from engine.context.corpus import Corpus
@@ -18,6 +18,7 @@ _FOLLOWED_SECTIONS = 10
 """The best sections, whose next ones compete too."""
 _MIN_COPY_CHARACTERS = 20
 """A shorter section, such as "Yes, you can.", may answer another question in each document."""
+_MIN_REPEATED_CHARACTERS = 40
 _MAX_HEADING_CHARACTERS, _MIN_WRAPPED_LINE, _MAX_WRAPS = 80, 50, 3
 _LEAD_IN_ENDS = (":", "?", "...", "…", "：", "？", "؟")
 _LINK_LINE = re.compile(r"[-*+\d.)\s]*(?:!?\[[^\]\n]*\](?:\([^)\n]*\)|\[[^\]\n]*\])[\s,|·]*)+|\[[^\]\n]+\]: \S+")
@@ -42,6 +43,28 @@ def remove_copies(corpus: Corpus, sections: Sequence[ItemState]) -> list[ItemSta
             corpus.copies[item.dense] = [each for each in items if each.stream != stream]
             kept.append(item)
     return kept
+
+
+def repeats_other_document(corpus: Corpus, sentence: Sentence, shown: Collection[Sentence], terms: Set[str]) -> bool:
+    """Return whether another document, such as a near-copy, has said a sentence already, and the answer that it leads
+    to. That doesn't count if only this one's headings have one of the request's `terms`, such as a product's name."""
+    section, item = sentence.message, sentence.message.item
+    if not section.is_section:
+        return False
+    said = {
+        each.lower
+        for each in shown
+        if (other := each.message).is_section and other.item.stream != item.stream
+        if (other.item.owner, other.item.domain) == (item.owner, item.domain)
+        if (section.heading_terms & terms) - other.heading_terms <= other.terms
+    }
+    unit = [sentence, *find_answer_start(corpus, sentence)] if sentence.lower in said else []
+    return sum(len(each.text) for each in unit) >= _MIN_REPEATED_CHARACTERS and all(it.lower in said for it in unit)
+
+
+def select_content(section: Message) -> list[Sentence]:
+    """Return the sentences of a section without its lists of links."""
+    return [each for each in section.sentences if not _is_link_list(each)]
 
 
 def add_next_sections(corpus: Corpus, sections: Sequence[ItemState]) -> list[ItemState]:

@@ -10,6 +10,7 @@ from engine.context.doubted_statements import DoubtedStatements
 from engine.context.messages import Message, Sentence
 from engine.context.notes import Note, read_notes
 from engine.context.profile_facts import ProfileStatement
+from engine.context.relative_dates import note_dates
 from engine.context.state_lines import StateLine, format_state
 from engine.context.text import Entry, create_entry, describe_copies, format_entries, format_title
 from engine.context.tokens import measure_size
@@ -73,6 +74,8 @@ class Draft:
         """The roots of the items whose sentences add nothing to the computed lines."""
         self.outdated: set[Sentence] = set()
         """Those on whose matter a later one in the text has the last word."""
+        self.dated: Mapping[Sentence, Sentence] = {}
+        """Matches, each with the sentence that tells its time. That gets notes with its dates."""
         self.copies = corpus.copies
         self.changes = TrackedChanges(corpus, messages)
         self.profile_text = self.state_text = self.text = self._entries_text = ""
@@ -126,6 +129,8 @@ class Draft:
         if message not in self._notes:
             self._notes.update(read_notes(self._view, [message]))
         notes = [note for note in self._notes[message] if any(each in sentences for each in note.sentences)]
+        dated = (each for each in sentences if each in self.dated.values())
+        notes += (note for each in dated for note in note_dates(each, self._corpus.zone))
         return notes + self.doubts.find_notes(sentences) + self.changes.find_notes(sentences)
 
     def _mark_gaps(self, entries: Mapping[Message, Entry]) -> list[Entry]:

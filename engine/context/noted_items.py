@@ -4,7 +4,7 @@ A note has the fact's text, and in English what it matters for, so a request nee
 """
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
 
@@ -22,7 +22,6 @@ from engine.profiles.profile import read_lines
 from engine.profiles.sections import read_model_labels
 from engine.read.profile_items import read_pin
 from engine.search.weights import FACT_WEIGHTS
-from engine.text.annotation import Surroundings
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act, Ask, Subject, to_signal
 from engine.text.languages.detection import find_language
@@ -30,7 +29,7 @@ from engine.text.time_expressions import DAY, find_time_expressions
 
 _NOTES_PER_SEARCH, _TOKENS_PER_FACT, _MIN_FACTS = 48, 100, 8
 _READ_CHARACTERS = 300
-"""The end of a request, which is read for its days, subjects and language."""
+"""The end of a request, which is read for its days and language."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +68,7 @@ def _score_notes(corpus: Corpus, request: Request, now: int) -> Iterator[tuple[I
     """Yield the current facts of notes, and the notes on sentences themselves, each with its score."""
     weekdays, shares = _find_weekdays(request, now), corpus.words.word_shares
     notes, weekday_terms = list(_search_notes(corpus, weekdays)), find_terms(weekdays)
-    subjects = _read_subjects(corpus, request) if notes else {}
+    subjects = {each.value: max(request.labels[each], request.read_probability(each)) for each in Subject if notes}
     for note, cosine in notes:
         item = note if "start" in note.properties else corpus.view.item(str(note.properties.get("external_key")))
         if item and (item is note or (item.kind, item.owner) == ("Fact", note.owner)) and item.domain != ORGANIZATION:
@@ -82,14 +81,6 @@ def _score_notes(corpus: Corpus, request: Request, now: int) -> Iterator[tuple[I
                 "general request": request.labels[Ask.GENERAL],
             }
             yield item, cosine + sum(FACT_WEIGHTS[name] * value for name, value in signals.items())
-
-
-def _read_subjects(corpus: Corpus, request: Request) -> Mapping[str, float]:
-    """The reader knows more wordings than the linear classifier."""
-    reader = corpus.view.reader
-    annotation = reader.read(request.text[-_READ_CHARACTERS:], Surroundings()) if reader else None
-    sentences = annotation.sentences if annotation else ()
-    return {each: max([request.labels[each], *(sentence[each] for sentence in sentences)]) for each in Subject}
 
 
 def _find_tasks(corpus: Corpus, notes: Sequence[ItemState]) -> Iterator[int]:

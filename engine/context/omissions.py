@@ -11,13 +11,11 @@ from engine.context.candidates import Candidate
 from engine.context.corpus import Corpus
 from engine.context.messages import Message, Sentence
 from engine.context.model_notes import may_have_readings
-from engine.context.request import Request
+from engine.context.request import USUAL_TOKENS, Request
 from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotation.annotation import SURELY_MATERIAL, Attribution
 from engine.text.labels.labels import Ask
 
-_USUAL_TOKENS = 1_000
-"""The budget up to which `SELECTION_WEIGHTS` hold as they are. A caller who gives more wants less certain lines too."""
 _ECHO_SHARE = 0.6
 """Share of a sentence's words from which it only repeats the request, or the message to which it replies."""
 _MAX_TURN_CHARACTERS = 500
@@ -37,7 +35,7 @@ def select_likely(request: Request, candidates: Sequence[Candidate]) -> Iterator
     leaves little to the others, and a vague request much."""
     weights = SELECTION_WEIGHTS
     is_wide = request.asks_for_several or any(each.is_between_people for each in candidates)
-    leniency = weights["several"] * is_wide + 2 * math.log(max(1, request.max_tokens / _USUAL_TOKENS))
+    leniency = weights["several"] * is_wide + 2 * math.log(max(1, request.max_tokens / USUAL_TOKENS))
     total = float(np.logaddexp.reduce([each.score for each in candidates]))
     # By words alone, even the right sentence may score little.
     floor = -math.inf if request.query.vector is None else weights["floor"]

@@ -41,10 +41,10 @@ _MAX_PRAISE_READ, _PRAISED, _MIN_PRAISE = 60, 0.4, 0.08
 
 
 class Portrait:
-    def __init__(self, own: OwnStatements, history: History, request: Request) -> None:
+    def __init__(self, own: OwnStatements, history: History, request: Request, *, is_personal: bool) -> None:
         self._own, self._history, self._request = own, history, request
         self._is_whole = Ask.PROFILE in request.labels and not request.is_overview
-        asks_for_advice = Ask.ADVICE in request.labels and not request.is_overview
+        asks_for_advice = is_personal and Ask.ADVICE in request.labels and not request.is_overview
         self._subjects = request.labels.select(SUBJECTS) if asks_for_advice else {}
 
     def add_circumstances(self, selection: Selection) -> None:

@@ -10,12 +10,17 @@ from engine.model.instruction_scope import RequestedScope
 from engine.projections.columns.visibility import Mask
 from engine.search.passages import PassageQuery
 from engine.search.question_parser import Question
+from engine.text.annotation import Annotation, Surroundings
+from engine.text.annotation.reader import Reader
 from engine.text.english import cues
 from engine.text.labels.classifier import find_classifier, load_word_classifier
 from engine.text.labels.features import MAX_CHARACTERS
 from engine.text.labels.labels import Ask, Labels
 from memql.text.cleaning import clean_message
 
+USUAL_TOKENS = 1_000
+"""The budget for which the thresholds were chosen. A caller who gives more wants less certain lines too."""
+_EDGE_CHARACTERS = 300
 _MAX_FOLLOW_UP_TERMS = 3
 """Words with a meaning up to which a request with "it" or "and" depends on the turns before it."""
 _TURNS, _TURN_CHARACTERS = 2, 200
@@ -40,6 +45,7 @@ class Request:
     scope: RequestedScope = field(default_factory=dict)
     unscoped_mask: Mask | None = None
     """With a `scope`, the items that pass the rest of the filter."""
+    reader: Reader | None = None
 
     @cached_property
     def terms(self) -> frozenset[str]:
@@ -52,6 +58,22 @@ class Request:
         if vector is not None and (classifier := find_classifier(self.query.model)):
             return classifier.classify(text, vector)
         return load_word_classifier().classify(text)
+
+    @property
+    def excerpt(self) -> str:
+        """Its start and its end. Between them is usually what was pasted."""
+        text, size = self.text, _EDGE_CHARACTERS
+        return text if len(text) <= 2 * size else f"{text[:size]}\n{text[-size:]}"
+
+    @cached_property
+    def annotation(self) -> Annotation | None:
+        """The reader knows more wordings than the classifier of `labels`, but only English, and takes about 5 ms."""
+        return self.reader.read(self.excerpt, Surroundings()) if self.reader and self.text.strip() else None
+
+    def read_probability(self, *labels: str) -> float:
+        """Return the highest probability that the reader gives one of these labels in any sentence."""
+        sentences = self.annotation.sentences if self.annotation else ()
+        return max((each.find_max(labels) for each in sentences), default=0)
 
     @property
     def asks_for_reply(self) -> bool:

@@ -4,13 +4,13 @@ import heapq
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import count, islice
+from itertools import accumulate, count, islice
 
 import numpy as np
 
 from engine.context.candidates import Candidate, measure_length
 from engine.context.corpus import Corpus
-from engine.context.document_sentences import find_answer_start, find_wrapped
+from engine.context.document_sentences import find_answer_start, find_wrapped, repeats_other_document, select_content
 from engine.context.doubted_statements import find_later_sentences
 from engine.context.draft import Cause, Draft, Reason, Unit
 from engine.context.later_statements import LaterStatements, is_judged
@@ -26,11 +26,15 @@ from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.english import cues
 from engine.text.labels.labels import Act
 from engine.text.machine_text import find_log_words
+from engine.text.roles import read_role
 from engine.text.time_expressions import mentions_time
 
 _MAX_LATER_STATEMENTS = 4
 _WHOLE_TURNS = 3
 """Between people, a turn is about one thing, and the sentence that matches often only leads up to the answer."""
+_WHOLE_SECTIONS, _SECTION_SHARE = 2, 0.25
+"""The best matches that bring their whole section, if it takes no more than this share of the budget."""
+_WHOLE_REPLIES = 2
 _MAX_FAILURES = 8
 """Units that didn't fit, after which the text counts as full."""
 _MIN_LINE_BYTES = 12
@@ -117,6 +121,25 @@ class Selection:
             self._add_best(own, 1 - (1 - used) * _SHARED_SHARE)
         self._add_best([*own, *shared], 1)
 
+    def complete_replies(self) -> None:
+        """If the request asks for a reply, spend what is left on the rest of those at the best matches. The wanted item
+        of a list seldom has the request's words. A reply that doesn't fit continues from its match as far as it can."""
+        draft = self._draft
+        matches = [each for each, cause in draft.sentences.items() if cause.reason is Reason.MATCH]
+        for match in matches[:_WHOLE_REPLIES] if self._request.asks_for_reply else ():
+            message = match.message
+            reply = self._corpus.find_neighbour(message, is_next=True) if message.is_by_person else message
+            if reply is None or read_role(reply.role) != "assistant":
+                continue
+            rest = [each for each in reply.sentences if each not in draft.sentences and not _read_log_words(each)]
+            room = self._max_bytes - draft.size
+            if reply is message and sum(len(each.text) for each in rest) > room:
+                rest = [each for each in rest if each.number > match.number]
+            fitting = sum(size <= room for size in accumulate(len(each.text) for each in rest))
+            cause = Cause(Reason.NEEDED, message.item.root)
+            while fitting and not draft.add(Unit(dict.fromkeys(rest[:fitting], cause)), self._max_bytes):
+                fitting -= 1 + fitting // 10  # Their indentation takes room too.
+
     def _select_relevant(self, candidates: Sequence[Candidate]) -> list[Candidate]:
         relevant = [each for each in candidates if each.is_relevant]
         if relevant and self._request.min_relevance is None:
@@ -145,11 +168,8 @@ class Selection:
                 if match_count and self._request.min_relevance is None:
                     min_score = max(min_score, score - SELECTION_WEIGHTS["leftover"])
             elif cause.reason is Reason.MATCH:
-                self._add_rest(sentence, find_continuation(self._corpus, sentence), share)
-                if (match_count := match_count + 1) <= _WHOLE_TURNS and is_turn_between_people(
-                    self._corpus, sentence.message
-                ):
-                    rest = [each for each in sentence.message.sentences if not (each.is_noise or each.is_question)]
+                match_count += 1
+                for rest in self._find_rests(sentence, match_count):
                     self._add_rest(sentence, rest, share)
                 for later, odds in self._find_possible_changes(sentence):
                     entry = replace(candidate, sentence=later, score=score + math.log(odds))
@@ -157,8 +177,22 @@ class Selection:
                         cause = Cause(Reason.LATER, sentence.message.item.root)
                         heapq.heappush(queue, (-entry.score, next(ties), entry, cause))
 
+    def _find_rests(self, match: Sentence, rank: int) -> Iterator[Sequence[Sentence]]:
+        """Yield the groups of sentences that go with a match if there is room."""
+        message = match.message
+        yield find_continuation(self._corpus, match)
+        if (dated := self._draft.dated.get(match)) and dated is not match:
+            yield find_needed(self._corpus, dated)
+        if rank <= _WHOLE_TURNS and is_turn_between_people(self._corpus, message):
+            yield [each for each in message.sentences if not (each.is_noise or each.is_question)]
+        if rank <= _WHOLE_SECTIONS and message.is_section and len(message.text) <= _SECTION_SHARE * self._max_bytes:
+            yield [each for each in select_content(message) if not self._find_omission(each)]
+
     def _find_omission(self, sentence: Sentence) -> Omission | None:
-        return Omission.REPEATED if self._is_covered(sentence) else find_omission(self._corpus, self._request, sentence)
+        corpus, request = self._corpus, self._request
+        if self._is_covered(sentence) or repeats_other_document(corpus, sentence, self._draft.sentences, request.terms):
+            return Omission.REPEATED
+        return find_omission(corpus, request, sentence)
 
     def _is_covered(self, sentence: Sentence) -> bool:
         """Return whether computed lines say what a sentence does, or leave it out since it is over. A request that

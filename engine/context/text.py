@@ -74,6 +74,8 @@ class Entry:
     """The root of its document's stream. Two documents never share a heading, even with the same title."""
     copies: str = ""
     """The note on other documents with the same section."""
+    conversation: int = 0
+    """The root of its stream. The lines of two conversations must not read as one dialogue, so each has a heading."""
 
 
 def create_entry(
@@ -114,7 +116,8 @@ def create_entry(
         else ""
     )
     body += "".join(f"\n{INDENT}({join_lines(note)})" for note in notes)
-    return Entry(heading, weekday, body, document=(item.stream or item.root) if message.is_section else 0)
+    document = (item.stream or item.root) if message.is_section else 0
+    return Entry(heading, weekday, body, document=document, conversation=item.stream)
 
 
 def _mark_unasserted(sentences: Sequence[Sentence]) -> str:
@@ -173,7 +176,7 @@ def format_entries(entries: Sequence[Entry], first_number: int) -> str:
     """Return the text of these entries. Adjacent ones of the same day and stream have one heading."""
     rows, numbers = [], count(first_number)
     first_document = next((entry.document for entry in entries if entry.document), None)
-    for (heading, document), group in groupby(entries, key=lambda entry: (entry.heading, entry.document)):
+    for (heading, document, _), group in groupby(entries, key=lambda it: (it.heading, it.document, it.conversation)):
         members = list(group)
         rows.append(heading + NOT_THE_USERS * (document == first_document) + max(entry.weekday for entry in members))
         for index, entry in enumerate(members):

@@ -49,6 +49,7 @@ SENTENCE_WEIGHTS = {
     "wanted reply": 2.3,  # "What did you recommend?"
     "written down": 1.5,  # By `remember`.
     "first person": 0.6,
+    "own life, for an open request": 1.2,  # A circumstance, event, change or instruction may bear on anything.
     "question": -0.6,
     "not meant": -1.5,  # A paste or a story tells nothing of the user, unless it is asked for.
     "small talk": -1.8,
@@ -121,6 +122,21 @@ SELECTION_WEIGHTS = {
     "section": 0.3,  # The share of these four that a section loses, since its sentences belong together.
 }
 """How a context spends its budget."""
+
+NEED_WEIGHTS = {
+    "bias": -3.4,
+    "best match": 5.7,  # The cosine of a sentence, and half of its share of the request's words.
+    "best score": 0.45,
+    "personal request": 1.5,  # For advice, or for anything that was said before.
+    "personal request, by its words": 1.1,
+    "personal statement": 1.6,  # It tells of its writer, or of somebody in their life.
+    "first person": 1.1,
+    "material or fiction": -3.7,
+    "small talk": -3.7,  # All of it is.
+    "length": -0.65,  # Of the logarithm of its words: a long request brings what it needs.
+}
+"""The log odds that a request needs the memory. They are a logistic regression, of requests with evidence in their
+histories against the first messages of strangers' chats."""
 
 FACT_WEIGHTS = {
     "words": 0.25,

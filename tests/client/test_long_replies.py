@@ -41,3 +41,29 @@ def test_only_a_persons_long_messages_are_linked(ann, role, links):
         ann.add({"role": role, "content": f"{opening} {REPLY}"}, conversation=opening)
     assert len(list(ann.memories())) == 2
     assert len(list(ann.query("MATCH (a:Memory)-[:SIMILAR_TO]->(:Memory) RETURN a.id"))) == links
+
+
+@pytest.mark.slow
+def test_a_wanted_reply_comes_whole(ann):
+    ann.add([{"role": "user", "content": "What grows on a dry balcony?"}, {"role": "assistant", "content": REPLY}])
+    text = ann.context("What was the last plant that you suggested for my balcony?").text
+    assert [text.count(name) for name in PLANTS] == [1] * len(PLANTS)
+
+
+@pytest.mark.slow
+def test_a_list_that_is_too_long_continues_as_far_as_it_fits(ann):
+    names = "\n".join(f"{number}. The {number * 7} Lanterns" for number in range(1, 200))
+    reply = {"role": "assistant", "content": f"Here are names for your tavern:\n{names}"}
+    ann.add([{"role": "user", "content": "Give me names for a tavern."}, reply])
+    text = ann.context("Which was the twentieth name that you gave me for the tavern?", max_tokens=400).text
+    assert "20. The 140 Lanterns" in text
+    assert len(text.encode()) <= 1_200
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("text", "links"), [("Thanks, it was good chatting", 0), ("Our boiler leaks again", 1)])
+def test_small_talk_is_not_linked(ann, text, links):
+    for ending in ("!", "! Have a great day!"):
+        ann.add({"role": "user", "content": text + ending}, conversation=ending)
+    assert len(list(ann.memories())) == 2
+    assert len(list(ann.query("MATCH (a:Memory)-[:SIMILAR_TO]->(:Memory) RETURN a.id"))) == links

@@ -13,7 +13,6 @@ from engine.context.state.thread_lines import add_thread
 from engine.context.state.work_lines import WorkList, WorkLists
 from engine.context.state_lines import StateLine
 from engine.context.tokens import measure_size
-from engine.text.annotation import Surroundings
 from engine.text.annotation.annotation import LIKELY
 from engine.text.english.questions import ABOUT_CALENDAR, ABOUT_GOALS, ABOUT_OWN_LIST
 from engine.text.labels.labels import MIN_PROBABILITY, Ask
@@ -76,13 +75,10 @@ def add_thread_and_goals(draft: Draft, own: OwnItems, request: Request, budget: 
 
 def asks_for_tasks(own: OwnItems, request: Request) -> bool:
     """The reader knows more wordings than the linear classifier, and is asked if there are tasks to list."""
-    probability, reader = request.labels[Ask.TASKS], own.view.reader
-    if probability >= (_MIN_CUED if _asks(request, ABOUT_OWN_LIST) else MIN_PROBABILITY):
+    if request.labels[Ask.TASKS] >= (_MIN_CUED if _asks(request, ABOUT_OWN_LIST) else MIN_PROBABILITY):
         return True
-    if not (reader and 0 < len(request.text) <= _MAX_READ_CHARACTERS and own.read("task")):
-        return False
-    annotation = reader.read(request.text, Surroundings())
-    return annotation is not None and any(each[Ask.TASKS] >= LIKELY for each in annotation.sentences)
+    may_ask = 0 < len(request.text) <= _MAX_READ_CHARACTERS and bool(own.read("task"))
+    return may_ask and request.read_probability(Ask.TASKS) >= LIKELY
 
 
 def _asks(request: Request, cue: re.Pattern[str]) -> bool:

@@ -154,7 +154,7 @@ async def create_prompt_context(
         query = search.ranking.passage_query
         request = Request(
             completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview,
-            options.now, zone,
+            options.now, zone, reader=view.reader,
         )  # fmt: skip
         request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
         profile = (

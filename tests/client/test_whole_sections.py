@@ -1,0 +1,34 @@
+"""A short section that answers comes whole, and what its near-copies repeat comes once."""
+
+import pytest
+
+pytestmark = pytest.mark.slow
+
+RULE = "You can return a damaged parcel within thirty days of its delivery."
+
+
+def put(ann, title, text):
+    ann.put_document(title, f"## Returns\n\n{text}", title=title)
+
+
+def test_a_short_section_has_no_holes(ann):
+    steps = (f"Counter {number} in the north hall stamps form B on weekday mornings." for number in range(9))
+    text = " ".join([RULE, *steps, "Glassware is excluded."])
+    put(ann, "Handbook", text)
+    assert text in ann.context("How long do I have to return a damaged parcel?").text
+
+
+def test_near_copies_say_a_sentence_once_unless_the_request_names_both(ann):
+    put(ann, "Norway", f"{RULE} Our depot is shut on Mondays, on public holidays and in the last week of the year.")
+    put(ann, "Portugal", f"{RULE} Our office has a blue door, and is across the road from the central railway station.")
+    assert ann.context("How long do I have to return a damaged parcel?").text.count(RULE) == 1
+    assert ann.context("Can I return a damaged parcel in Norway and in Portugal?").text.count(RULE) == 2
+
+
+def test_a_near_copy_with_another_figure_is_quoted(ann):
+    other = RULE.replace("thirty", "fourteen")
+    put(ann, "Norway", RULE)
+    put(ann, "Portugal", other)
+    text = ann.context("How long do I have to return a damaged parcel?").text
+    assert RULE in text
+    assert other in text
