@@ -129,4 +129,6 @@ def test_no_other_thing_may_be_one_of_the_named_things():
     clothes = [store(50, "USD", name, "clothes", 3) for name in ("jacket", "boots", "jeans")]
     others = [store(9, "USD", "whatsit", None, 4), store(7, "USD", "", None, 5)]
     total, possible = summarize("How much did I spend on the jacket and the boots?", [*clothes, *others])
-    assert (total.amounts, possible.amounts) == (clothes[:2], others[1:])
+    assert total[0].startswith("jacket, boots: $100 in 2 amounts")
+    assert possible[0].startswith("1 amount in USD that may be")
+    assert "$7" in possible[1]
