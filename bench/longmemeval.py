@@ -1,23 +1,26 @@
 """Measure searches and contexts on LongMemEval-S (Wu et al., MIT), beside a baseline of plain sentences.
 
-    python -m bench.longmemeval longmemeval_s.json DIRECTORY [--half dev|held] [--count N] [--plain]
+    python -m bench.longmemeval longmemeval_s.json DIRECTORY [--half dev|held] [--count N] [--plain] [--answers]
 
 The file is the authors'. Each question has a history of its own, and so a user. Results are kept
 in DIRECTORY, so a run continues where it was stopped. Tune on `dev` only. `--tuned FILE` names a data set on which
 weights were fitted, and reports the questions that it lacks separately.
 
-To have a language model answer and judge, run this for each file in DIRECTORY/questions, with DIRECTORY/data served:
-
-    memql evaluate ID.jsonl --as ID --answers --max-tokens 1000 --max-tokens 3000
+With `--answers`, `memql evaluate` has a language model answer from each context, and judge that. Name the model with
+`--set llm.model=NAME` and perhaps `--set llm.base_url=URL`, and put its key in MEMQL_LLM_KEY. It reads no history.
 """
 
 import argparse
 import json
 import re
+import subprocess
+import sys
 import zlib
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from datetime import UTC, datetime
+from functools import partial
+from itertools import product
 from pathlib import Path
 from statistics import mean
 from typing import Any, TypeAlias
@@ -84,6 +87,23 @@ def measure_plain(question: Question) -> Result:
     return score(question, baseline.rank_messages(text), contexts)
 
 
+def judge_answers(data: Path, settings: Sequence[str], question: Question) -> Result:
+    """Exit if the model fails. Questions without an answer count here: the right reply says that it isn't known."""
+    now = parse_time(question["question_date"]).isoformat()
+    line = {"question": question["question"], "answer": str(question["answer"]), "now": now}
+    command = [
+        sys.executable, "-m", "memql", "evaluate", "-", "--answers", "--format=json", f"--data={data}",
+        f"--as={question['question_id']}", *(f"--max-tokens={each}" for each in BUDGETS),
+        *(f"--set={each}" for each in settings),
+    ]  # fmt: skip
+    process = subprocess.run(command, input=json.dumps(line), capture_output=True, text=True, check=False)
+    if process.returncode:
+        sys.exit(process.stderr)
+    replies = {tokens: each["results"][0] for tokens, each in json.loads(process.stdout)["contexts"].items()}
+    scores = {f"at {tokens}": each["isCorrect"] for tokens, each in replies.items()}
+    return {**line, "question_type": question["question_type"], "replies": replies, "scores": scores}
+
+
 def score(question: Question, ranking: Sequence[str], contexts: Mapping[int, str]) -> Result:
     """Score the IDs of ranked messages, and the contexts. A question without an answer in its history has no scores."""
     sessions = list(dict.fromkeys(question["haystack_session_ids"][int(each.partition(":")[0])] for each in ranking))
@@ -113,9 +133,9 @@ def is_quoted(message: str, context: str) -> bool:
 def write_json(file: Path, value: object) -> None:
     """Write a file whole or not at all."""
     file.parent.mkdir(parents=True, exist_ok=True)
-    partial = file.with_suffix(".partial")
-    partial.write_text(json.dumps(value), "utf-8")
-    partial.replace(file)
+    unfinished = file.with_suffix(".partial")
+    unfinished.write_text(json.dumps(value), "utf-8")
+    unfinished.replace(file)
 
 
 def print_table(method: str, results: Sequence[Result], tuned: Set[str]) -> None:
@@ -140,6 +160,8 @@ def main() -> None:
     parser.add_argument("--half", choices=("dev", "held"), default="dev")
     parser.add_argument("--count", type=int, help="take only the first questions")
     parser.add_argument("--plain", action="store_true", help="measure the baseline too")
+    parser.add_argument("--answers", action="store_true", help="have a language model answer and judge")
+    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of that model")
     parser.add_argument("--tuned", type=Path, metavar="FILE")
     options = parser.parse_args()
     questions = select_half(json.loads(options.file.read_bytes()), options.half)[: options.count]
@@ -147,14 +169,15 @@ def main() -> None:
     results: defaultdict[str, list[Result]] = defaultdict(list)
     settings = {"limits.memory_wait_ms": 1_000 * _WAIT_SECONDS}
     with memql.open(options.directory / "data", settings=settings, timeout=_WAIT_SECONDS) as db:
-        for question in questions:
-            id_, now = question["question_id"], parse_time(question["question_date"]).isoformat()
-            for method in ("memql", "plain")[: 1 + options.plain]:
-                if not (file := options.directory / method / f"{id_}.json").exists():
-                    write_json(file, measure_plain(question) if method == "plain" else measure_memql(db, question))
-                results[method].append(json.loads(file.read_bytes()))
-            line = {"question": question["question"], "answer": str(question["answer"]), "now": now}
-            write_json(options.directory / "questions" / f"{id_}.jsonl", line)
+        methods: dict[str, Callable[[Question], Result]] = {"memql": partial(measure_memql, db)}
+        if options.plain:
+            methods["plain"] = measure_plain
+        if options.answers:
+            methods["answers"] = partial(judge_answers, options.directory / "data", options.set)
+        for question, (method, measure) in product(questions, methods.items()):
+            if not (file := options.directory / method / f"{question['question_id']}.json").exists():
+                write_json(file, measure(question))
+            results[method].append(json.loads(file.read_bytes()))
     for method, own in results.items():
         print_table(method, own, tuned)
 

@@ -7,6 +7,8 @@ import sys
 import pytest
 
 from bench.longmemeval import score, select_half
+from tests.harness.chat_api import chat_response, read_data
+from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.repository import ROOT
 
 KILN, GLAZE = "My new kiln reaches 1280 degrees.", "I fire the blue glaze in that kiln at 1220 degrees."
@@ -41,11 +43,28 @@ def test_a_question_and_its_variant_without_an_answer_are_in_one_half():
     assert {each.removesuffix("_abs") for each in dev}.isdisjoint(held)
 
 
-@pytest.mark.slow
-def test_a_stopped_run_continues_without_adding_the_history_twice(tmp_path):
+@pytest.fixture
+def command(tmp_path):
     (file := tmp_path / "questions.json").write_text(json.dumps([QUESTION]))
     half = "dev" if select_half([QUESTION], "dev") else "held"
-    command = [sys.executable, "-m", "bench.longmemeval", file, tmp_path / "run", "--half", half]
+    return [sys.executable, "-m", "bench.longmemeval", file, tmp_path / "run", "--half", half]
+
+
+@pytest.mark.slow
+def test_a_model_answers_from_each_context_and_judges(command):
+    """The model is scripted, so this tests only the protocol."""
+    with serve_api(status_response(401)) as api:
+        for is_correct in (False, True):
+            api.script += map(chat_response, ({"answer": "Sixty"}, {"reason": "So.", "is_correct": is_correct}))
+        command += ["--answers", "--set=llm.model=m", f"--set=llm.base_url={api.url}"]
+        output = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    assert output.splitlines()[-2].split() == ["all", "1", "0.000", "1.000"]
+    assert KILN in read_data(api.requests[0])["context"]
+    assert len(api.requests) == 4
+
+
+@pytest.mark.slow
+def test_a_stopped_run_continues_without_adding_the_history_twice(tmp_path, command):
     result_file, results = tmp_path / "run" / "memql" / "kiln.json", []
     for _ in range(2):
         output = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
