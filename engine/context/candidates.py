@@ -102,6 +102,7 @@ def _score_messages(
     _, messages = np.unique([each.message.item.dense for each in sentences], return_inverse=True)
     best_cosines = np.full(len(sentences), -np.inf)
     np.maximum.at(best_cosines, messages, cosines)
+    openness = 0 if hits.is_between_people else _measure_openness(needs)  # Friends talk of little else.
     signals = {
         "meaning": cosines,
         "words": words,
@@ -109,6 +110,7 @@ def _score_messages(
         **hits.read_signals(rows),
         "words, for a lookup": words**0.5 * max(needs[Ask.FACT], needs[Ask.AMOUNT], needs[Ask.REPLY]),
         "behind in its message": best_cosines[messages] - cosines,
+        "own life, for an open request": openness * np.array([_measure_own_life(each) for each in sentences]),
         **_read_signals(sentences, request, needs),
     }
     relevances, is_between_people = hits.read_relevances(rows, cosines), (rows >= 0) & hits.is_between_people
@@ -264,6 +266,14 @@ def _measure_openness(needs: Mapping[Ask, float]) -> float:
     return 1 - max(needs[ask] for ask in (Ask.FACT, Ask.AMOUNT, Ask.LIST, Ask.TASKS, Ask.REPLY))
 
 
+def _measure_own_life(sentence: Sentence) -> float:
+    """A sentence that a language model has read gets nothing, since its facts compete for the context already."""
+    message = sentence.message
+    if not (message.is_by_person and sentence.is_meant) or (message.annotation and sentence.annotation.is_from_model):
+        return 0
+    return math.sqrt((sentence.annotation if message.annotation else sentence.labels).find_max(_OWN_LIFE))
+
+
 def _read_form(sentence: Sentence) -> tuple[float, ...]:
     message = sentence.message
     is_reply = bool(message.role) and not message.is_by_person
@@ -282,9 +292,6 @@ def _read_signals(sentences: Sequence[Sentence], request: Request, needs: Mappin
     subjects, is_statement = labels[:, SUBJECT_COLUMNS], 1 - is_reply - is_not_meant
     # No product of matrices: its last bits depend on the row, and equal sentences must have equal scores.
     subject = to_signal(np.minimum((subjects * request.labels.subjects).sum(axis=1), 1))
-    own_life = np.array(
-        [(it.annotation if it.message.annotation else it.labels).find_max(_OWN_LIFE) for it in sentences]
-    )
 
     def read_acts(*acts: Act) -> _Values:
         """Return the signal of the likeliest of these acts. A reply has none, nor has what isn't meant."""
@@ -306,7 +313,6 @@ def _read_signals(sentences: Sequence[Sentence], request: Request, needs: Mappin
         "wanted reply": needs[Ask.REPLY] * is_reply,
         "not meant": is_not_meant,
         "first person": is_statement * is_about_speaker,
-        "own life, for an open request": _measure_openness(needs) * is_statement * own_life**0.5,
         "subject, for advice": needs[Ask.ADVICE] * is_statement * subject,
         "health, for advice": needs[Ask.ADVICE] * read_acts(Act.HEALTH),
         "lasting, for advice": needs[Ask.ADVICE] * read_acts(*LASTING),
