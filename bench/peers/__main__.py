@@ -13,7 +13,8 @@ results. The data set has the license CC BY-NC 4.0 and may only be used for meas
 `python -m bench.inputs locomo` builds the file.
 
 With a file of chats, it also measures the import of a history, the turns that follow, and their disk space. That table
-includes the embedding model and elapsed times. `python -m bench.inputs diaries` builds such a file.
+includes the embedding model and elapsed times. `python -m bench.inputs diaries` builds such a file with short replies,
+and `python -m bench.inputs beam` one with long ones.
 """
 
 import argparse
