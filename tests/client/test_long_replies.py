@@ -51,6 +51,15 @@ def test_a_wanted_reply_comes_whole(ann):
 
 
 @pytest.mark.slow
+def test_a_wanted_reply_in_paragraphs_comes_whole(ann):
+    paragraphs = (f"{name} is one choice. {CARE}" for name in PLANTS)
+    reply = "\n\n".join(["Several plants suit a dry balcony.", *paragraphs, ENDING])
+    ann.add([{"role": "user", "content": "What grows on a dry balcony?"}, {"role": "assistant", "content": reply}])
+    text = ann.context("What did you suggest for my dry balcony?").text
+    assert all(each in text for each in (*PLANTS, ENDING))
+
+
+@pytest.mark.slow
 def test_a_list_that_is_too_long_continues_as_far_as_it_fits(ann):
     names = "\n".join(f"{number}. The {number * 7} Lanterns" for number in range(1, 200))
     reply = {"role": "assistant", "content": f"Here are names for your tavern:\n{names}"}

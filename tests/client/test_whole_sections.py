@@ -18,6 +18,16 @@ def test_a_short_section_has_no_holes(ann):
     assert text in ann.context("How long do I have to return a damaged parcel?").text
 
 
+def test_the_best_section_is_completed_before_weaker_matches_take_its_room(ann):
+    steps = (f"Counter {number} in the north hall stamps form B on weekday mornings." for number in range(9))
+    text = " ".join([RULE, *steps, "Glassware is excluded."])
+    ann.put_document("handbook", text, title="Handbook")
+    for number in range(40):
+        rival = f"Driver {number} can return a damaged parcel to the yard within {number + 40} days of its delivery."
+        ann.put_document(f"depot{number}", rival, title=f"Depot {number}")
+    assert text in ann.context("Can I return a damaged parcel within thirty days of its delivery?").text
+
+
 def test_near_copies_say_a_sentence_once_unless_the_request_names_both(ann):
     put(ann, "Norway", f"{RULE} Our depot is shut on Mondays, on public holidays and in the last week of the year.")
     put(ann, "Portugal", f"{RULE} Our office has a blue door, and is across the road from the central railway station.")
