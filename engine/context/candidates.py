@@ -267,7 +267,8 @@ def _measure_openness(needs: Mapping[Ask, float]) -> float:
 
 
 def _measure_own_life(sentence: Sentence) -> float:
-    """A sentence that a language model has read gets nothing, since its facts compete for the context already."""
+    """Return how clearly a sentence tells of its writer's life, from 0 to 1. One that a language model has read
+    gets 0, since its facts compete for the context already."""
     message = sentence.message
     if not (message.is_by_person and sentence.is_meant) or (message.annotation and sentence.annotation.is_from_model):
         return 0

@@ -67,7 +67,8 @@ class Request:
 
     @cached_property
     def annotation(self) -> Annotation | None:
-        """The reader knows more wordings than the classifier of `labels`, but only English, and takes about 5 ms."""
+        """The reader's labels for the excerpt; None without a reader, or if it isn't English. The reader knows more
+        wordings than the classifier of `labels`, but takes 5 to 15 ms."""
         return self.reader.read(self.excerpt, Surroundings()) if self.reader and self.text.strip() else None
 
     def read_probability(self, *labels: str) -> float:

@@ -139,7 +139,8 @@ def _search_similar(
 
 
 def _needs_links(event: ItemState) -> bool:
-    """A long reply needs none. Nor does small talk, which would get the most: all greetings resemble each other."""
+    """Return whether to search similar memories for an event or a memory: not for a long reply, and not for small
+    talk, since all greetings resemble each other."""
     text = read_content(event) if event.kind == "Event" else str(event.properties.get("text") or "")
     if len(text) > _MAX_SMALL_TALK_CHARACTERS or not event.stream or is_section(event):
         return not is_outlined(event, text)
