@@ -2,7 +2,7 @@
 
 A reminder is a goal or task with one of its times, so what is postponed is due again. What has come due is the
 difference between the reminders of two cursors. It includes tasks that were written after their time, and it is the
-same whenever it is computed.
+same whenever it is computed. A tracked item that was long overdue when it was derived is history, and no reminder.
 """
 
 from collections.abc import Sequence
@@ -19,14 +19,17 @@ from engine.query.queries import run
 from engine.read.read_options import ReadOptions
 from engine.refusals import unwrap
 from engine.tenant_interface import TenantInterface
+from engine.text.time_expressions import DAY
 from memql.catalog.catalog import WORK_KINDS
 from memql.types.values import FOREVER, micros
 
 _QUERY = """
     MATCH (w:Goal|Task)
     WHERE NOT w.status IN ['done', 'abandoned'] AND (w.due_at IS NOT NULL OR w.remind_at IS NOT NULL)
-    RETURN w.id, w.due_at, w.remind_at, w.assignee, w.external_key, w.is_reminder
+    RETURN w.id, w.due_at, w.remind_at, w.assignee, w.external_key, w.is_reminder, w.recorded_at
 """
+_MAX_DELAY = DAY
+"""How long after its time a tracked item may be recorded, and still come due: some chats are sent when they end."""
 _MAX_AGE = 30_000_000
 """Microseconds after which the reminders are read again although no goal or task has changed: they may have become
 valid or invalid."""
@@ -74,12 +77,24 @@ def read_agenda(tenant: TenantInterface, principal: Principal, wanted: ReminderF
     result = unwrap(run(tenant, _QUERY, {}, principal, options))
     reminders = {
         Reminder(micros(time), id_, is_due)
-        for id_, due_at, remind_at, assignee, key, is_reminder in result.rows
+        for id_, due_at, remind_at, assignee, key, is_reminder, _ in result.rows
         if wanted.assignee in (None, assignee)
         if remind_at is not None or not is_key_of_tracked_work(key) or wanted.includes(is_requested=is_reminder is True)
         for time, is_due in ((due_at, True), (remind_at, False))
         if time is not None
     }
+    late = {
+        id_: due_at
+        for id_, due_at, _, _, key, _, recorded_at in result.rows
+        if due_at and is_key_of_tracked_work(key) and micros(due_at) + _MAX_DELAY < micros(recorded_at)
+    }
+    with tenant.read_view(principal, options) as view:
+        for id_, due_at in late.items():  # A later version may only have changed the title.
+            since = min(
+                (it.recorded_at for it in view.history(id_) if it.properties.get("due_at") == due_at), default=0
+            )
+            if micros(due_at) + _MAX_DELAY < since:
+                reminders.discard(Reminder(micros(due_at), id_, is_due=True))
     return Agenda(cursor, frozenset(reminders), cursor.at)
 
 

@@ -103,6 +103,23 @@ async def test_derived_task_is_sent_only_if_its_user_has_asked(
             assert titles(await anext(plain)) == [("tea", True)]
 
 
+async def test_reminder_of_an_old_history_is_not_sent(open_server: Callable[..., Any], clock: ManualClock) -> None:
+    async with (
+        open_server(clock=clock, consolidate=True) as caller,
+        create_subscribe(caller)(requested=True) as messages,
+    ):
+        await anext(messages)
+        for hours, chore in ((-200 * 24, "check the oven"), (-1, "take the bread out")):
+            event = {
+                "role": "user",
+                "content": f"Remind me in 20 minutes to {chore}.",
+                "occurredAt": hours_later(clock, hours),
+            }
+            await caller.do("recordEvents", stream={"key": chore}, events=[event])
+            await caller.ask("{ position(waitForMemories: true) }")
+        assert titles(await anext(messages)) == [("Take the bread out", True)]
+
+
 async def test_client_that_was_away_gets_what_came_due(
     caller: Caller, subscribe: Subscribe, clock: ManualClock
 ) -> None:
