@@ -65,6 +65,14 @@ _CHANGES_NOTHING = (
 )
 """Leaves out the later sources of a task, goal or amount: without "crate bought" or "sorry, £14", the first message
 would hold again. A rule by age alone needs no such condition, since it forgets the first message first."""
+_IS_UNNEEDED = (
+    f"{_CHANGES_NOTHING} AND NOT coalesce(m.pinned = true, false) "
+    "AND NOT EXISTS {{ (m)-[:DERIVED_FROM]->(:Event)<-[:DERIVED_FROM]-(f:Fact) WHERE f.pinned = true }} "
+    "AND NOT EXISTS {{ (m)<-[:DERIVED_FROM]-(s:Insight) WHERE s.pinned = true }} "
+    "AND NOT EXISTS {{ (m)<-[:DERIVED_FROM]-(w:Task|Goal) WHERE NOT w.status IN ['done', 'abandoned'] "
+    "AND (w.recurrence IS NOT NULL OR w.due_at > datetime() OR w.remind_at > datetime()) }}"
+)
+"""Also leaves out what every prompt gets and what is yet to come due. No search has to find these."""
 _AGE = "Days since it was said or became true."
 
 TEMPLATES = (
@@ -80,7 +88,7 @@ TEMPLATES = (
         "Unimportant memories",
         "Forget memories of low importance above an age. Those without an importance stay.",
         (_days(_AGE, 90), TemplateParameter("threshold", "Importance below which it is forgotten.", 0.3, 0, 1)),
-        f"m.importance < {{threshold}} AND m.valid_from < {_CUTOFF} AND {_CHANGES_NOTHING}",
+        f"m.importance < {{threshold}} AND m.valid_from < {_CUTOFF} AND {_IS_UNNEEDED}",
     ),
     RetentionTemplate(
         "inactive",
@@ -93,14 +101,14 @@ TEMPLATES = (
                 "threshold", "Activation below which it is forgotten. A search adds 0.1, a citation 1.", 0.05, 0, 100
             ),
         ),
-        f"m.activation < {{threshold}} AND m.recorded_at < {_CUTOFF} AND {_CHANGES_NOTHING}",
+        f"m.activation < {{threshold}} AND m.recorded_at < {_CUTOFF} AND {_IS_UNNEEDED}",
     ),
     RetentionTemplate(
         "trivial",
         "Memories that seem unimportant",
         "Forget memories of low estimated importance above an age. The estimate reads English, and can be wrong.",
         (_days(_AGE, 90), TemplateParameter("threshold", "Estimate below which it is forgotten.", 0.1, 0, 1)),
-        f"m.valid_from < {_CUTOFF} AND estimated_importance(m) < {{threshold}} AND {_CHANGES_NOTHING}",
+        f"m.valid_from < {_CUTOFF} AND estimated_importance(m) < {{threshold}} AND {_IS_UNNEEDED}",
     ),
     RetentionTemplate(
         "chats",
