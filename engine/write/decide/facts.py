@@ -7,6 +7,7 @@ from datetime import datetime
 
 from engine.model.commands import Link, Principal, RememberFact, SupersedeItem
 from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded
+from engine.model.instruction_scope import SCOPED_PREDICATES, holds_elsewhere
 from engine.model.label_changes import is_label_change
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
@@ -82,7 +83,7 @@ def _record_fact(
     rivals = find_rivals(view, claim, str(command.owner), command.domain)
     if outlast_rivals(view, claim, rivals, asserted_at, end):
         rivals = find_rivals(view, claim, str(command.owner), command.domain)
-    same = [rival for rival in rivals if says_same(rival.properties, claim)]
+    same = [rival for rival in rivals if says_same(rival.properties, claim) and _shares_scope(view, rival, command)]
     others = [rival for rival in rivals if not says_same(rival.properties, claim)]
     endings = list(find_ending_events(view, claim, str(command.owner), command.domain))
     other_assertions = [time for rival in others if rival.valid_to > start for time in find_assertions(view, rival)]
@@ -113,6 +114,15 @@ def _record_fact(
     else:
         _end_by_successor(view, view.item_by_root(fact.root), claim, asserted_at, next_end, endings)
     return view.item_by_root(fact.root)
+
+
+def _shares_scope(view: DecisionView, fact: ItemState, command: RememberFact) -> bool:
+    """Return False for a rule of other projects or agents. Each has its own fact, which it can replace by itself."""
+    if (predicate := fact.properties.get("predicate")) not in SCOPED_PREDICATES:
+        return True
+    ids = (link.target.id for link in command.links if link.kind == "DERIVED_FROM" and link.target.id)
+    told = [view.item_by_root(each.target) for each in read_sources(view, fact)]
+    return not holds_elsewhere(predicate, [*filter(None, map(view.item, ids))], told)
 
 
 def _find_told_later(
