@@ -14,6 +14,7 @@ import numpy as np
 from engine.model.commands import CONSOLIDATION_ID, Principal, Undo
 from engine.model.documents import is_versioned
 from engine.model.events import (
+    FOLLOWED_SOURCE,
     Event,
     ItemErased,
     ItemRecorded,
@@ -28,10 +29,11 @@ from engine.model.events import (
 from engine.model.pleas import read_erased_ids
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
+from engine.model.tracked_items import is_tracked, read_first_memory
 from engine.refusals import RefusedError
 from engine.write.decide import facts, tasks
 from engine.write.decide.cycles import check_cycle
-from engine.write.decide.decision import Decision, DecisionView, create_version
+from engine.write.decide.decision import Decision, DecisionView, create_version, neighbours
 from engine.write.decide.dependents import follow_sources
 from engine.write.decide.external_keys import check_restored_keys
 from engine.write.decide.items import check_reason
@@ -91,6 +93,8 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
         ]
         if sections:
             result.add_events(follow_sources(view, result.events, sections, principal))
+        for change in remaining_changes.values():
+            result.add_events(list(_retire_tracked(result, data, change)))
         _check_result(view, result, remaining_changes, principal)
     except RefusedError as error:
         return error.refusal
@@ -260,6 +264,22 @@ def _restore(view: StagedView, change: _Change, reason: str) -> Event:
         current.target, before.weight, before.valid_from, before.valid_to, read_version=before.read_version,
         properties=before.properties, reason=reason,
     )  # fmt: skip
+
+
+def _retire_tracked(view: StagedView, data: StoredItems, change: _Change) -> Iterator[ItemRetired]:
+    """Retire what consolidation has tracked from the words of a memory that the undo takes back. It would do so itself
+    a moment later, but then no preview would show it, and to undo the undo would not bring it back."""
+    before, memory = change.before, change.current
+    if not (isinstance(before, ItemState) and memory.kind == "Memory" and not memory.retired):
+        return
+    if before.properties.get("text") == memory.properties.get("text"):
+        return
+    for root in dict.fromkeys(neighbours(view, "DERIVED_FROM", memory.root, "in")):
+        item = view.item_by_root(root)
+        if is_tracked(item) and not item.retired and read_first_memory(item) == memory.id:
+            positions = np.array([version.born for version in data.versions(root)])
+            if positions[0] > change.start and not any(data.positions_of_others(positions, CONSOLIDATION_ID)):
+                yield ItemRetired(item.id, item.root, item.dense, 0, FOLLOWED_SOURCE)
 
 
 def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, _Change], principal: Principal) -> None:

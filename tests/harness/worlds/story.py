@@ -216,11 +216,7 @@ class Story:
             result = mutate(self.client(actor), "undo", position=position)
             assert not ("problems" in result and listed), result
             self.read_state()
-            ids = {effect["node"]["id"] for effect in listed or ()}
-            # Consolidation derives the statements of a listed memory again, after the undo.
-            followers = tuple(f"statement:{id_}/" for id_ in ids)
-            for id_ in current - self.list_ids("is_current") - ids:
-                assert self.items[id_]["properties"].get("external_key", "").startswith(followers), self.items[id_]
+            assert current - self.list_ids("is_current") <= {effect["node"]["id"] for effect in listed or ()}
 
     def forget(self, actor):
         for item in self.pick(actor, "Memory", "Event", "Fact", "Stream", "RetentionRule"):
