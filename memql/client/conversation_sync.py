@@ -172,6 +172,8 @@ class Conversation:
             if error.code != "RETIRED":
                 raise
             return False
+        # The next read waits for the tasks and amounts that change back.
+        self._connection.state.note_events(self._connection.principal, self._connection.position)
         return True
 
     def _read_keys(

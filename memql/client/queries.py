@@ -5,13 +5,14 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import AsyncGenerator, Mapping, Sequence
-from contextlib import aclosing
+from contextlib import aclosing, suppress
 from datetime import date, datetime, timedelta
 from typing import Any, Literal
 
 from . import documents, operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection import AsyncConnection
+from .core.errors import ClientError
 from .core.protocol import Document
 from .core.runtime import raise_problems
 from .documents import DocumentChange, Domain, to_file
@@ -23,6 +24,8 @@ from .variables import Lifetime, to_expiry, to_variable, without_none
 
 _PAGE_SIZE = 50
 _LIVE = re.compile(r"(?:\s|//[^\n]*\n|/\*.*?\*/)*+LIVE\b", re.IGNORECASE | re.DOTALL)
+
+_PIN_WITHOUT_EFFECT = "a pinned note was stored, but reaches no prompt: see `withheldLabels` of the tenant"
 
 
 class AsyncQueries:
@@ -71,7 +74,13 @@ class AsyncQueries:
             pinned=pinned,
             domain=domain and domain.upper(),
         )
-        return Item.parse((await self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])
+        note = Item.parse((await self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])
+        if pinned:
+            with suppress(ClientError):  # It is stored, also if this key may not read.
+                nodes = (await self._connection.execute(operations.PINNED, {}))["result"]["nodes"]
+                if all(node["id"] != note.id for node in nodes):
+                    self._connection.state.warn_once(_PIN_WITHOUT_EFFECT)
+        return note
 
     async def put_document(
         self,

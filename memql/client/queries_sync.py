@@ -6,13 +6,14 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Generator, Mapping, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from datetime import date, datetime, timedelta
 from typing import Any, Literal
 
 from . import documents, operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection_sync import Connection
+from .core.errors import ClientError
 from .core.protocol import Document
 from .core.runtime import raise_problems
 from .documents import DocumentChange, Domain, to_file
@@ -24,6 +25,8 @@ from .variables import Lifetime, to_expiry, to_variable, without_none
 
 _PAGE_SIZE = 50
 _LIVE = re.compile(r"(?:\s|//[^\n]*\n|/\*.*?\*/)*+LIVE\b", re.IGNORECASE | re.DOTALL)
+
+_PIN_WITHOUT_EFFECT = "a pinned note was stored, but reaches no prompt: see `withheldLabels` of the tenant"
 
 
 class Queries:
@@ -72,7 +75,13 @@ class Queries:
             pinned=pinned,
             domain=domain and domain.upper(),
         )
-        return Item.parse((self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])
+        note = Item.parse((self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])
+        if pinned:
+            with suppress(ClientError):  # It is stored, also if this key may not read.
+                nodes = (self._connection.execute(operations.PINNED, {}))["result"]["nodes"]
+                if all(node["id"] != note.id for node in nodes):
+                    self._connection.state.warn_once(_PIN_WITHOUT_EFFECT)
+        return note
 
     def put_document(
         self,

@@ -506,7 +506,10 @@ class User(Queries):
             raise ValueError(f"{id!r} is not the ID of a task")
         fields = without_none(id=id, set={"status": status}, reason=reason)
         receipt = (self._connection.execute(operations.CORRECT_TASK, {"input": fields}))["result"]
-        return Task.parse(receipt["item"])
+        task = Task.parse(receipt["item"])
+        if task.recurrence:  # The next read waits for its next occurrence.
+            self._connection.state.note_events(self.id, self._connection.position)
+        return task
 
     def _read_nodes(
         self, document: Document, variables: dict[str, Any], limit: int | None, page_size: int

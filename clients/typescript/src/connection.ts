@@ -79,8 +79,8 @@ export class Connection {
     }
   }
 
-  /** Lets the next read wait for the memories of the events up to this position. */
-  noteEvents(position: number): void {
+  /** Lets the next read wait for the memories of the events up to this position, by default the last. */
+  noteEvents(position: number = this.shared.position): void {
     const { unreadEvents } = this.shared;
     for (const name of [this.principal, null]) {
       const previous = unreadEvents.get(name) ?? 0;

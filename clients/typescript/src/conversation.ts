@@ -198,7 +198,9 @@ export class Conversation {
 
   /** Forgets an event, and returns whether nobody has been faster. */
   private async withdraw(id: string): Promise<boolean> {
-    return (await unless(["RETIRED"], this.forget({ id, reason: WITHDRAWN }))) !== null;
+    const receipt = await unless(["RETIRED"], this.forget({ id, reason: WITHDRAWN }));
+    this.connection.noteEvents(); // The next read waits for the tasks and amounts that change back.
+    return receipt !== null;
   }
 
   private forget(input: object): Promise<object> {

@@ -71,7 +71,7 @@ export class Queries {
   /** Stores `text` as a memory, unchanged. */
   async remember(text: string, options: RememberOptions = {}): Promise<Item> {
     const { key, expires, payload, sources = [], ...fields } = options;
-    return this.write(operations.remember, {
+    const note = await this.write(operations.remember, {
       ...fields,
       text,
       domain: options.domain?.toUpperCase(),
@@ -81,6 +81,18 @@ export class Queries {
       payload: payload === undefined ? undefined : toPayload(payload),
       links: sources.map((id) => ({ kind: "DERIVED_FROM", target: { id } })),
     });
+    if (options.pinned) {
+      // It is stored, also if this key may not read.
+      const pinned = await this.connection
+        .execute<{ nodes: { id: string }[] }>(operations.pinned, {})
+        .catch(() => null);
+      if (pinned?.nodes.every(({ id }) => id !== note.id)) {
+        this.connection.warnOnce(
+          "a pinned note was stored, but reaches no prompt: see `withheldLabels` of the tenant",
+        );
+      }
+    }
+    return note;
   }
 
   /**

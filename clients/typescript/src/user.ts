@@ -661,6 +661,7 @@ export class User extends Queries {
     const { item } = await this.connection.execute<{ item: WorkJson<Task> }>(operations.correctTask, {
       input,
     });
+    if (item.recurrence) this.connection.noteEvents(); // The next read waits for its next occurrence.
     return parseWork(item);
   }
 
