@@ -25,7 +25,7 @@ from engine.context.memory_need import limit_matches
 from engine.context.messages import name_labels
 from engine.context.noted_items import find_noted_items
 from engine.context.omissions import Omission
-from engine.context.pinned_lines import PinnedLine, describe_fact, find_pinned_lines
+from engine.context.pinned_lines import PinnedLine, describe_fact, find_pinned_lines, limit_lines
 from engine.context.portrait import Portrait
 from engine.context.profile_facts import ProfileStatement, find_profile_statements
 from engine.context.relative_dates import select_dated
@@ -90,7 +90,7 @@ class WrittenContext:
     noted_items: Sequence[ItemState]
     omissions: Mapping[int, Omission]
     quotes_match: bool
-    omitted_pin_count: int = 0
+    omitted_pins: Sequence[ItemState] = ()
 
     @property
     def all_lines(self) -> list[Line]:
@@ -131,7 +131,7 @@ def write_context(
     budget, wants_tasks = max_bytes - measure_size(remarks), asks_for_tasks(own_items, request)
     share = _PROFILE_SHARE if wants_tasks or Ask.AMOUNT in request.labels else _STANDING_SHARE
     left, waiting = _add_pinned(
-        selection, draft, _sort_by_relevance(pinned[: view.limits.pinned_lines], candidates), share
+        selection, draft, _sort_by_relevance(limit_lines(pinned, view.limits.pinned_lines), candidates), share
     )
     has_state = not request.is_overview and add_sums_and_tasks(draft, own_items, request, budget, wants_tasks)
     left = [line for line in left if not selection.add_pinned(line, 1 if draft.state else _STANDING_SHARE)]
@@ -166,7 +166,7 @@ def write_context(
         selection.add_statement(fact)
     selection.complete_replies()
     omitted = [line for line in pinned if line.fact not in draft.statements and not selection.says(line.sentences[0])]
-    return replace(_describe(draft, selection, candidates, remarks), omitted_pin_count=len(omitted))
+    return replace(_describe(draft, selection, candidates, remarks), omitted_pins=[line.item for line in omitted])
 
 
 def _keep_best(candidates: Sequence[Candidate], count: int) -> list[Candidate]:

@@ -11,7 +11,7 @@ from engine.embedding.calibration import REFERENCE
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.projections.vectors.nearest import UnitVectors
-from engine.read.erased_facts import tell_erased_facts
+from engine.read.overrides import tell_erased_facts
 from engine.read.read_view import ReadView
 from engine.search.passages import PassageQuery
 from engine.search.signals import Vector

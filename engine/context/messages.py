@@ -210,7 +210,7 @@ class MessageReader:
         self.vector_state = view.stores.vectors.count_added(self.model) if self.classifier else 0
         """It changes when older items get vectors, and with what is withheld. Cached labels hold while it stays."""
         if view.redact:
-            self.vector_state = hash((self.vector_state, view.catalog.settings.withheld_labels))
+            self.vector_state = hash((self.vector_state, view.redaction_state))
 
     def read(self, dense_ids: Sequence[int]) -> list[Message]:
         """Return the messages of these visible versions."""

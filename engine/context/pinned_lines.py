@@ -15,10 +15,11 @@ from engine.model.instruction_scope import RequestedScope, is_in_scope, read_sco
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.profiles.own_profile import read_own_profile
-from engine.profiles.sections import Section
-from engine.read.profile_items import Trait, read_pin
+from engine.profiles.sections import Section, is_health_claim
+from engine.read.fiction import tell_fiction
+from engine.read.overrides import find_overrides
+from engine.read.profile_items import Trait, find_profile_items, read_pin
 from engine.read.read_view import ReadView
-from engine.read.set_by_others import find_set_by_others
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.labels.labels import Act, Subject
@@ -46,6 +47,12 @@ def list_pinned_items(view: ReadView) -> list[ItemState]:
     return list({each.item.root: each.item for each in lines}.values())
 
 
+def list_pinned_fiction(view: ReadView) -> list[ItemState]:
+    """Return what the principal has pinned in conversations that are fiction. Only their own contexts have it."""
+    versions = find_profile_items(view, view.scope.principal.id).select(Trait.PINNED)
+    return view.items(versions[tell_fiction(view, versions)])
+
+
 def find_pinned_lines(own: OwnStatements, facts: Sequence[ProfileStatement], scope: RequestedScope) -> list[PinnedLine]:
     """Return those that hold in a scope: first what a person has pinned, and instructions last."""
     lines = [describe_fact(own.corpus.view, each) for each in facts if each.is_always]
@@ -67,14 +74,21 @@ def find_pinned_lines(own: OwnStatements, facts: Sequence[ProfileStatement], sco
     return sorted(lines, key=lambda line: (not line.is_chosen, line.is_instruction))
 
 
+def limit_lines(lines: Sequence[PinnedLine], limit: int) -> list[PinnedLine]:
+    """Return those that a context may have. Facts of health come first and count apart: the server pins them whatever
+    the limit, and neither they nor a person's pins may push the others out."""
+    vital = [line for line in lines if line.fact and is_health_claim(line.item.properties)]
+    return vital[:limit] + [line for line in lines if line not in vital][:limit]
+
+
 def describe_fact(view: ReadView, fact: ProfileStatement) -> PinnedLine:
     item, is_instruction = fact.line.fact, fact.line.section is Section.INSTRUCTIONS
-    return PinnedLine(item, [fact.sentence], fact, is_instruction, PINNED in find_set_by_others(view, item))
+    return PinnedLine(item, [fact.sentence], fact, is_instruction, PINNED in find_overrides(view, item))
 
 
 def _describe_statement(corpus: Corpus, statement: OwnStatement) -> PinnedLine:
     item, is_instruction = statement.item, statement.kind is Act.INSTRUCTION
-    is_chosen = item.kind == "Insight" and PINNED in find_set_by_others(corpus.view, item)
+    is_chosen = item.kind == "Insight" and PINNED in find_overrides(corpus.view, item)
     return PinnedLine(item, quote_statement(corpus, statement), None, is_instruction, is_chosen)
 
 
@@ -91,7 +105,7 @@ def _find_chosen(own: OwnStatements, known: set[int], scope: RequestedScope) -> 
     versions = own.corpus.with_mask(view.scope.visible_mask).select(versions)
     for item in view.items(versions[~np.isin(view.scope.columns.column("root")[versions], list(known))]):
         sources = view.sources([item.root]).get(item.root, ()) if item.kind == "Fact" else ()
-        is_proposed = (sources or read_sort(item)) and PINNED not in find_set_by_others(view, item)
+        is_proposed = (sources or read_sort(item)) and PINNED not in find_overrides(view, item)
         holds_here = any(is_in_scope(each, scope) for each in sources or [item])
         if holds_here and not is_proposed and (sentences := own.corpus.messages.read([item.dense])[0].sentences):
             yield PinnedLine(item, sentences, is_chosen=True)

@@ -12,7 +12,7 @@ from engine.context.notes import Note
 from engine.context.text import CORRECTED, NO_LONGER_TRUE
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.read.set_by_others import find_set_by_others
+from engine.read.overrides import find_overrides
 from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.text.time_expressions import has_time_phrase
 from memql.catalog.catalog import FINISHED_STATUSES
@@ -60,11 +60,11 @@ class TrackedChanges:
             is_only_source = len(select_sources(self._find_links(sentences[0].message, item))) == 1
             if is_only_source and status in FINISHED_STATUSES:
                 notes.append(Note(item, f"{NO_LONGER_TRUE}: “{item.properties.get('title')}” is {status}", sentences))
-            elif is_only_source and "value" in find_set_by_others(self._corpus.view, item):
+            elif is_only_source and "value" in find_overrides(self._corpus.view, item):
                 value, unit = map(item.properties.get, ("value", "unit"))
                 notes.append(Note(item, f"{CORRECTED}: {value} {unit}", sentences))
         for item in self.find_statements(sentences, is_changed=True):
-            if "text" in find_set_by_others(self._corpus.view, item):
+            if "text" in find_overrides(self._corpus.view, item):
                 notes.append(Note(item, f"{CORRECTED}: {item.properties.get('text')}", sentences))
         return notes
 

@@ -12,7 +12,7 @@ from engine.model.transcript import is_transcript_only
 from engine.read.hidden_sentences import read_memory_versions
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.text.annotation import Annotation, Duration, Surroundings, read_annotation
+from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Duration, Surroundings, read_annotation
 from engine.text.event_text import read_content, read_memory_text
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
@@ -74,7 +74,7 @@ def annotate_events(context: StepContext, batch: Batch) -> InTurns[None]:
         firsts = {event.stream: event for event in reversed(turns) if reader and event.stream in streams}
         conversations = {stream: _read_conversation(view, event) for stream, event in firsts.items()}
     batch.annotations = {id_: annotation for id_, annotation in stored.items() if annotation}
-    pending, characters = {each.event.id for each in batch.pending}, 0
+    pending, characters = {each.event.id for each in batch.pending} | batch.unannotated, 0
     for event in (each for each in turns if each.stream in conversations):
         conversation = conversations[event.stream]
         if reader and event.id in pending and is_from_person(event):
@@ -114,6 +114,17 @@ def read_stored_annotation(view: ReadView, event: ItemState) -> Annotation | Non
         each for each in reversed(versions) if each.properties.get("text") == versions[0].properties.get("text")
     )
     return next((read_annotation(each.properties) for each in unchanged), None)
+
+
+def lacks_annotation(view: ReadView, event: ItemState) -> bool:
+    """Return whether a person's message has an unchanged memory that was never annotated, even before an undo."""
+    is_readable = (
+        _is_turn(event) and is_from_person(event) and not view.catalog.is_redeclared("Memory", ANNOTATION_PROPERTY)
+    )
+    versions = read_memory_versions(view, event) if is_readable else []
+    if not versions or versions[-1].retired or any(ANNOTATION_PROPERTY in each.properties for each in versions):
+        return False
+    return versions[-1].valid_to > view.now and versions[-1].properties.get("text") == read_memory_text(event)
 
 
 def read_surroundings(view: ReadView, event: ItemState) -> Surroundings:

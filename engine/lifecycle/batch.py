@@ -111,6 +111,10 @@ class Batch:
     recent_vectors: RecentVectors | None = None
     annotations: dict[str, Annotation] = field(default_factory=dict)
     """Those of people's messages that the reader has read, by the ids of the events."""
+    unannotated: Set[str] = frozenset()
+    """The ids of the events that became memories without the reader, and are read now."""
+    applies_labels: bool = False
+    """Whether the settings have changed since the events were consolidated."""
     ignored: Mapping[str, Sequence[Span]] = field(default_factory=dict)
     """The characters of the clean texts from which nothing is derived, by the ids of the events that have any."""
     fiction: Set[int] = frozenset()

@@ -11,7 +11,6 @@ from engine.lifecycle.batch import WORKER, Batch, StepContext, write_state
 from engine.model.commands import StateInput
 from engine.model.state import ItemState
 from engine.read.fiction import tell_fiction
-from engine.read.ignored_facts import IGNORED_STATE
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.text.annotated_text import AnnotatedText
@@ -20,6 +19,9 @@ from engine.text.event_text import clean_content, read_content
 from engine.text.label_matching import blank_spans, find_labelled, read_labels
 from engine.text.passages import Span
 from memql.catalog.catalog import FICTION_STATE
+
+IGNORED_STATE = "ignored_sentences"
+"""Of an event, the digest of the sentences that were left out. If they change, it is read for facts again."""
 
 
 def ignore_sentences(context: StepContext, batch: Batch) -> None:

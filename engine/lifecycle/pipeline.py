@@ -25,6 +25,7 @@ from engine.lifecycle.batch import (
     is_temporary,
     write_state,
 )
+from engine.lifecycle.edits import carry_over_edits
 from engine.lifecycle.entities.alias_proposals import propose_aliases
 from engine.lifecycle.entities.entity_names import find_new_names, parse_events
 from engine.lifecycle.entities.owner_entities import merge_own_entities, read_own_names
@@ -254,6 +255,7 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     start_run,
     mark_ignored,
     write_memories,
+    carry_over_edits,
     link_section_mentions,
     propose_aliases,
     propose_replacements,

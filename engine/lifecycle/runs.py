@@ -6,8 +6,12 @@ nothing has to refer to it. A new one starts when the method, the embedder or th
 Only administrators see runs: their counts include the events of everyone.
 """
 
+from collections.abc import Mapping
+
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.model.commands import AddItem, StateInput
+from engine.model.state import ItemState
+from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.annotation import Reader
 from memql.catalog.catalog import RUN_KIND
@@ -16,6 +20,7 @@ from memql.types.values import Value
 STEPS_VERSION, STEPS_WITHOUT_READER = 6, 5
 """The versions of the steps. Increase them when they make other memories or facts of the same events."""
 VERSIONS_WITH_READER = (4, STEPS_VERSION)
+ANNOTATED_STATE = "annotated_through"
 
 
 def start_run(context: StepContext, batch: Batch) -> None:
@@ -31,6 +36,19 @@ def write_run(context: StepContext) -> None:
     receipt = unwrap(context.tenant.write_sync(command, WORKER))
     with context.tenant.read_view(WORKER) as view:
         context.state.last_run = view.item(receipt.ids[0])
+
+
+def read_run(view: ReadView, item: ItemState) -> Mapping[str, Value]:
+    """Return the settings with which consolidation has created an item; none if it is older than all runs."""
+    columns = view.scope.columns
+    versions = columns.find_versions("owner", WORKER.id, item.root)
+    runs = versions[columns.column("kind")[versions] == columns.codes.get(RUN_KIND, -1)]
+    return view.items([runs.max()])[0].properties if len(runs) else {}
+
+
+def read_annotated_through(view: ReadView) -> int:
+    """Return the last event up to which the reader has gone through the messages of earlier runs."""
+    return int(max([*view.scope.columns.state.get(ANNOTATED_STATE, {}).values()], default=0))
 
 
 def find_steps_version(reader: Reader | None) -> int:

@@ -21,8 +21,8 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import read_first_memory, read_sort
 from engine.projections.columns.adjacency import Direction
 from engine.read.lookup import find_last_items
+from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
-from engine.read.set_by_others import find_set_by_others
 from engine.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.text.labels.labels import Act
 from engine.text.sentences import find_sentences
@@ -107,7 +107,7 @@ class _Message:
         yield self._describe("added", item, *undo)
         yield from (self._describe("ended", each.fact, *undo) for each in (*self._find_endings(item), *replaced))
         is_pinned = item.properties.get(PINNED) is True and item.valid_to > self.view.now
-        if is_pinned and PINNED not in find_set_by_others(self.view, item):
+        if is_pinned and PINNED not in find_overrides(self.view, item):
             yield self._describe("pinned", item, ReviseItem(id=item.id, set={PINNED: False}, reason=_REASON))
 
     def _find_endings(self, successor: ItemState) -> list[_Ending]:

@@ -33,7 +33,6 @@ class ModelFact(ExtractedFact):
     doubt: str = ""
     labels: tuple[str, ...] = ()
     note: str = ""
-    is_unpinned: bool = False
 
 
 @dataclass(frozen=True, slots=True)

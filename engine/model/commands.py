@@ -565,11 +565,14 @@ UNDO_CHANGE_STATEMENT = "undoChange"
 """The statement by which a person takes back one thing that a message has changed."""
 SETTINGS_STATEMENT = "applySettings"
 """The statement by which consolidation applies the labels of the settings, and a mark of fiction, to a fact."""
+REREAD_REASON = "its message was read again with its conversation"
 MODEL_READING_REASON = "a language model has read its message"
 IGNORED_REASON = "its sentence has an ignored label, or is fiction"
-"""It is stored, and tells the facts that may be derived again from those that were forgotten."""
+"""These reasons are stored, and tell the facts that may be derived again from those that were forgotten."""
 RETENTION_ID = "memql:retention"
 """The id of the principal that applies the retention rules."""
+EDITS_ID = "memql:edits"
+"""The id of the principal that repeats for an edited message what people had set for its earlier version."""
 CONSOLIDATION_ID = "memql:consolidation"
 """The id of the principal that writes what is derived from events."""
 
@@ -624,4 +627,6 @@ class CommandRequest:
     budget: WriteBudget | None = None
     """What the client's request may still write. The server's own commands have none."""
     removals: Sequence[SentenceRemoval] = ()
-    """The sentences that tell what the command forgets."""
+    """The sentences that tell what the command forgets or erases."""
+    withheld: Sequence[int] = ()
+    """The roots of the items that are withheld from prompts for repeating what the command erases."""

@@ -15,6 +15,10 @@ from engine.model.state import ItemState
 from memql.types.values import Value
 
 IDENTITY_STATE, CONTENT_STATE, STREAM_STATE = "tombstone_1_identity", "tombstone_1_content", "tombstone_1_stream"
+KEPT_OUT_STATE, FICTIONAL_STATE = "tombstone_2_kept_out", "tombstone_2_fiction"
+"""The digest of an erased stream that had this mark. The next stream under its key begins with the mark."""
+WITHHELD_STATE = "tombstone_2_withheld"
+"""It is 1 for a remaining item that was withheld from prompts for repeating words which are erased now."""
 _DIGEST_BYTES = 5
 
 
@@ -31,7 +35,11 @@ def leaves_tombstone(event: ItemState) -> bool:
 
 
 def digest_stream(stream: ItemRecorded | ItemState) -> float:
-    return _digest(stream.owner, stream.domain, stream.properties.get("external_key"))
+    return digest_stream_key(stream.owner, stream.domain, stream.properties.get("external_key"))
+
+
+def digest_stream_key(owner: str, domain: str, key: Value) -> float:
+    return _digest(owner, domain, key)
 
 
 def take_fingerprint(stream: float, message: Mapping[str, Value]) -> Fingerprint:

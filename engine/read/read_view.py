@@ -75,6 +75,8 @@ class ReadView:
     """When the read began, in microseconds, whatever times it asks for."""
     redact: Callable[[ItemState], ItemState] | None = None
     """In a view for a prompt, what takes the withheld words out of each item: see engine/withholding/prompt_view.py."""
+    redaction_state: int = 0
+    """It changes with what `redact` takes out of a version, so that analyses of the rest can be cached."""
     has_unscreened: bool = False
     """Whether such a view lacks items only because they aren't classified yet."""
 

@@ -27,8 +27,11 @@ class Screening:
     """The `Verdict` of each version."""
     spans: dict[int, Sequence[Span]] = field(default_factory=dict)
     """What is withheld of the versions that aren't clean. For an event, these are characters of its content."""
-    telling_terms: defaultdict[str, set[int]] = field(default_factory=lambda: defaultdict(set))
-    """For each owner, the terms that would give away something withheld."""
+    telling_terms: defaultdict[tuple[str, bool], dict[int, int]] = field(default_factory=lambda: defaultdict(dict))
+    """The terms that would give away something withheld, each with the root of the item that first had it. They are by
+    owner, and by whether they are so sure that they count in a person's own words too."""
+    echoes: defaultdict[int, set[int]] = field(default_factory=lambda: defaultdict(set))
+    """For each of these roots, those of the items that repeat its terms."""
     last_turns: dict[int, tuple[Verdict, frozenset[int]]] = field(default_factory=dict)
     """For each stream whose last message of a person isn't clean, its verdict and its withheld terms."""
     lock: threading.Lock = field(default_factory=threading.Lock)

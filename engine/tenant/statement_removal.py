@@ -1,4 +1,4 @@
-"""Complete the requests that forget something by hand with the sentences that tell it."""
+"""Complete the requests that forget or erase something by hand with the sentences that tell it."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -13,6 +13,7 @@ from engine.model.commands import (
     Command,
     CommandRequest,
     Curate,
+    EraseItem,
     RememberFact,
     RetireItem,
     SentenceRemoval,
@@ -75,7 +76,9 @@ def _find_forgotten(view: ReadView, command: Command) -> Iterator[tuple[ItemStat
         ):
             scope = item_scope(target.kind or "Memory", target.owner or view.scope.principal.id)
             root = view.root_of(target.id) if target.id else view.index.root_by_key(scope, target.key or "")
-            yield from ((item, target) for item in view.last_known_items([root]) if not item.retired)
+            for item in view.last_known_items([root]):
+                if not (item.erased if isinstance(command, EraseItem) and item.kind == "Fact" else item.retired):
+                    yield item, target
 
 
 def _read_proposed(view: ReadView, command: AcceptProposal) -> Command | Refusal | None:
@@ -95,4 +98,6 @@ def _takes_sentences(command: Command) -> bool:
 
 
 def _list_steps(command: Command) -> Sequence[Command]:
+    if isinstance(command, EraseItem):  # Erasing hides all that forgetting would.
+        return [RetireItem(id=id_) for id_ in (command.id, *command.ids) if id_]
     return command.steps if isinstance(command, Curate) else (command,)

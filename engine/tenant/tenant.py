@@ -56,6 +56,7 @@ from engine.refusals import RefusedError
 from engine.tenant.readiness import Readiness
 from engine.tenant.statement_removal import add_removals, may_remove_sentences
 from engine.tenant.tenant_source import OpenedLog
+from engine.tenant.withheld_echoes import add_withheld_echoes
 from engine.withholding.prompt_view import withhold_labels
 from engine.worker import WorkerStatus
 from engine.write.command_embedding import embed_command, needs_embedding
@@ -246,8 +247,11 @@ class Tenant:
         if isinstance(requests, Refusal):
             return requests
         try:
+            request = add_withheld_echoes(self, requests[0])
             with _trace_commit(command):
-                result = self.committer.write(requests[0])
+                result = self.committer.write(request)
+        except RefusedError as error:
+            return error.refusal
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
         return self._erase_searches(command, result) if isinstance(command, EraseItem) else result
@@ -354,7 +358,7 @@ class Tenant:
         self, command: Command, principal: Principal, key: str | None = None, budget: WriteBudget | None = None
     ) -> Receipt | Refusal:
         """Write a command like `write_sync`, without blocking. Concurrent commands are committed together."""
-        if may_remove_sentences(CommandRequest(command, principal)):
+        if isinstance(command, EraseItem) or may_remove_sentences(CommandRequest(command, principal)):
             return await asyncio.to_thread(self.write_sync, command, principal, key, budget)
         if self._masks_secrets:
             command = await asyncio.to_thread(mask_command, command)
@@ -365,12 +369,9 @@ class Tenant:
             return full_command
         try:
             with _trace_commit(command):
-                result = await self._commit_thread.write(CommandRequest(full_command, principal, key, budget))
+                return await self._commit_thread.write(CommandRequest(full_command, principal, key, budget))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
-        if isinstance(command, EraseItem) and command.owner:
-            return await asyncio.to_thread(self._erase_searches, command, result)
-        return result
 
     def _report_damage(self, error: Exception) -> Refusal:
         """Mark the journal as damaged, so that its index is rebuilt when the tenant is next opened."""

@@ -2,11 +2,19 @@
 
 import re
 from collections.abc import Iterable
+from difflib import SequenceMatcher
+
+from rapidfuzz.distance import OSA
+from rapidfuzz.fuzz import partial_ratio
 
 from engine.text.control_characters import remove_control_characters
 from engine.text.sentences import find_sentences, split_sentences
 from memql.text.cleaning import clean_message
 
+_LONG_WORD = 7
+"""Letters from which a word may have two typos, and not just one."""
+_MIN_QUOTE_RATIO = 85
+"""Percent of its characters that a text must have in a row to contain a phrase, despite typos."""
 _WORD = re.compile(r"[-+]?\w+[+#]*|[?%$€£<>]")
 """A word or a sign that changes the meaning. Case, spaces and other punctuation don't."""
 
@@ -58,9 +66,48 @@ def find_removed_sentences(original: str, correction: str) -> list[str]:
     return [each for each in sentences if join_words(each) and f" {join_words(each)} " not in after]
 
 
+def repeat_correction(original: str, correction: str, edit: str) -> str:
+    """Return an edit of a text with the sentences reworded or added as a correction of that text has them. Where the
+    edit changes more than typos in the same sentences, it wins.
+
+    >>> repeat_correction("I live in Porto. Thnks", "I live in Braga. Thnks", "I live in Porto. Thanks")
+    'I live in Braga. Thanks'
+    """
+    old, new = split_sentences(original), split_sentences(correction)
+    for change, first, last, new_first, new_last in SequenceMatcher(None, old, new).get_opcodes():
+        before, after = join_words(" ".join(old[first:last])), " ".join(new[new_first:new_last])
+        if change == "insert" and not has_phrase(edit, after):
+            edit = f"{edit} {after}" if first else f"{after} {edit}"
+        elif change == "replace" and not has_phrase(edit, after):
+            spans = find_sentences(edit)
+            for (start, _), (_, end) in zip(spans, spans[last - first - 1 :], strict=False):
+                if differ_by_typos(before, join_words(edit[start:end])):
+                    edit = edit[:start] + after + edit[end:]
+                    break
+    return edit
+
+
+def differ_by_typos(one: str, other: str) -> bool:
+    """Return whether two phrases are the same apart from spaces and typos."""
+    words, other_words = one.split(), other.split()
+    if len(words) != len(other_words):
+        return "".join(words) == "".join(other_words)
+    return all(old == new or _is_typo(old, new) for old, new in zip(words, other_words, strict=True))
+
+
+def _is_typo(old: str, new: str) -> bool:
+    """Another digit is no typo, nor is another character of a script such as Chinese."""
+    return all(map(str.islower, old + new)) and OSA.distance(old, new) <= 1 + (len(new) >= _LONG_WORD)
+
+
 def has_phrase(text: str, phrase: str) -> bool:
     """Return whether the text has the words of the phrase, in a row."""
     return bool(join_words(phrase)) and f" {join_words(phrase)} " in f" {join_words(text)} "
+
+
+def has_similar_phrase(text: str, phrase: str) -> bool:
+    """Return whether the text has the phrase, despite typos."""
+    return partial_ratio(join_words(phrase), join_words(text)) >= _MIN_QUOTE_RATIO
 
 
 def join_words(text: str) -> str:

@@ -61,6 +61,8 @@ class ExtractedFact:
     subject_entity: EntityDescription | None = None
     object_entity: EntityDescription | None = None
     is_pinned: bool = False
+    is_unpinned: bool = False
+    """Whether a person has unpinned its sentence, which overrides `is_pinned`."""
 
 
 @dataclass(frozen=True, slots=True)

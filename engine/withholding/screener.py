@@ -4,7 +4,8 @@ Versions are screened in the order of their recording, since a reply depends on 
 than a false alarm, so either classifier is enough, below the probability from which a sentence has a label.
 """
 
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Callable, Sequence, Set
+from functools import partial
 from itertools import pairwise
 
 import numpy as np
@@ -15,6 +16,7 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.projections.columns.visibility import Numbers
 from engine.projections.texts.terms import normalize_words
+from engine.read.overrides import is_derived
 from engine.read.read_view import ReadView
 from engine.read.screening_cache import Screening, Verdict
 from engine.text.annotation import Surroundings
@@ -101,11 +103,16 @@ class Screener:
 
     def _find_spans(self, message: Message, text: str) -> Sequence[Span]:
         item = message.item
-        telling = self._screening.telling_terms["" if item.domain == ORGANIZATION else item.owner]
         is_said = item.kind == "Memory" and bool(item.stream) and not message.is_section
         is_reply = is_said and not message.is_by_person
         verdict, answered = self._screening.last_turns.get(item.stream if is_reply else 0, (None, frozenset[int]()))
-        if verdict is Verdict.WITHHELD or self._is_labelled_otherwise(item, text, telling):
+        is_told = item.kind == "Fact" and is_derived(self._view, item)
+        # An unknown word may be a drug or a brand. What a person says later, and what follows from it, is theirs.
+        is_own = message.is_by_person if is_said else bool(read_sort(item)) or is_told
+        repeats = partial(self._repeats, item, is_own)
+        if is_told and any(each.labels.find_max(self._labels) >= LIKELY for each in message.sentences):
+            self._add_telling(message, str(item.properties.get("object")), is_sure=True)
+        if verdict is Verdict.WITHHELD or self._is_labelled_otherwise(item, text, repeats):
             return ALL
         spans: list[Span] = []
         for sentence in message.sentences:
@@ -113,20 +120,19 @@ class Screener:
             if is_labelled and is_said and not is_reply:
                 spans += (clauses := self._select_clauses(sentence))
                 if sentence.annotation.is_personal and sentence.annotation.find_max(self._labels) >= LIKELY:
-                    words = " ".join(message.text[start:end] for start, end in clauses)
-                    telling |= _hash_terms(" ".join(self._find_telling(words))) - _hash_terms(message.author)
-            elif is_labelled or _has_term(sentence.text, telling) or _has_term(sentence.text, answered):
+                    self._add_telling(message, " ".join(message.text[start:end] for start, end in clauses))
+            elif is_labelled or repeats(sentence.text) or _has_term(sentence.text, answered):
                 spans.append((sentence.start, sentence.end))
         spans += [(len(message.text), len(text))] if message.is_cut else []
         return [(message.offset + start, message.offset + end) for start, end in spans]
 
-    def _is_labelled_otherwise(self, item: ItemState, text: str, telling: Set[int]) -> bool:
+    def _is_labelled_otherwise(self, item: ItemState, text: str, repeats: Callable[[str], bool]) -> bool:
         """Return whether an item has a label apart from its main text."""
         others = (it for it in map(item.properties.get, _OTHER_TEXTS) if isinstance(it, str) and it not in text)
         sentences = [sentence for other in others for sentence in split_sentences(other)]
         self._characters += sum(map(len, sentences))
         return is_labelled_item(read_sort(item) or item.kind.lower(), item.properties, self._labels) or any(
-            self._rate_words(each) >= _MIN_WITHHELD or _has_term(each, telling) for each in sentences
+            self._rate_words(each) >= _MIN_WITHHELD or repeats(each) for each in sentences
         )
 
     def _rate(self, sentence: Sentence) -> float:
@@ -153,13 +159,26 @@ class Screener:
         is_divisible = len(withheld) < len(rates) and max(rates.values()) >= LIKELY
         return withheld if is_divisible else [(sentence.start, sentence.end)]
 
-    def _find_telling(self, text: str) -> Iterator[str]:
-        """Yield the words that speak for a label, and those that the classifier doesn't know, such as most drugs."""
-        classifier = load_word_classifier()
+    def _add_telling(self, message: Message, text: str, *, is_sure: bool = False) -> None:
+        """Note the words that speak for a label, and those that the classifier doesn't know, such as most drugs."""
+        classifier, item = load_word_classifier(), message.item
         for word in filter(str.isalpha, normalize_words(text).lower().split()):
-            weights = (classifier.weigh_word(word, label) for label in self._labels)
-            if not classifier.has_word(word) or max(weights) >= _MIN_TELLING_WEIGHT:
-                yield word
+            is_known = classifier.has_word(word)
+            if not is_known or max(classifier.weigh_word(word, it) for it in self._labels) >= _MIN_TELLING_WEIGHT:
+                for term in _hash_terms(word) - _hash_terms(message.author):
+                    for is_own in {False, is_sure or is_known}:
+                        self._select_telling(item, is_own).setdefault(term, item.root)
+
+    def _repeats(self, item: ItemState, is_own: bool, text: str) -> bool:
+        """Return whether a text of an item has a telling term, and note whose that is."""
+        telling = self._select_telling(item, is_own)
+        terms = telling.keys() & _hash_terms(text) if telling else ()
+        for term in terms:
+            self._screening.echoes[telling[term]].add(item.root)
+        return bool(terms)
+
+    def _select_telling(self, item: ItemState, is_own: bool) -> dict[int, int]:
+        return self._screening.telling_terms["" if item.domain == ORGANIZATION else item.owner, is_own]
 
 
 def _hash_terms(text: str) -> frozenset[int]:

@@ -19,7 +19,7 @@ def decide_exclusive(
     """Decide such a command, whose record will be at `position`."""
     match request.command:
         case EraseItem() as command:
-            return decide_erasure(view, data, command, request.principal)
+            return decide_erasure(view, data, command, request)
         case Undo() as command:
             return decide_undo(view, data, command, request.principal)
         case RecordVectors() as command:

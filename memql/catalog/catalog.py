@@ -516,6 +516,7 @@ ADDED_STATE = MappingProxyType(
         "tracked_position": "integer",
         "off_record_since": "integer",
         "reread_through": "integer",
+        "annotated_through": "integer",
         "unread_after": "integer",
         "unread_through": "integer",
         "statements_since": "integer",

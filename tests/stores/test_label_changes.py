@@ -4,7 +4,7 @@ import pytest
 
 from engine.lifecycle.batch import StepContext
 from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.keeping.revision import find_outdated_streams, revise_group
+from engine.lifecycle.revision.label_changes import find_outdated_streams, revise_group
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.catalog_commands import ConfigureTenant

@@ -24,8 +24,8 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.profiles.profile import Profile
 from engine.projections.columns.visibility import Numbers
+from engine.read.overrides import find_overrides
 from engine.read.profile_items import ProfileItems, Trait, find_profile_items, find_statements_start, read_pin
-from engine.read.set_by_others import find_set_by_others
 from engine.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.text.speakers import Authorship, judge_authorship, list_user_names
@@ -134,7 +134,7 @@ class OwnStatements:
         for item, first in zip(items, self._view.items([each.root for each in items]), strict=True):
             text, derived = (str(each.properties.get("text")) for each in (item, first))
             if sentence := _find_last_sentence(links.get(item.root, ()), messages, derived):
-                is_corrected = text != derived and "text" in find_set_by_others(self._view, item)
+                is_corrected = text != derived and "text" in find_overrides(self._view, item)
                 topic, is_pinned = str(item.properties.get("title") or ""), bool(read_pin(self._view, item))
                 yield OwnStatement(item, sentence, text, topic, read_tags(item), is_pinned, is_corrected)
 

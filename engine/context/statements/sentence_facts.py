@@ -4,14 +4,15 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import pairwise
+from itertools import pairwise, product
 
 import numpy as np
 
 from engine.context.messages import Message, Sentence, find_terms
 from engine.model.state import ItemState
 from engine.profiles.sections import Section, has_clear_object, is_health_claim, read_section
-from engine.read.ignored_facts import tell_unignored_facts
+from engine.read.edited_messages import find_replaced_events, rank_events
+from engine.read.overrides import list_forgotten_facts, tell_recorded_facts
 from engine.read.read_view import ReadView
 from engine.text.english.circumstances import UNCLEAR_OBJECT
 from engine.text.english.grammar import BETWEEN_CLAUSES, FIRST_PERSON
@@ -74,12 +75,15 @@ class SentenceFacts:
         for root, event in zip(events.origins.tolist(), events.ends.tolist(), strict=True):
             by_source[event].append(by_root[root])
         steps = view.expand(list(by_source), "in", ["DERIVED_FROM"], include_retired_sources=True)
-        rows = np.flatnonzero(tell_unignored_facts(view, steps.ends))
+        rows = np.flatnonzero(tell_recorded_facts(view, steps.ends))
         last = {each.root: each for each in view.last_known_items(np.unique(steps.ends[rows]).tolist())}
         self._facts: defaultdict[Sentence, list[SentenceFact]] = defaultdict(list)
         for source, first in zip(steps.origins[rows].tolist(), view.items(steps.ends[rows].tolist()), strict=True):
             for message in by_source[source] if first.root in last else ():
                 self._add(view, message, SentenceFact(first, last[first.root], _is_about_other(view, first, message)))
+        for edit in events.ends[rank_events(view, events.ends) != events.ends].tolist():
+            for fact, message in product(list_forgotten_facts(view, find_replaced_events(view, edit)), by_source[edit]):
+                self._add(view, message, SentenceFact(view.items([fact.root])[0], fact, is_about_other=False))
 
     def _add(self, view: ReadView, message: Message, fact: SentenceFact) -> None:
         item = message.item

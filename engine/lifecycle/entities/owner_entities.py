@@ -11,9 +11,9 @@ from engine.lifecycle.proposals.proposal_writer import write_proposal
 from engine.model.commands import Propose, ReviseItem, SupersedeItem
 from engine.model.state import ItemState
 from engine.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
+from engine.read.overrides import find_overrides
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.read.set_by_others import find_set_by_others
 from engine.text.speakers import is_from_other, is_from_owner, is_unnamed_speaker
 
 
@@ -57,6 +57,6 @@ def plan_unnaming(view: ReadView, fact: ItemState, reason: str) -> Iterator[Revi
     if user is None or not isinstance(aliases := user.properties.get("aliases"), list):
         return
     names = [str(each) for each in (user.properties.get("name"), *aliases) if each != fact.properties.get("object")]
-    if any(map(is_unnamed_speaker, names)) and not find_set_by_others(view, user) & {"name", "aliases"}:
+    if any(map(is_unnamed_speaker, names)) and not find_overrides(view, user) & {"name", "aliases"}:
         name, *others = sorted(names, key=is_unnamed_speaker)
         yield ReviseItem(id=user.id, set={"name": name, "aliases": [*others] or None}, reason=reason)

@@ -8,9 +8,9 @@ from itertools import filterfalse, islice
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch, RecordedFact, StepContext
+from engine.lifecycle.facts.comparison import find_replaced_links
 from engine.lifecycle.facts.meant_facts import find_annotations, is_meant, is_pinned_fact
 from engine.lifecycle.facts.model_input import Segment, prepare_segments
-from engine.lifecycle.facts.replaced_readings import find_replaced_links, is_unpinned
 from engine.lifecycle.ignored_sentences import find_ignored, locate_spans
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.stream_events import read_backwards
@@ -18,13 +18,11 @@ from engine.llm.findings import ModelExtraction, ModelFact
 from engine.llm.model_annotation import create_annotation
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
-from engine.model.documents import (
-    is_section,
-)
+from engine.model.documents import is_section
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState, RelationState
 from engine.model.transcript import is_transcript_only
-from engine.read.ignored_facts import tell_unignored_facts
+from engine.read.overrides import drop_removed_facts, is_unpinned, tell_recorded_facts
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
@@ -63,8 +61,9 @@ def find_facts(context: StepContext, batch: Batch) -> None:
     batch.facts = facts
     with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
         if batch.model_annotations:
-            _follow_choices(view, batch)
+            _drop_ignored(view, batch)
             batch.replaced_links = list(find_replaced_links(view, batch))
+        batch.facts = {id_: _apply_overrides(view, events[id_], own) for id_, own in batch.facts.items()}
         batch.recorded_facts = _find_recorded_facts(view, [*events.values()], batch.replaced_links)
     batch.fact_counts.update({event: len(recorded) for event, recorded in batch.recorded_facts.items()})
     max_facts = context.tenant.limits.facts_per_event
@@ -91,25 +90,27 @@ def _add_findings(batch: Batch, segment: Segment, extraction: ModelExtraction) -
     return [*extraction.facts, *extraction.findings.doubtful_facts]
 
 
-def _follow_choices(view: ReadView, batch: Batch) -> None:
-    """Leave out what has an ignored label only by the model's reading, and don't pin what a person has unpinned."""
+def _drop_ignored(view: ReadView, batch: Batch) -> None:
+    """Leave out what has an ignored label only by the model's reading."""
     events = {event.id: event for event in batch.events if event.id in batch.model_annotations}
     ignored = find_ignored(view, [*events.values()], batch.model_annotations)
     spans = defaultdict(list, {id_: locate_spans(events[id_], own) for id_, own in ignored.items()})
-
-    def keep_unpinned(fact: ExtractedFact) -> ExtractedFact:
-        if isinstance(fact, ModelFact) and fact.is_pinned and fact.event in events:
-            return replace(fact, is_unpinned=is_unpinned(view, events[fact.event], fact))
-        return fact
-
     batch.facts = {
-        id_: [keep_unpinned(fact) for fact in facts if not overlaps(fact.start, fact.end, spans[id_])]
+        id_: [fact for fact in facts if not overlaps(fact.start, fact.end, spans[id_])]
         for id_, facts in batch.facts.items()
     }
     batch.findings.fact_verdicts = [
         verdict
         for verdict in batch.findings.fact_verdicts
         if not any(each.span and overlaps(*each.span, spans[each.id]) for each in verdict.sources)
+    ]
+
+
+def _apply_overrides(view: ReadView, event: ItemState, facts: Sequence[ExtractedFact]) -> list[ExtractedFact]:
+    """Leave out what a person has removed, and don't pin what a person has unpinned."""
+    return [
+        replace(fact, is_unpinned=True) if fact.is_pinned and is_unpinned(view, event, (fact.start, fact.end)) else fact
+        for fact in drop_removed_facts(view, event, facts)
     ]
 
 
@@ -172,7 +173,7 @@ def _find_recorded_facts(
     if not len(steps.ends):
         return {}
     columns = view.scope.columns
-    is_fact = tell_unignored_facts(view, steps.ends) & ~np.isin(steps.rows, [link.row for link in replaced])
+    is_fact = tell_recorded_facts(view, steps.ends) & ~np.isin(steps.rows, [link.row for link in replaced])
     fact_indexes, versions = columns.versions(steps.ends[is_fact], view.position)
     event_roots = steps.origins[is_fact][fact_indexes].tolist()
     recorded: dict[str, dict[RecordedFact, None]] = defaultdict(dict)

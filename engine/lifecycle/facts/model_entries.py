@@ -13,8 +13,8 @@ from typing import TypeVar
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.facts.comparison import plan_annotations
 from engine.lifecycle.facts.noted_facts import READING_STATEMENT, create_reading, find_read_memory, plan_sentence_notes
-from engine.lifecycle.facts.replaced_readings import plan_annotations
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.proposals.proposal_writer import check_result
 from engine.lifecycle.proposals.verdicts import find_memory

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 
 from engine.context.model_notes import may_have_readings, search_notes
-from engine.journal.provenance import read_creations
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.proposals.proposal_writer import write_once
 from engine.lifecycle.proposals.verdicts import find_fact, find_memory, is_open
@@ -12,9 +11,9 @@ from engine.model.commands import MODEL_READING_REASON, AddItem, Command, Curate
 from engine.model.key_scopes import item_scope
 from engine.model.state import NEVER, ItemState
 from engine.projections.vectors.nearest import UnitVectors
+from engine.read.overrides import find_overrides, is_derived
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.read.set_by_others import find_set_by_others
 from engine.text.event_text import read_content
 from memql.catalog.catalog import MODEL_LABELS, PINNED, READING_KIND
 from memql.types.values import instant
@@ -35,11 +34,10 @@ def write_notes(context: StepContext, batch: Batch) -> None:
 
 
 def _plan_note(view: ReadView, fact: ItemState, new: ModelFact) -> Iterator[Command]:
-    if find_set_by_others(view, fact) - {PINNED} or view.catalog.is_declared(READING_KIND):
+    if find_overrides(view, fact) - {PINNED} or view.catalog.is_declared(READING_KIND):
         return
-    is_derived = read_creations(view.index.db, view.items([fact.root]))[fact.root].actor == WORKER.id
-    if is_derived and MODEL_LABELS not in fact.properties:
-        pin = {} if find_set_by_others(view, fact) or new.is_unpinned else {PINNED: new.is_pinned or None}
+    if MODEL_LABELS not in fact.properties and is_derived(view, fact):
+        pin = {} if find_overrides(view, fact) or new.is_unpinned else {PINNED: new.is_pinned or None}
         yield ReviseItem(id=fact.id, set={MODEL_LABELS: [*new.labels], **pin}, reason=MODEL_READING_REASON)
     if not view.index.root_by_key(item_scope(READING_KIND, fact.owner), fact.id):
         sources = Source(fact.id), Source(new.event, (new.start, new.end)), *new.other_sources

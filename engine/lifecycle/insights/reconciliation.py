@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from itertools import count
 from typing import Any, Literal
 
-from engine.journal.provenance import read_endings
 from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.lifecycle.insights.insight import SUCCESSOR_MARK, ActorLookup, Category, DerivedInsight
 from engine.model.commands import (
@@ -24,10 +23,10 @@ from engine.model.commands import (
     ReviseItem,
     ReviseRelation,
 )
-from engine.model.events import FOLLOWED_SOURCE
 from engine.model.key_scopes import item_scope
 from engine.model.label_changes import is_label_change
 from engine.model.state import ItemState, RelationState
+from engine.read.overrides import is_forgotten
 from engine.read.read_view import ReadView
 from memql.types.values import instant
 
@@ -170,7 +169,7 @@ def find_free_key(view: ReadView, scope: str, external_key: str, replaced: ItemS
         if not (root := view.index.root_by_key(scope, external_key)):
             return external_key
         item = next(iter(view.last_known_items([root])), None)
-        has_ended = item and item.retired and find_retired_by_server(view, [item])
+        has_ended = item and item.retired and not is_forgotten(view, item)
         if not (has_ended or (replaced and replaced.root == root)):
             return None
         external_key = f"{external_key.partition(SUCCESSOR_MARK)[0]}{SUCCESSOR_MARK}{number}"
@@ -184,17 +183,6 @@ def plan_retirement(category: Category, item: ItemState, reason: str) -> Insight
         "retired", category, item.id, str(text), [str(tag) for tag in tags] if isinstance(tags, list) else [], 0,
         RetireItem(id=item.id, if_version=item.version, reason=reason), title if isinstance(title, str) else None,
     )  # fmt: skip
-
-
-def find_retired_by_server(view: ReadView, insights: Sequence[ItemState]) -> list[ItemState]:
-    """Return those of the retired insights that no person chose to forget: an update retired them, or they followed a
-    source."""
-    endings = read_endings(view.index.db, insights) if insights else {}
-    return [
-        item
-        for item in insights
-        if endings[item.dense].actor == CONSOLIDATION_ID or endings[item.dense].reason == FOLLOWED_SOURCE
-    ]
 
 
 def _read_key(insight: ItemState) -> str:

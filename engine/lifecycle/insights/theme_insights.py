@@ -6,10 +6,10 @@ import numpy as np
 
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.insights.insight import DerivedInsight
-from engine.lifecycle.insights.reconciliation import find_retired_by_server
 from engine.lifecycle.themes.theme import Theme
 from engine.model.key_scopes import item_scope
 from engine.model.references import DOMAINS
+from engine.read.overrides import is_forgotten
 from engine.read.read_view import ReadView
 
 
@@ -37,7 +37,7 @@ def find_ended_communities(view: ReadView, key: GroupKey) -> set[int]:
     roots = [root for root in np.unique(columns.column("root")[versions[is_included]]).tolist() if root in state]
     newest = columns.newest_versions(np.array(roots, np.int64), view.position)
     ended = view.items(newest[columns.column("died")[newest] <= view.position].tolist())
-    return {int(state[item.root]) for item in find_retired_by_server(view, ended) if not item.erased}
+    return {int(state[item.root]) for item in ended if not (item.erased or is_forgotten(view, item))}
 
 
 def find_communities_of_insights(view: ReadView, key: GroupKey, themes: Sequence[Theme]) -> dict[str, int]:

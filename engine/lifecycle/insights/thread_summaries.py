@@ -10,8 +10,8 @@ from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.insights.reconciliation import STATEMENT, InsightChange
 from engine.model.commands import Curate, ReviseItem
 from engine.model.state import ItemState
+from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
-from engine.read.set_by_others import find_set_by_others
 from engine.read.tracked_items import read_sentence_links, read_tags, read_tracked_items, select_sources
 from memql.text.cleaning import clean_message
 
@@ -43,7 +43,7 @@ def find_unsummarized_threads(view: ReadView, key: GroupKey) -> list[ItemState]:
     return [
         thread
         for thread in reversed(threads if not view.catalog.is_redeclared("Insight", "summary") else [])
-        if thread.domain == key.domain and "summary" not in {*thread.properties, *find_set_by_others(view, thread)}
+        if thread.domain == key.domain and "summary" not in {*thread.properties, *find_overrides(view, thread)}
     ]
 
 

@@ -185,7 +185,7 @@ def _create_command(event: ItemState, resolved: _ResolvedFact) -> RememberFact:
         PINNED: fact.is_pinned,
         MODEL_LABELS: [*fact.labels] if isinstance(fact, ModelFact) else None,
     }
-    unpinned = {PINNED: False} if isinstance(fact, ModelFact) and fact.is_unpinned else {}
+    unpinned = {PINNED: False} if fact.is_unpinned else {}
     # The object is the entity's name whichever of its names the text has, so that facts about it can be compared.
     is_name = object_entity is not None and (fact.object_entity is None or fact.object_entity.name == fact.object)
     command = RememberFact(

@@ -8,6 +8,7 @@ from engine.model.commands import Relate
 from engine.model.local_time import known_from
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.read.overrides import has_recorded_link
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
@@ -51,7 +52,11 @@ def link_possibly_outdated(context: StepContext, fact: ItemState, event: ItemSta
 def _is_settled(view: ReadView, fact: ItemState, event: ItemState) -> bool:
     """Return whether the link exists or was retired, or a source that is later than the event asserts the fact."""
     for relation in view.relations(view.adjacency.rows_at(np.array([fact.root]))):
-        if relation.kind == POSSIBLY_OUTDATED_BY and relation.target == event.root:
+        if (
+            relation.kind == POSSIBLY_OUTDATED_BY
+            and relation.target == event.root
+            and has_recorded_link(view, [relation])
+        ):
             return True
         is_source = relation.kind == "DERIVED_FROM" and relation.source == fact.root and not relation.retired
         asserted_at = read_assertion(relation.properties) if is_source else None

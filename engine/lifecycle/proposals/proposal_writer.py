@@ -1,18 +1,22 @@
 """Write the proposals of consolidation. Each has an external key, so that it is made only once."""
 
+from collections.abc import Callable, Iterable
+
 import structlog
 
 from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext, is_temporary
-from engine.model.commands import AcceptProposal, Command, Propose, Values
+from engine.model.commands import AcceptProposal, Command, Principal, Propose, Values
 from engine.model.key_scopes import item_scope
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
 from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)
 
+_MAX_PLANS = 3
 _REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", "RETIRED", "NOT_FOUND", *GONE_SOURCE_CODES)
 """Refusals of a proposal that was made before, perhaps rejected since, or that is no longer possible."""
 
@@ -29,6 +33,18 @@ def write_once(context: StepContext, command: Command) -> Receipt | None:
     """Write a command about a proposal; return None if it was made before, or is no longer possible. Raise
     `RefusedError` if it may succeed later."""
     return check_result(context, context.tenant.write_sync(command, WORKER))
+
+
+def write_planned(
+    context: StepContext, plan: Callable[[ReadView], Iterable[Command]], principal: Principal = WORKER
+) -> None:
+    """Write the commands of a plan as `write_once` does. Plan again if one is refused, as after a person's change."""
+    for _ in range(_MAX_PLANS):
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            commands = list(plan(view))
+        receipts = [check_result(context, context.tenant.write_sync(each, principal)) for each in commands]
+        if all(receipts):
+            return
 
 
 def check_result(context: StepContext, result: Receipt | Refusal) -> Receipt | None:

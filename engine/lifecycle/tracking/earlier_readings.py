@@ -4,19 +4,19 @@ The trackers derive open items again from their sources. Read in another way, an
 none, and what people have corrected, finished or forgotten would be lost with them.
 """
 
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 from datetime import datetime, tzinfo
 from typing import Any
 
 import numpy as np
 
 from engine.lifecycle.tracking.derived_item import read_origin
-from engine.lifecycle.tracking.kept_values import find_kept_names
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import read_sort
 from engine.read.amounts import read_amounts, read_target
 from engine.read.edited_messages import sort_memories
+from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
 from engine.text.annotation import Annotation
 from engine.text.speakers import is_from_person
@@ -60,14 +60,19 @@ def list_item_links(view: ReadView, memory: ItemState) -> list[ItemLink]:
     return links
 
 
-def recall_reading(
-    view: ReadView, memory: ItemState, links: Sequence[ItemLink], annotation: Annotation | None, zone: tzinfo | None
-) -> Reading:
+def keep_earlier_items(view: ReadView, memory: ItemState, annotation: Annotation) -> Annotation:
+    """Return the annotation to store for an older message. Without spans, what was tracked from it is recalled."""
+    if all(each.relation.kind == POSSIBLY_OUTDATED_BY for each in list_item_links(view, memory)):
+        return annotation
+    return replace(annotation, sentences=[replace(each, spans=None) for each in annotation.sentences])
+
+
+def recall_reading(view: ReadView, memory: ItemState, annotation: Annotation | None, zone: tzinfo | None) -> Reading:
     """Return the entries that give the linked items again. `zone` is that in which the message was said."""
     texts = {each.born: each.properties.get("text") for each in view.history(memory.id)} if memory.version > 1 else {}
     corrected_at = max((born for born, text in texts.items() if text != memory.properties.get("text")), default=None)
     first_valid = 0 if corrected_at is None else min(born for born in texts if born > corrected_at)
-    usable = [each for each in links if not each.item.erased and each.relation.born >= first_valid]
+    usable = [it for it in list_item_links(view, memory) if not it.item.erased and it.relation.born >= first_valid]
     # An item that returned after an undo has the key of the one before it.
     usable.sort(key=lambda each: (not each.item.retired, each.item.root))
     distinct = {(read_sort(it.item), read_origin(it.item), it.relation.kind): it for it in usable}.values()
@@ -122,4 +127,4 @@ def _recall_plan(view: ReadView, link: ItemLink, zone: tzinfo | None) -> Iterato
 def _is_ending(view: ReadView, link: ItemLink) -> bool:
     """Return whether the words have finished the item. If a person has, the trackers keep that by themselves."""
     is_finished = link.item.properties.get("status") in FINISHED_STATUSES and link.relation.kind == "DERIVED_FROM"
-    return is_finished and _is_last_source(view, link) and "status" not in find_kept_names(view, link.item)
+    return is_finished and _is_last_source(view, link) and "status" not in find_overrides(view, link.item)

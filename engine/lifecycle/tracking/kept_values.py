@@ -12,27 +12,16 @@ from engine.model.commands import RETENTION_ID
 from engine.model.events import SAME_STATEMENT
 from engine.model.state import ItemState
 from engine.read.edited_messages import sort_memories
+from engine.read.overrides import INHERITED, find_overrides
 from engine.read.read_view import ReadView
-from engine.read.set_by_others import find_set_by_others
 from engine.text.speakers import is_from_person
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import Value
 
-_INHERITED = "memql_inherited"
-"""The key of the metadata that names the properties which an item has from its predecessor. Consolidation writes them
-with the first version, so the history doesn't tell them from derived ones."""
-
-
-def find_kept_names(view: ReadView, item: ItemState) -> set[str]:
-    """Return the properties of an item that no message changes."""
-    metadata = view.items([item.root])[0].properties.get("metadata")
-    names = metadata.get(_INHERITED) if isinstance(metadata, dict) else None
-    return find_set_by_others(view, item).union(map(str, names) if isinstance(names, list) else ())
-
 
 def inherit_values(view: ReadView, old: Predecessor, item: DerivedItem) -> dict[str, Value]:
     """Return the properties that a new item takes from its retired predecessor."""
-    names = find_kept_names(view, old.item) - {"external_key"}
+    names = find_overrides(view, old.item) - {"external_key"}
     if not old.is_origin:  # A corrected title may repeat the first message, which is forgotten.
         names &= {"status"}
     if item.properties.get("status") == "open" and old.link.memory != item.sources[0].turn.sequence:
@@ -42,7 +31,7 @@ def inherit_values(view: ReadView, old: Predecessor, item: DerivedItem) -> dict[
             names.add("status")
     values = {name: old.item.properties.get(name) for name in names}
     metadata = own if isinstance(own := values.get("metadata"), dict) else {}
-    return values | {"metadata": {**metadata, _INHERITED: [*sorted(names)]}} if names else {}
+    return values | {"metadata": {**metadata, INHERITED: [*sorted(names)]}} if names else {}
 
 
 def find_expired_report(view: ReadView, item: ItemState) -> ItemState | None:

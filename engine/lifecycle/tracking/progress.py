@@ -78,19 +78,6 @@ def _mark_progress(view: ReadView, streams: Numbers) -> tuple[StateInput, ...]:
     return tuple(StateInput(id=stream.id, set={POSITION_STATE: view.position}) for stream in last)
 
 
-def find_erased_sources(view: ReadView, key: GroupKey, kind: str) -> set[int]:
-    """Return the roots of the memories whose items of a kind somebody has erased while the memories stay. The key of
-    such an item is gone, so only its relations keep it from being derived again."""
-    column, versions = view.scope.columns.column, _list_all_versions(view, key, kind)
-    roots = np.unique(column("root")[versions[column("erased")[versions]]])
-    rows = view.adjacency.rows_at(roots)
-    sources, targets = (view.adjacency.column(end)[rows] for end in ("source", "target"))
-    is_source = np.isin(sources, roots) & (targets < view.scope.count)
-    sources, targets = sources[is_source], targets[is_source]
-    followed = sources[column("erased")[targets]]
-    return set(targets[~np.isin(sources, followed)].tolist())
-
-
 def list_lasting_memories(view: ReadView, key: GroupKey) -> Numbers:
     """Return the versions of a group's memories that are tracked."""
     return _select_lasting(view, _list_all_versions(view, key, "Memory"))

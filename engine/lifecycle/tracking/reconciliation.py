@@ -7,11 +7,15 @@ from dataclasses import dataclass
 
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.insights.insight import SUCCESSOR_MARK
-from engine.lifecycle.insights.reconciliation import find_free_key, find_retired_by_server
-from engine.lifecycle.tracking.derived_item import DerivedItem
-from engine.lifecycle.tracking.kept_values import find_expired_report, find_kept_names, inherit_values
-from engine.lifecycle.tracking.predecessors import Predecessor, find_predecessors, has_words
-from engine.lifecycle.tracking.progress import find_erased_sources
+from engine.lifecycle.insights.reconciliation import find_free_key
+from engine.lifecycle.tracking.derived_item import DerivedItem, read_origin
+from engine.lifecycle.tracking.kept_values import find_expired_report, inherit_values
+from engine.lifecycle.tracking.predecessors import (
+    Predecessor,
+    find_erased_siblings,
+    find_predecessors,
+    read_earlier_items,
+)
 from engine.model.commands import (
     NO_END,
     AddTask,
@@ -29,10 +33,10 @@ from engine.model.commands import (
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import METHOD
-from engine.read.edited_messages import find_replaced_memories
+from engine.read.overrides import find_overrides, has_overridden_end, is_forgotten
 from engine.read.read_view import ReadView
-from engine.read.set_by_others import has_end_by_others
 from engine.read.tracked_items import SentenceLink, read_sentence_links
+from engine.text.corrections import has_similar_phrase
 from engine.tracking.turns import Source
 from memql.catalog.catalog import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
 from memql.types.values import FOREVER, instant
@@ -70,7 +74,7 @@ class Reconciler:
             elif remaining.pop(match.root, None):
                 yield from self._plan_revision(match, item, links.get(match.root, ()))
         for old in remaining.values():
-            if not find_kept_names(self.view, old):
+            if not find_overrides(self.view, old):
                 yield RetireItem(id=old.id, if_version=old.version, reason="it no longer follows from the messages")
 
     def _find_predecessors(self, derived: Sequence[DerivedItem], stored_keys: Set[str]) -> dict[str, Predecessor]:
@@ -94,14 +98,18 @@ class Reconciler:
 
     def _was_removed(self, item: DerivedItem, old: Predecessor | None) -> bool:
         """Return whether a person has forgotten or erased the item, also before its message was edited."""
-        if old and not find_retired_by_server(self.view, [old.item]):
+        if old and is_forgotten(self.view, old.item):
             return True
-        memory = item.sources[0].turn.sequence
-        erased = find_erased_sources(self.view, self.key, _COMMANDS[item.sort].kind_name)
-        replaced = erased and erased.intersection(find_replaced_memories(self.view, memory))
-        # If its predecessor has outlasted an erasure, that was of another item of the message.
-        replaced = {root for root in replaced if not old or root > old.link.memory}
-        return memory in erased or any(has_words(each, item) for each in self.view.last_known_items(replaced))
+        memory, phrases = item.sources[0].turn.sequence, (item.words, str(item.properties["title"] or ""))
+        if not (erasures := find_erased_siblings(self.view, item, _COMMANDS[item.sort].kind_name)):
+            return False
+        # It isn't the erased item if its predecessor existed beside that, or if it follows a later occurrence.
+        earlier = (it.item for it in read_earlier_items(self.view, item) if it.matches(item))
+        previous = self.view.items(it.root for it in earlier if read_origin(it).occurrence == item.occurrence - 1)
+        known_at = old.item.died if old else min((each.born for each in previous), default=0)
+        roots = [root for root, position in erasures.items() if known_at <= position]
+        texts = (str(each.properties.get("text")) for each in self.view.last_known_items(roots))
+        return memory in roots or any(has_similar_phrase(text, phrase) for text in texts for phrase in phrases)
 
     def _plan_creation(self, item: DerivedItem, old: Predecessor | None) -> Iterator[Command]:
         if self._was_removed(item, old):
@@ -133,19 +141,19 @@ class Reconciler:
             for name, value in item.properties.items()
             if old.properties.get(name) != value and not self.view.catalog.is_redeclared(old.kind, name)
         }
-        for name in find_kept_names(self.view, old) if changes else ():
+        for name in find_overrides(self.view, old) if changes else ():
             changes.pop(name, None)
         steps, version = list(self._plan_links(old, item, links)), old.version
         if steps and find_expired_report(self.view, old):
             return
-        if steps and "summary" in old.properties and "summary" not in find_kept_names(self.view, old):
+        if steps and "summary" in old.properties and "summary" not in find_overrides(self.view, old):
             changes["summary"] = None
         if old.properties.get("status") in FINISHED_STATUSES and changes.get("status") in FINISHED_STATUSES:
             # What is done can't be abandoned in one step, nor the reverse.
             yield ReviseItem(id=old.id, set={"status": "open"}, if_version=version)
             version += 1
         end = None
-        if item.valid_to is not None and item.valid_to != old.valid_to and not has_end_by_others(self.view, old):
+        if item.valid_to is not None and item.valid_to != old.valid_to and not has_overridden_end(self.view, old):
             end = NO_END if item.valid_to == FOREVER else instant(item.valid_to)
         if changes or end:
             steps.append(ReviseItem(id=old.id, set=changes, valid_to=end, if_version=version))

@@ -19,7 +19,7 @@ from engine.model.commands import SupersedeItem
 from engine.model.events import REPLACED_BY_STATEMENT
 from engine.model.instruction_scope import holds_elsewhere, read_scope
 from engine.model.state import ItemState
-from engine.read.erased_facts import tell_erased_facts
+from engine.read.overrides import find_overrides, has_recorded_link, tell_erased_facts
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import list_own_versions, read_tags
 from engine.search.weights import SELECTION_WEIGHTS
@@ -164,10 +164,11 @@ def _plan_ending(view: ReadView, fact: ItemState, statement: Statement) -> Super
     memory, sources = later.message.item, _read_sources(view, [fact])
     earlier = {each.message.item.properties["external_key"] for each in (statement.sentence, *statement.repeats)}
     is_told_since = any(each.valid_from >= memory.valid_from and each.id not in earlier for each in sources)
-    is_corrected = view.items([fact.root])[0].properties.get("text") != fact.properties.get("text")
+    is_corrected = "text" in find_overrides(view, fact)
     # A relation from this version of the memory, even a retired one, shows that somebody has undone the ending.
     column, rows = view.adjacency.column, view.adjacency.rows_at(np.array([fact.root]))
-    was_undone = ((column("source")[rows] == memory.root) & (column("born")[rows] > memory.born)).any()
+    rows = rows[(column("source")[rows] == memory.root) & (column("born")[rows] > view.find_last_revision(memory).born)]
+    was_undone = has_recorded_link(view, view.relations(rows))
     if is_told_since or is_corrected or was_undone or holds_elsewhere(predicate, sources, [memory]):
         return None
     return SupersedeItem(id=fact.id, by=memory.id, if_version=fact.version, reason=REPLACED_BY_STATEMENT)

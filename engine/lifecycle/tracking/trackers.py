@@ -6,33 +6,28 @@ update costs the same after a year as after a week, and gives what reading every
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import takewhile
 
 from engine.lifecycle.tracking.derived_item import (
     DerivedItem,
     describe_amount,
     describe_goal,
-    describe_task,
     describe_thread,
-    read_origin,
 )
-from engine.lifecycle.tracking.kept_values import find_expired_report, find_kept_names
 from engine.lifecycle.tracking.statements import derive_statements, may_concern_statements, select_statements
+from engine.lifecycle.tracking.tasks import derive_tasks
 from engine.lifecycle.tracking.update import Update
 from engine.model.commands import Command
 from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
 from engine.read.amounts import read_amounts
-from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_sentence_links, read_tags
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
 from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
-from engine.tracking.tasks.tracker import Ending, may_concern_tasks, track_tasks
+from engine.tracking.tasks.tracker import may_concern_tasks
 from engine.tracking.threads.thread import TrackedThread
 from engine.tracking.threads.tracker import extend_threads, find_related, may_concern_threads
 from engine.tracking.turns import PhraseModel, Source, Turn
 from memql.catalog.catalog import FINISHED_STATUSES
-from memql.types.values import instant
 
 _MAX_UNFINISHED = 100
 """The newest unfinished tasks, and goals, that a message can finish."""
@@ -52,33 +47,6 @@ class Tracker:
 def _select_work(update: Update) -> list[ItemState]:
     unfinished = [item for item in update.stored if item.properties.get("status") not in FINISHED_STATUSES]
     return [*unfinished[-_MAX_UNFINISHED:], *update.select_recent()]
-
-
-def _derive_tasks(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
-    """A task whose report has expired still ends then, so that the same chore can come up again. One that
-    repeats and was finished by hand brings its next occurrence."""
-    view, endings = update.view, {}
-    for item in items:
-        report = find_expired_report(view, item)
-        time = report.valid_from if report else _find_ending_by_hand(view, item)
-        if time is not None:
-            first = read_sentence_links(view, [item])[item.root][0]
-            ending = Ending(instant(time), "done" if item.properties.get("status") == "done" else "abandoned")
-            endings[first.memory, first.start, read_origin(item).occurrence] = ending
-    return map(describe_task, track_tasks(update.read_all(items), update.reader.model, endings))
-
-
-def _find_ending_by_hand(view: ReadView, task: ItemState) -> int | None:
-    """Return when a person has given a repeating task its present status, if that ends it."""
-    status = task.properties.get("status")
-    if (
-        "recurrence" not in task.properties
-        or status not in FINISHED_STATUSES
-        or "status" not in find_kept_names(view, task)
-    ):
-        return None
-    versions = takewhile(lambda each: each.properties.get("status") == status, reversed(view.history(task.id)))
-    return min(each.recorded_at for each in versions)
 
 
 def _derive_goals(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
@@ -121,7 +89,7 @@ def _derive_threads(update: Update, items: Sequence[ItemState]) -> Iterator[Deri
 
 STATEMENTS = Tracker("statement", may_concern_statements, select_statements, derive_statements)
 TRACKERS = (
-    Tracker("task", may_concern_tasks, _select_work, _derive_tasks),
+    Tracker("task", may_concern_tasks, _select_work, derive_tasks),
     Tracker("goal", may_concern_goals, _select_work, _derive_goals),
     Tracker("amount", may_concern_amounts, Update.select_recent, _derive_amounts),
     Tracker("thread", may_concern_threads, _select_threads, _derive_threads),

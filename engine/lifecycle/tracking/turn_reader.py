@@ -11,11 +11,10 @@ from cachetools import LRUCache
 from engine.context.messages import Message, MessageReader, read_sentence_vectors
 from engine.embedding.contract import Embedder
 from engine.lifecycle.annotation_step import read_surroundings
-from engine.lifecycle.batch import WORKER
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.proposals.proposal_writer import find_proposal
-from engine.lifecycle.runs import find_steps_version
-from engine.lifecycle.tracking.earlier_readings import list_item_links, recall_reading
+from engine.lifecycle.runs import VERSIONS_WITH_READER, find_steps_version, read_annotated_through, read_run
+from engine.lifecycle.tracking.earlier_readings import recall_reading
 from engine.lifecycle.tracking.progress import list_lasting_memories
 from engine.lifecycle.tracking.stored_readings import find_reading
 from engine.model.local_time import local_time
@@ -29,7 +28,6 @@ from engine.read.edited_messages import sort_memories
 from engine.read.fiction import tell_fiction
 from engine.read.read_view import ReadView
 from engine.read.time_zones import read_time_zone
-from engine.read.tracked_items import list_own_versions
 from engine.refusals import unwrap
 from engine.text.annotation import Annotation, Reader, Surroundings, read_annotation
 from engine.text.labels.classifier import Vector, find_classifier
@@ -37,7 +35,6 @@ from engine.text.roles import read_role
 from engine.text.speakers import Authorship, find_author_name, is_from_person, judge_authorship
 from engine.tracking.readings import Reading
 from engine.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Turn, Vectors
-from memql.catalog.catalog import RUN_KIND
 from memql.errors import Reason, Refusal
 
 _CACHED_CHARACTERS, _TURN_CHARACTERS = 400_000, 100
@@ -66,7 +63,6 @@ class TurnReader:
         self._zone = read_time_zone(view, key.owner)
         self._conversations: dict[int, Numbers] = {}
         """For each stream that was read, its versions in order."""
-        self._runs = list_own_versions(view.scope, WORKER.id, RUN_KIND)
         try:
             yield
         finally:
@@ -149,31 +145,28 @@ class TurnReader:
 
     def _find_reading(self, memory: ItemState) -> Reading:
         """Return the entries of a language model, and in its other parts those that earlier steps have tracked."""
-        reading = find_reading(self._view, memory)
-        if not self._is_from_other_steps(memory) or not is_from_person(memory):
+        view, reading = self._view, find_reading(self._view, memory)
+        steps = read_run(view, memory).get("steps_version")
+        if steps == find_steps_version(self._reader) or not is_from_person(memory):
             return reading
-        annotation = read_annotation(memory.properties)
-        if (annotation and annotation.has_spans) or not (links := list_item_links(self._view, memory)):
+        if (annotation := read_annotation(memory.properties)) and annotation.has_spans:
             return reading
-        earlier = recall_reading(self._view, memory, links, annotation, self._read_time(memory).tzinfo)
+        earlier = recall_reading(view, memory, annotation, self._read_time(memory).tzinfo)
+        is_unread = (
+            self._reader and steps not in (None, *VERSIONS_WITH_READER) and not annotation and memory.version == 1
+        )
+        if is_unread and view.root_of(str(memory.properties.get("external_key"))) > read_annotated_through(view):
+            # It gives nothing new until the reader has come to it: a wrong guess would be recalled for ever.
+            earlier = Reading(amounts=earlier.amounts or (), plans=earlier.plans or ())
         return earlier.model_copy(update={name: part for name, part in reading if part is not None})
 
-    def _is_from_other_steps(self, memory: ItemState) -> bool:
-        run = self._runs[self._runs < memory.root][-1:].tolist()
-        versions = [each.properties.get("steps_version") for each in self._view.items(run)]
-        return versions != [find_steps_version(self._reader)]
-
     def _annotate(self, message: Message, reading: Reading) -> Annotation | None:
-        """Read a message that has no stored spans for its present text, as after a correction. Older messages are left
-        to the rereading worker, unless what was tracked from them can't be recalled."""
+        """Read a message that has no stored spans for its present text, as after a correction."""
         stored, memory = message.annotation, message.item
         is_covered = stored and stored.has_spans and all(stored.find(each.start) for each in message.sentences)
+        is_covered = is_covered or (reading.plans is not None and reading.amounts is not None and not stored)
         if is_covered or not (self._reader and message.is_by_person) or len(message.text) > MAX_MESSAGE_LENGTH:
             return None
-        if self._is_from_other_steps(memory) and not (stored and stored.has_spans):
-            is_recalled = reading.plans is not None or reading.amounts is not None
-            if is_recalled or not list_item_links(self._view, memory):
-                return None
         event = self._view.index.item(str(memory.properties.get("external_key")))
         return self._reader.read(message.text, read_surroundings(self._view, event) if event else Surroundings())
 

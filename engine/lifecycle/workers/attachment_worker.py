@@ -13,8 +13,8 @@ import structlog
 
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
-from engine.lifecycle.fact_steps import plan_missing_facts
 from engine.lifecycle.pipeline import write_memories
+from engine.lifecycle.revision.derivation import plan_missing_facts
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.model.commands import FoldState, Link, Remember, StateInput

@@ -22,7 +22,7 @@ from engine.lifecycle.reading.backlog import (
     count_waiting,
     list_unread,
 )
-from engine.lifecycle.reading.segments import ContextPool, read_events, split_segments
+from engine.lifecycle.reading.segments import ContextPool, split_segments
 from engine.lifecycle.reading_progress import (
     Ranges,
     find_lock_keys,
@@ -31,6 +31,7 @@ from engine.lifecycle.reading_progress import (
     list_events,
     read_state,
 )
+from engine.lifecycle.revision.derivation import derive_again
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import BUG_PROBLEM, RetryingWorker
 from engine.llm.fact_reading import STALL_CODES
@@ -241,7 +242,7 @@ class FactWorker(RetryingWorker):
                 if self._is_closing or not is_needed():
                     return
                 with self._contexts.borrow() as context:
-                    read_events(replace(context, extractor=fallback), batch := events[start : start + size])
+                    derive_again(replace(context, extractor=fallback), batch := events[start : start + size])
                 self._fallback_progress[owner] = batch[-1]
         finally:
             tenant.model_locks.release(keys)
@@ -298,7 +299,7 @@ class FactWorker(RetryingWorker):
             segment = split_segments(tenant.columns, events[: tenant.limits.consolidation_events])[0]
             stream = int(tenant.columns.column("stream")[segment[0]])
             try:
-                batch = read_events(context, segment)
+                batch = derive_again(context, segment)
             except RefusedError as error:
                 if len(ranges) > 1 and self._let_others_pass(stream, error.refusal):
                     return

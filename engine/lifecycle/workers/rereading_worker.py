@@ -6,30 +6,23 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from engine.lifecycle.batch import WORKER, StepContext
-from engine.lifecycle.proposals.proposal_writer import write_once
-from engine.lifecycle.proposals.verdicts import is_open
-from engine.lifecycle.rereading import plan_rereading
-from engine.lifecycle.runs import VERSIONS_WITH_READER
+from engine.lifecycle.batch import WORKER, StepContext, write_state
+from engine.lifecycle.revision.derivation import revise_events
+from engine.lifecycle.runs import ANNOTATED_STATE, VERSIONS_WITH_READER, read_annotated_through
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import RetryingWorker
-from engine.model.commands import FoldState, StateInput
-from engine.model.documents import is_section
+from engine.model.commands import StateInput, Values
 from engine.model.record_format import Record
-from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.tenant_interface import TenantInterface
 from engine.text.annotation import ANNOTATION_PROPERTY, Reader
-from engine.text.speakers import is_from_person
 from engine.worker import WorkerPhase, WorkerStatus
 from memql.catalog.catalog import RUN_KIND
-from memql.compiler import Store
 
-PROGRESS_STATE = "reread_through"
-_MEMORIES_PER_TURN = 64
+_EVENTS_PER_TURN = 64
 _REST = 1.0
 """Pause after a turn, as a multiple of the time that it took: half of the processor stays free for requests."""
 
@@ -62,46 +55,27 @@ class RereadingWorker(RetryingWorker):
     def _take_turn(self) -> bool:
         tenant, start = self._context.tenant, time.perf_counter()
         with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
-            remaining = self._remaining = _list_memories(view) if self._remaining is None else self._remaining
-            memories = view.items(remaining[:_MEMORIES_PER_TURN].tolist())
-        if not memories:
+            remaining = self._remaining = _list_events(view) if self._remaining is None else self._remaining
+            events = view.items(remaining[:_EVENTS_PER_TURN].tolist())
+            streams = view.last_known_items(each.stream for each in events)
+        if not events:
             return False
         unwrap(self._reader.load())
-        for memory in memories:
-            if self._is_closing:
-                return False
-            self._reread(memory)
-        with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
-            streams = view.last_known_items({each.stream for each in memories})
-        progress = tuple(StateInput(id=each.id, set={PROGRESS_STATE: memories[-1].dense}) for each in streams[:1])
-        unwrap(tenant.write_sync(FoldState(items=progress), WORKER))
-        self._remaining, self._position = remaining[_MEMORIES_PER_TURN:], memories[-1].born
+        revise_events(self._context, [event.dense for event in events])
+        # 0.5.0 left most messages without an annotation, so its `reread_through` doesn't tell where to continue.
+        progress: Values = dict.fromkeys((ANNOTATED_STATE, "reread_through"), events[-1].dense)
+        write_state(self._context, [StateInput(id=each.id, set=progress) for each in streams[:1]])
+        self._remaining, self._position = remaining[_EVENTS_PER_TURN:], events[-1].born
         with self._condition:
             return not self._condition.wait_for(lambda: self._is_closing, _REST * (time.perf_counter() - start))
 
-    def _reread(self, memory: ItemState) -> None:
-        if not is_from_person(memory) or is_section(memory) or ANNOTATION_PROPERTY in memory.properties:
-            return
-        stores: list[Store] = ["vectors"] if self._context.embedder else []
-        with self._context.tenant.read_view(WORKER, ReadOptions(valid_at=None, stores=stores)) as view:
-            (current,) = view.last_known_items([memory.root])
-            is_unchanged = view.find_last_revision(current).version == 1 and is_open(view, current)
-            is_unchanged &= ANNOTATION_PROPERTY not in current.properties
-            command = plan_rereading(view, self._reader, current) if is_unchanged else None
-        if command:
-            write_once(self._context, command)
 
-
-def _list_memories(view: ReadView) -> Numbers:
-    """Return the memories of streams from before the last run without the reader ended, as far as they aren't done."""
-    columns = view.scope.columns
+def _list_events(view: ReadView) -> Numbers:
+    """Return the events from before the last run without the reader ended, as far as they aren't done."""
     runs = view.items(np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND)))
     older = [run for run in runs if run.properties.get("steps_version") not in VERSIONS_WITH_READER]
     if not older or view.catalog.is_redeclared("Memory", ANNOTATION_PROPERTY):
         return np.empty(0, np.int64)
     end = next((run.dense for run in runs if run.dense > older[-1].dense), None)
-    done = max([*columns.state.get(PROGRESS_STATE, {}).values()], default=0)
-    memories = np.flatnonzero(view.scope.visible_of_kinds("Memory")[:end])
-    is_due = (memories > done) & (columns.column("stream")[memories] > 0) & (columns.column("version")[memories] == 1)
-    due: Numbers = memories[is_due]
-    return due
+    events = np.flatnonzero(view.scope.visible_of_kinds("Event")[:end])
+    return events[events > read_annotated_through(view)]

@@ -14,8 +14,8 @@ import structlog
 from engine.lifecycle.backlog import AwaitedEvents
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.keeping.revision import find_changed_streams, find_outdated_streams, revise_group
 from engine.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
+from engine.lifecycle.revision.label_changes import find_changed_streams, find_outdated_streams, revise_group
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.tracking.changed_groups import ChangedGroups, find_changed_memories
 from engine.lifecycle.tracking.turn_reader import TurnReader

@@ -12,6 +12,7 @@ from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
+from engine.model.tombstones import FICTIONAL_STATE, KEPT_OUT_STATE, digest_stream_key
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, find_owner
 from engine.write.decide.event_offsets import find_local_offset
@@ -248,6 +249,7 @@ def find_stream(
     # The marks outlast a forgotten stream: frameworks shorten a session by clearing it and adding its messages again.
     consolidate = stream is None or stream.properties.get("consolidate") is not False
     fiction = stream is not None and stream.properties.get(FICTION) is True
+    is_unknown = stream is None or stream.erased
     if stream and reference.key is not None and (stream.retired or stream.valid_to <= view.recorded_at):
         stream = None  # Its key is free for a new stream.
     if stream is not None:
@@ -259,6 +261,10 @@ def find_stream(
         raise RefusedError(not_found("stream", reference.text, "stream"))
     validator.check_key(reference.key, "stream.key")
     owner, domain = find_owner(reference.owner, principal, "stream.owner"), reference.domain or default_domain
+    if is_unknown:  # They outlast an erased one too.
+        digest = digest_stream_key(owner, domain, reference.key)
+        consolidate = digest not in view.state_values(KEPT_OUT_STATE).values()
+        fiction = digest in view.state_values(FICTIONAL_STATE).values()
     properties: dict[str, Value] = {"external_key": reference.key, "name": reference.key[: view.limits.name_characters]}
     properties |= {} if consolidate else {"consolidate": False}
     properties |= {FICTION: True} if fiction else {}

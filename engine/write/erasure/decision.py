@@ -4,7 +4,7 @@ from collections.abc import Iterator, Set
 
 import numpy as np
 
-from engine.model.commands import RETENTION_ID, EraseItem, Principal
+from engine.model.commands import RETENTION_ID, CommandRequest, EraseItem, Principal
 from engine.model.events import (
     Event,
     ItemErased,
@@ -17,8 +17,10 @@ from engine.model.events import (
 )
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, create_version
+from engine.write.decide.dependents import follow_sources
 from engine.write.decide.fact_lifetime import shorten_fact
 from engine.write.decide.reopened_facts import reopen_facts
+from engine.write.decide.sentence_removals import remove_statements
 from engine.write.decide.validation import Validator
 from engine.write.erasure.plan import ErasurePlan, ReducedItem
 from engine.write.erasure.planner import plan_erasure
@@ -30,24 +32,27 @@ from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 
 
 def decide_erasure(
-    view: DecisionView, data: StoredItems, command: EraseItem, principal: Principal
+    view: DecisionView, data: StoredItems, command: EraseItem, request: CommandRequest
 ) -> Decision | Refusal:
     """Decide a command on the committed data. That the items existed remains known, so that provenance can show the
     erasure. Without events, there was nothing left to erase."""
-    validator = Validator(view.catalog, view.limits)
+    validator, principal = Validator(view.catalog, view.limits), request.principal
     if command.reason is not None:
         validator.check_text(command.reason, "reason")
     try:
         validator.raise_problems()
         plan = plan_erasure(data, command, principal, view.limits.erased_items)
+        events = list(_create_events(view, data, plan, command.reason or ""))
+        removed, memories, kept = remove_statements(view, events, request.removals, principal)
+        events += removed
+        events += follow_sources(view, events, memories, principal, kept) if memories else ()
     except RefusedError as error:
         return error.refusal
     if principal.id == RETENTION_ID and (refusal := _check_ended(data, command, view.recorded_at)):
         return refusal
     if not plan.erased and (refusal := _check_selection(data, command, principal)):
         return refusal
-    events = (*_create_events(view, data, plan, command.reason or ""), *create_tombstones(data, command, plan))
-    return Decision(events, plan.list_ids(principal))
+    return Decision((*events, *create_tombstones(data, command, plan, request.withheld)), plan.list_ids(principal))
 
 
 def _check_ended(data: StoredItems, command: EraseItem, now: int) -> Refusal | None:

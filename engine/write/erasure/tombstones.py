@@ -1,31 +1,41 @@
 """Decide which tombstones an erasure leaves: see engine/model/tombstones.py."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from engine.model.commands import EraseItem
 from engine.model.documents import read_document_details
 from engine.model.events import StateFolded
 from engine.model.tombstones import (
     CONTENT_STATE,
+    FICTIONAL_STATE,
     IDENTITY_STATE,
+    KEPT_OUT_STATE,
     STREAM_STATE,
+    WITHHELD_STATE,
     digest_stream,
     leaves_tombstone,
     take_fingerprint,
 )
 from engine.write.erasure.plan import ErasurePlan
 from engine.write.erasure.stored_items import StoredItems
+from memql.catalog.catalog import FICTION
 
 
-def create_tombstones(data: StoredItems, command: EraseItem, plan: ErasurePlan) -> Sequence[StateFolded]:
+def create_tombstones(
+    data: StoredItems, command: EraseItem, plan: ErasurePlan, withheld: Sequence[int]
+) -> Sequence[StateFolded]:
     """Return the event that records them, if there are any. An owner who is erased begins anew."""
     values: defaultdict[str, dict[int, float]] = defaultdict(dict)
-    if command.owner:
-        streams = data.items(root for root, value in data.columns.state.get(STREAM_STATE, {}).items() if value)
+    for name in (STREAM_STATE, KEPT_OUT_STATE, FICTIONAL_STATE) if command.owner else ():
+        streams = data.items(root for root, value in data.columns.state.get(name, {}).items() if value)
         for root in (root for root, stream in streams.items() if stream.owner == command.owner):
-            values[STREAM_STATE][root] = 0.0
-    elif not command.allow_resending:
+            values[name][root] = 0.0
+    for name, root, value in () if command.owner else _record_marks(data, plan):
+        values[name][root] = value
+    for root in withheld if plan.erased else ():
+        values[WITHHELD_STATE][root] = 1.0
+    if not (command.owner or command.allow_resending):
         erased = {each.item.root: each.item for each in plan.erased}
         events = [item for item in erased.values() if item.kind == "Event"]
         streams = data.items({event.stream for event in events})
@@ -38,3 +48,12 @@ def create_tombstones(data: StoredItems, command: EraseItem, plan: ErasurePlan) 
             if not (stream.retired or read_document_details(stream)):  # A cleared one could be sent again before.
                 values[STREAM_STATE][stream.root] = digest_stream(stream)
     return [StateFolded({name: tuple(pairs.items()) for name, pairs in values.items()}, {})] if values else []
+
+
+def _record_marks(data: StoredItems, plan: ErasurePlan) -> Iterator[tuple[str, int, float]]:
+    """Yield the state values for the marks of the erased streams. Of those with one key, only the last counts."""
+    streams = sorted((each.item for each in plan.erased if each.item.kind == "Stream"), key=lambda item: item.root)
+    latest = {digest_stream(stream): stream for stream in streams}
+    for name, mark, value in ((KEPT_OUT_STATE, "consolidate", False), (FICTIONAL_STATE, FICTION, True)):
+        yield from ((name, root, 0.0) for root, digest in data.columns.state.get(name, {}).items() if digest in latest)
+        yield from ((name, it.root, digest) for digest, it in latest.items() if it.properties.get(mark) is value)

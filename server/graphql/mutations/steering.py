@@ -139,6 +139,8 @@ def _plan_undo(view: ReadView, id_: str) -> Command | None:
         case [event, action, item] if action in get_args(Action):
             if sum(not view.is_granted(each) for each in find_last_items(view, [event, item]).values()) == 2:
                 return next((change.undo for change in list_changes(view, [event]) if change.id == id_), None)
+            hint = "it may be another user's, or its words were erased, which can't be undone"
+            raise RefusedError(not_found("change", id_[:100], "id", hint))
     raise RefusedError(not_found("change", id_[:100], "id", "pass the ID of a change, not that of its item"))
 
 

@@ -9,7 +9,7 @@ import strawberry
 from strawberry.scalars import JSON
 
 from engine.backup.backup_log import read_backup_log
-from engine.lifecycle.keeping.revision import find_outdated_streams
+from engine.lifecycle.revision.label_changes import find_outdated_streams
 from engine.lifecycle.state import count_pending_events
 from engine.lifecycle.workers.fact_worker import FactWorker
 from engine.lifecycle.workers.worker import ConsolidationWorker

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import strawberry
 
-from engine.context.pinned_lines import list_pinned_items
+from engine.context.pinned_lines import list_pinned_fiction, list_pinned_items
 from engine.lifecycle.turn_changes import TEXT_CHARACTERS, list_changes
 from engine.refusals import RefusedError, unwrap
 from engine.withholding.prompt_view import withhold_fiction, withhold_labels
@@ -78,7 +78,8 @@ async def read_pinned_items(
 
     def read(builder: ResponseBuilder) -> PinnedItems:
         view = withhold_labels(withhold_fiction(builder.view))
-        return PinnedItems(nodes=builder.items(list_pinned_items(view), fields), limit=view.limits.pinned_lines)
+        items = [*list_pinned_items(view), *list_pinned_fiction(withhold_labels(builder.view))]
+        return PinnedItems(nodes=builder.items(items, fields), limit=view.limits.pinned_lines)
 
     options = read_options(info.context, as_of, valid_at, at_least, wait_for_memories)
     return await info.context.read(read, options, needs=("texts", "vectors"))

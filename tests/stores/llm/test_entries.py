@@ -4,9 +4,9 @@ from datetime import date
 
 import pytest
 
-from engine.lifecycle.backfill import backfill_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext
-from engine.lifecycle.fact_steps import plan_missing_facts, write_facts
+from engine.lifecycle.revision.backfill import backfill_facts
+from engine.lifecycle.revision.derivation import plan_missing_facts, write_facts
 from engine.lifecycle.state import ConsolidationState
 from engine.model.commands import EraseItem, RetireItem, ReviseItem
 from engine.text.rule_extractor import RuleFactExtractor

@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.lifecycle.backfill import backfill_facts
+from engine.lifecycle.revision.backfill import backfill_facts
 from engine.llm.background import MAX_KNOWN_FACTS
 from engine.model.commands import EraseItem, RetireItem, ReviseItem
 from tests.harness.chat_api import fact

@@ -9,10 +9,10 @@ from dataclasses import replace
 import pytest
 
 from engine.clock import SystemClock
-from engine.lifecycle.backfill import backfill_facts
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.insights.updater import InsightUpdater
 from engine.lifecycle.reading_progress import find_waiting_ranges
+from engine.lifecycle.revision.backfill import backfill_facts
 from engine.llm.language_model import LanguageModel
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import EraseItem, EventInput, Principal, RecordEvents, RetireItem

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from engine.lifecycle.backfill import backfill_facts
 from engine.lifecycle.batch import StepContext
 from engine.lifecycle.doubts.arbitration import Arbitration
+from engine.lifecycle.revision.backfill import backfill_facts
 from engine.lifecycle.state import ConsolidationState
 from engine.llm.background import MAX_KNOWN_FACTS
 from engine.model.commands import AcceptProposal, EraseItem, Propose, RejectProposal, RetireItem, SupersedeItem, Undo

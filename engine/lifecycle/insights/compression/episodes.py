@@ -10,7 +10,7 @@ import numpy as np
 from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.projections.columns.visibility import Numbers
 from engine.read.doubts import read_doubts
-from engine.read.erased_facts import tell_erased_facts
+from engine.read.overrides import tell_erased_facts
 from engine.read.read_view import ReadView
 from memql.types.values import FOREVER
 

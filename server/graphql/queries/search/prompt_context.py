@@ -63,7 +63,10 @@ from server.graphql.types.scalars import LocalTimestamp, Position, Timestamp
 DEFAULT_TOKENS = 2_000
 _MODEL_NOTICE = "some of your messages wait for the language model, which is unavailable: facts may be missing"
 _PENDING_REMARK = "The latest messages are still being processed, and may be missing here."
-_OMITTED_PINS_NOTICE = "pinned lines left out: {}; unpin some, or raise `maxTokens` or `limits.pinned_lines`"
+_OMITTED_PINS_NOTICE = (
+    "pinned lines left out: {}; unpin some, or raise `maxTokens` or `limits.pinned_lines`. The first: {}"
+)
+_NAMED_PINS = 5
 NO_PROFILE_NOTICE = "there is no profile, since no entity is known to stand for you; name the entity that does"
 
 
@@ -242,12 +245,13 @@ def _build_context(
         profile = build_profile(builder, written.profile, nested_fields(fields, "profile"))
         profile.text = written.profile_text
     is_irrelevant = not (quoted or written.state_lines) and set(written.omissions.values()) == {Omission.IRRELEVANT}
+    pins = written.omitted_pins
     notices = (
         early_read_notice(builder.view),
         future_events_notice(builder.view),
         UNSCREENED_NOTICE if builder.view.has_unscreened else "",
         IRRELEVANT_NOTICE if is_irrelevant else "",
-        _OMITTED_PINS_NOTICE.format(written.omitted_pin_count) if written.omitted_pin_count else "",
+        _OMITTED_PINS_NOTICE.format(len(pins), ", ".join(each.id for each in pins[:_NAMED_PINS])) if pins else "",
     )
     return PromptContext(
         text=written.text,

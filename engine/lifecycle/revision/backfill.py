@@ -13,8 +13,9 @@ from itertools import chain, takewhile
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch
-from engine.lifecycle.reading.segments import ContextPool, plan_events, read_events, split_segments
+from engine.lifecycle.reading.segments import ContextPool, split_segments
 from engine.lifecycle.reading_progress import find_lock_keys
+from engine.lifecycle.revision.derivation import derive_again, plan_events
 from engine.lifecycle.runs import write_run
 from engine.lifecycle.tracking.steps import track_again
 from engine.model.commands import RememberFact
@@ -121,5 +122,5 @@ class _Reading:
                 if self.is_dry_run:
                     self.batches.append(plan_events(context, segment))
                 else:
-                    self.batches.append(read_events(context, segment, counts_events=True))
+                    self.batches.append(derive_again(context, segment, counts_events=True))
                 self.finished.update(segment)

@@ -5,12 +5,12 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 
 from engine.context.messages import MessageReader
-from engine.lifecycle.ignored_sentences import digest_spans, find_ignored
-from engine.lifecycle.keeping.fact_changes import find_new_pin, is_withdrawn
-from engine.lifecycle.tracking.kept_values import find_kept_names
+from engine.lifecycle.batch import Batch
+from engine.lifecycle.facts.comparison import Comparison, find_new_pin
+from engine.lifecycle.ignored_sentences import IGNORED_STATE, digest_spans, find_ignored
 from engine.model.state import ItemState
 from engine.model.tracked_items import TRACKED_KINDS, read_sort
-from engine.read.ignored_facts import IGNORED_STATE
+from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
 from engine.read.screening_cache import Screening, Verdict
 from engine.read.tracked_items import read_sentence_links, select_sources
@@ -58,7 +58,7 @@ def _add_effect(view: ReadView, item: ItemState, effects: LabelEffects) -> None:
     if item.kind == "Event":
         if digest_spans(find_ignored(view, [item], {}).get(item.id, ())) != view.state_values(item.root)[IGNORED_STATE]:
             effects.read_again.append(item.dense)
-    elif is_withdrawn(view, item) if item.kind == "Fact" else _is_untracked(view, item):
+    elif Comparison(view, Batch(())).find_withdrawal(item) if item.kind == "Fact" else _is_untracked(view, item):
         effects.withdrawn.append(item.dense)
     elif (item.kind == "Fact" or read_sort(item) == "statement") and (pin := find_new_pin(view, item)) is not None:
         (effects.pinned if pin else effects.unpinned).append(item.dense)
@@ -67,7 +67,7 @@ def _add_effect(view: ReadView, item: ItemState, effects: LabelEffects) -> None:
 def _is_untracked(view: ReadView, item: ItemState) -> bool:
     """Return whether an item is tracked, and would no longer be."""
     labels, sort = read_labels(view.catalog.settings.ignored_labels), read_sort(item)
-    if not (labels and sort) or find_kept_names(view, item):
+    if not (labels and sort) or find_overrides(view, item):
         return False
     return any(
         is_ignored_item(sort, item.properties, message, (link.start, link.end), labels)

@@ -9,26 +9,16 @@ from collections.abc import Sequence
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, StepContext, write_state
-from engine.lifecycle.ignored_sentences import digest_spans, find_ignored
+from engine.lifecycle.ignored_sentences import IGNORED_STATE, digest_spans
 from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.keeping.fact_changes import (
-    list_derived_facts,
-    plan_doubt_endings,
-    plan_fact_change,
-    plan_reopenings,
-)
-from engine.lifecycle.proposals.proposal_writer import write_once
-from engine.lifecycle.reading.segments import read_events
 from engine.lifecycle.reading_progress import plan_waiting
+from engine.lifecycle.revision.derivation import derive_again, revise_events
 from engine.lifecycle.tracking.steps import track_group
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import StateInput
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
-from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
-from engine.read.ignored_facts import IGNORED_STATE
 from engine.read.read_options import ReadOptions
 from engine.read.tracked_items import list_own_versions
 from engine.tenant_interface import TenantInterface
@@ -76,7 +66,7 @@ def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InT
         events = tenant.columns.scope(position, WORKER, None).visible_in_stream(stream, "Event")
         events = events[events <= tenant.columns.state.get("consolidated", {}).get(stream, 0)]
         for first in range(0, len(events), _EVENTS_PER_TURN):
-            _revise_events(context, events[first : first + _EVENTS_PER_TURN])
+            _apply_labels(context, events[first : first + _EVENTS_PER_TURN].tolist())
             yield
     if key.domain != ORGANIZATION:
         yield from track_group(context, reader, key, reads_all=bool(streams))
@@ -86,32 +76,16 @@ def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InT
         write_state(context, [StateInput(id=each.id, set={_POSITION_STATE: position}) for each in revised])
 
 
-def _revise_events(context: StepContext, versions: Numbers) -> None:
-    tenant = context.tenant
-    with tenant.read_view(WORKER, _ANY_TIME) as view:
-        events = [each for each in view.items(versions) if not (each.retired or each.erased)]
-        ignored, marks = find_ignored(view, events, {}), view.scope.columns.state.get(IGNORED_STATE, {})
-        digests = {each.id: digest_spans(ignored.get(each.id, ())) for each in events}
-        changed = [each for each in events if marks.get(each.root, 0) != digests[each.id]]
-        facts = list_derived_facts(view, events)
-        reversals = [*plan_doubt_endings(view, events, ignored), *plan_reopenings(view, events)]
-    if incomplete := [each for each in changed if marks.get(each.root)]:
-        _read_again(context, incomplete)
-    write_state(context, [StateInput(id=each.id, set={IGNORED_STATE: digests[each.id]}) for each in changed])
-    for fact in facts:
-        with tenant.read_view(WORKER, _ANY_TIME) as view:  # Withdrawing one fact may reopen the next.
-            command = plan_fact_change(view, current) if (current := view.item(fact.id)) else None
-        if command:
-            write_once(context, command)
-    for reversal in reversals:
-        write_once(context, reversal)
-
-
-def _read_again(context: StepContext, events: Sequence[ItemState]) -> None:
-    """Find the missing facts in some events of a stream. With a slow extractor, `FactWorker` goes back to them."""
-    if not context.extractor.is_slow:
-        read_events(context, [event.dense for event in events])
-    elif values := plan_waiting(context.tenant.columns, events[0].stream, events[0].dense):
+def _apply_labels(context: StepContext, versions: Sequence[int]) -> None:
+    """Revise some events of a stream. Only those with sentences that were left out before may lack facts."""
+    batch, columns = revise_events(context, versions, applies_labels=True), context.tenant.columns
+    marks = columns.state.get(IGNORED_STATE, {})
+    digests = {each.id: digest_spans(batch.ignored.get(each.id, ())) for each in batch.events}
+    changed = [each for each in batch.events if marks.get(each.root, 0) != digests[each.id]]
+    if changed and not context.extractor.is_slow:
+        derive_again(context, [event.dense for event in changed])
+    elif changed and (values := plan_waiting(columns, changed[0].stream, changed[0].dense)):  # For `FactWorker`.
         with context.tenant.read_view(WORKER, _ANY_TIME) as view:
-            (stream,) = view.last_known_items([events[0].stream])
+            (stream,) = view.last_known_items([changed[0].stream])
         write_state(context, [StateInput(id=stream.id, set=values)])
+    write_state(context, [StateInput(id=each.id, set={IGNORED_STATE: digests[each.id]}) for each in changed])

@@ -1,0 +1,1 @@
+"""Derive again from messages that have their memories: `derivation.py` has the steps that all occasions share."""
