@@ -5,7 +5,8 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from bench.accuracy import measure
-from tests.harness.clients.operations import mutate
+from bench.errands import MONTHS, read_month, track_month
+from tests.harness.clients.operations import mutate, settle
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.waiting import wait_until
 
@@ -173,3 +174,20 @@ def test_older_messages_are_read_again_once_and_that_can_be_undone(tmp_path):
     with open_with_defaults(tmp_path) as db:
         say(ann := db.user("ann", name="Ann"), "What is the capital of Peru?", conversation="later", day=2)
         assert read_state(ann) == before
+
+
+def test_reading_again_adds_only_what_reading_anew_gives(tmp_path):
+    def describe(tasks, expenses):
+        return {(task.added_at, task.title, task.ended_at) for task in tasks} | set(expenses)
+
+    month = read_month(MONTHS / "tuning-1.jsonl")
+    with open_with_defaults(tmp_path, embedder="none") as db:
+        before = {each[:2] for each in describe(*track_month(db.user("again"), month))}
+    with open_with_defaults(tmp_path) as db:
+        anew = describe(*track_month(db.user("anew"), month))
+        last = "MATCH (s:Stream {owner: 'again'}) RETURN max(s.reread_through) >= max(s.consolidated) AS is_done"
+        wait_until(lambda: db.query(last)[0]["is_done"])
+        settle(db)
+        added = {each for each in describe(*track_month(db.user("again"), {})) if each[:2] not in before}
+    assert len(added) > 10
+    assert not added - anew

@@ -6,7 +6,9 @@ from tests.harness.servers.default_server import memql_db, memql_server
 
 __all__ = ["memql_db", "memql_server"]
 
-pytest.register_assert_rewrite("tests.harness.worlds.story", "tests.harness.worlds.chat_story")
+pytest.register_assert_rewrite(
+    "tests.harness.worlds.story", "tests.harness.worlds.chat_story", "tests.harness.worlds.override_story"
+)
 
 
 @pytest.fixture

@@ -9,13 +9,14 @@ import pytest
 
 from tests.harness.servers.clocked_server import NEEDS_MODELS, ClockedServer
 from tests.harness.worlds.chat_story import ChatStory
+from tests.harness.worlds.override_story import OverrideStory
 from tests.harness.worlds.profile_story import ProfileStory
 from tests.harness.worlds.story import Story
 
 pytestmark = NEEDS_MODELS
 
 
-@pytest.mark.parametrize("story_type", [Story, ChatStory, ProfileStory])
+@pytest.mark.parametrize("story_type", [Story, ChatStory, ProfileStory, OverrideStory])
 @pytest.mark.parametrize("seed", range(int(os.environ.get("MEMQL_EXAMPLES", "2"))))
 @pytest.mark.slow
 def test_nothing_is_lost_by_surprise(tmp_path, monkeypatch, seed, story_type):

@@ -172,3 +172,57 @@ def test_erasure_leaves_the_rest_withheld(customer):
     customer.context(REQUESTS[2])
     customer.erase(next(each.id for each in customer.memories() if "discreet" in each.text))
     assert not find_secrets(read_as_model(customer, REQUESTS[2]))
+
+
+@pytest.mark.parametrize("kind", ["event", "memory"])
+@pytest.mark.parametrize("is_read_before", [True, False])
+def test_erasure_frees_no_reply_and_no_later_echo(tmp_path, kind, is_read_before):
+    request = "When does the parcel ship?"
+    with open_with_defaults(tmp_path) as db:
+        set_labels(db, withheld=["health"])
+        tell(ann := db.user("ann"), "I have HIV and take Biktarvy.", "Your Biktarvy parcel ships on Monday.")
+        tell(ann, "Any news on the parcel?", "The Biktarvy parcel has left the depot.", conversation="later")
+        tell(ann, "And the kettle?", "The kettle ships on Friday.", conversation="later")
+        if is_read_before:
+            assert "biktarvy" not in read_as_model(ann, request)
+        ann.erase((ann.conversation().events() if kind == "event" else ann.memories())[0].id)
+    with open_with_defaults(tmp_path) as db:
+        for labels in (["health"], ["health", "@money"]):
+            set_labels(db, withheld=labels)
+            assert "biktarvy" not in (shown := read_as_model(db.user("ann"), request))
+            assert "kettle ships" in shown
+        set_labels(db, withheld=[])
+        assert "Biktarvy" in db.user("ann").context(request).text
+
+
+def test_reply_to_a_message_that_was_erased_before_the_label_was_withheld(ann, memql_db):
+    tell(ann, "I have HIV and take Biktarvy.", "Your Biktarvy parcel ships on Monday.")
+    ann.erase(ann.conversation().events()[0].id)
+    set_labels(memql_db, withheld=["health"])
+    assert "biktarvy" not in read_as_model(ann, "When does the parcel ship?")
+
+
+def test_later_message_may_name_a_brand_of_a_withheld_sentence_but_no_drug(ann, memql_db):
+    set_labels(memql_db, withheld=["health"])
+    tell(ann, "I have diabetes so the Lumora parcel must come on Friday.", "Okay.", "I take Biktarvy for my HIV.")
+    tell(ann, "My Lumora order number is 5521.", "Okay.", "The Biktarvy box was dented.", conversation="later")
+    assert "5521" in ann.context("What is my Lumora order number?").text
+    assert "biktarvy" not in read_as_model(ann, "Which box was dented?")
+
+
+@pytest.mark.parametrize("other", ["", " I need to call the plumber."])
+def test_task_does_not_look_open_without_its_withheld_report(ann, memql_db, other):
+    set_labels(memql_db, withheld=["health"])
+    tell(ann, f"I need to collect the parcel.{other}")
+    assert "parcel" in ann.context("What is on my to-do list?").text
+    tell(ann, "Collected the parcel on the way to my chemotherapy.")
+    assert "parcel" not in read_as_model(ann, "What is on my to-do list?")
+    assert ("plumber" in ann.context("What is on my to-do list?").text) == bool(other)
+
+
+def test_pinned_note_that_is_withheld_gives_a_warning(ann, memql_db, caplog):
+    set_labels(memql_db, withheld=["health"])
+    ann.remember("Ann prefers the aisle.", pinned=True)
+    assert "reaches no prompt" not in caplog.text
+    ann.remember("Ann has diabetes.", pinned=True)
+    assert "reaches no prompt" in caplog.text

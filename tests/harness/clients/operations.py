@@ -34,6 +34,14 @@ def set_labels(db, **labels):
     settle(db)
 
 
+def derive_again(db):
+    """Read all messages again, as `memql consolidate` does."""
+    mutation = "mutation ($id: ID) { consolidate(input: {after: $id}) { ... on ConsolidatePayload { lastEvent } } }"
+    after = None
+    while after := db.graphql(mutation, {"id": after})["consolidate"]["lastEvent"]:
+        pass
+
+
 def apply_rules(db, *fields, is_dry=False):
     """Make one run of the retention rules. Return for each rule the sums of these fields over its requests."""
     parts, fields = defaultdict(list), fields or ("itemCount", "erasedCount")
