@@ -16,7 +16,7 @@ from engine.model.events import FOLLOWED_SOURCE
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.read.edited_messages import find_replaced_events
-from engine.read.hidden_sentences import read_memory_versions
+from engine.read.hidden_sentences import find_hidden_sentences, read_memory_versions
 from engine.read.profile_items import read_pin
 from engine.read.read_view import ReadView
 from engine.text.corrections import has_similar_phrase, join_words
@@ -137,6 +137,7 @@ def find_erasures(view: ReadView, sources: Collection[int], kind: str) -> dict[i
     is_erased, born = columns.column("erased"), columns.column("born")
     items, _ = _find_derivations(view, np.fromiter(sources, np.int64))
     items = items[is_erased[items] & (columns.column("kind")[items] == columns.codes.get(kind, -1))]
+    items = items if kind == "Fact" else items[columns.column("stream")[items] > 0]  # The others aren't tracked.
     items = items[is_erased[columns.newest_versions(items, view.position)]]
     derived, origins = _find_derivations(view, items)
     chosen = np.isin(derived, np.setdiff1d(items, derived[is_erased[origins]]))  # The others went with a source.
@@ -151,11 +152,26 @@ def drop_removed_facts(view: ReadView, event: ItemState, facts: Sequence[Extract
         facts = [fact for fact in facts if not _is_among(view, fact, forgotten)]
     for root, position in find_erasures(view, roots, "Fact").items():
         spared = [each for each in _list_facts(view, [root]) if each.died > position]
-        new, old = (str(each.properties.get("content")) for each in (event, *view.items([root])))
+        content, words = str(event.properties.get("content")), _read_erased_words(view, view.items([root])[0])
         facts = [
-            it for it in facts if _is_among(view, it, spared) or not has_similar_phrase(old, new[it.start : it.end])
+            fact
+            for fact in facts
+            if _is_among(view, fact, spared) or not has_similar_phrase(words, content[fact.start : fact.end])
         ]
     return facts
+
+
+def _read_erased_words(view: ReadView, event: ItemState) -> str:
+    """Return the words of an event that may have told an erased fact: all, unless its sentence went with it."""
+    if still_tells_erased_fact(view, event):
+        return str(event.properties.get("content"))
+    return " ".join(find_hidden_sentences(event, read_memory_versions(view, event)))
+
+
+def still_tells_erased_fact(view: ReadView, event: ItemState) -> bool:
+    """Return whether the memory of an event has kept the sentence of an erased fact, as that of a document does."""
+    memories = [each.dense for each in read_memory_versions(view, event) if each.born <= view.position]
+    return bool(tell_erased_facts(view, np.array(memories[-1:] or [event.dense])).all())
 
 
 def _is_among(view: ReadView, fact: ExtractedFact, items: Sequence[ItemState]) -> bool:

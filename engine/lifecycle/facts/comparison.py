@@ -17,7 +17,7 @@ from engine.lifecycle.ignored_sentences import find_ignored, locate_spans
 from engine.lifecycle.proposals.task_proposals import WORK_CATEGORY
 from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.runs import read_run
-from engine.lifecycle.tracking.earlier_readings import keep_earlier_items
+from engine.lifecycle.tracking.earlier_readings import select_annotation
 from engine.llm.grounding import find_stems
 from engine.model.commands import (
     CONSOLIDATION_ID,
@@ -38,7 +38,7 @@ from engine.model.item_names import normalize_name
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.profiles.sections import read_model_labels
 from engine.projections.columns.adjacency import Direction
-from engine.read.overrides import find_overrides, is_derived, is_untouched
+from engine.read.overrides import find_overrides, is_derived, is_untouched, still_tells_erased_fact
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_tags
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Attribution, SentenceAnnotation, format_annotation
@@ -62,19 +62,23 @@ class Comparison:
     def plan_changes(self, event: ItemState) -> Iterator[Command]:
         """Yield the commands for one message. One record changes its memory and facts, so `undo` brings both back."""
         view, batch, steps = self.view, self.batch, list[ReviseItem | RetireItem | RetireRelation]()
-        memory = find_memory(view, event)
-        if memory and (annotation := batch.annotations.get(event.id)) and lacks_annotation(view, event):
-            steps += _plan_annotation(memory, keep_earlier_items(view, memory, annotation), REREAD_REASON)
+        is_contested = False
         for link in {each.source: each for each in _read_links(view, event, "in", "DERIVED_FROM")}.values():
             (item,) = view.last_known_items([link.source])
             if item.kind != "Fact" and link not in batch.replaced_links:
                 continue
-            if self._judge(item, link) and (reason := self.find_withdrawal(item)):
+            is_contested |= bool(verdict := self._judge(item, link))
+            if verdict and (reason := self.find_withdrawal(item)):
                 steps += (*plan_unnaming(view, item, reason), RetireItem(id=item.id, echoes=False, reason=reason))
             elif link in batch.replaced_links:  # The other verdicts can be computed again, so their links stay.
                 steps.append(RetireRelation(id=link.id, reason=MODEL_READING_REASON))
             elif batch.applies_labels and (pin := find_new_pin(view, item)) is not None:
                 steps.append(ReviseItem(id=item.id, set={PINNED: pin or None}, reason="the pinned labels have changed"))
+        memory = find_memory(view, event)
+        if memory and event.id in batch.annotations.keys() & batch.unannotated and lacks_annotation(view, event):
+            annotation, is_news = select_annotation(view, memory, batch.annotations[event.id])
+            if is_news or is_contested:  # A new version takes space, and comes last in lists.
+                steps += _plan_annotation(memory, annotation, REREAD_REASON)
         if steps:
             read = tuple(str(each.id) for each in steps if not isinstance(each, RetireRelation))
             statement = SETTINGS_STATEMENT if batch.applies_labels else REREAD_STATEMENT
@@ -132,6 +136,8 @@ class Comparison:
 def find_replaced_links(view: ReadView, batch: Batch) -> Iterator[RelationState]:
     """Yield the links by which facts and proposed tasks cite sentences in which the model doesn't find them."""
     for event in (each for each in batch.events if each.id in batch.model_annotations):
+        if still_tells_erased_fact(view, event):  # The model's facts are left out, so they replace nothing.
+            continue
         for link in _read_links(view, event, "in", "DERIVED_FROM"):
             if not (sentences := _find_read_sentences(batch, event, link)):
                 continue

@@ -1,6 +1,6 @@
 """Write the proposals of consolidation. Each has an external key, so that it is made only once."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 
 import structlog
 
@@ -12,6 +12,7 @@ from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
+from memql.compiler import Store
 from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)
@@ -36,11 +37,14 @@ def write_once(context: StepContext, command: Command) -> Receipt | None:
 
 
 def write_planned(
-    context: StepContext, plan: Callable[[ReadView], Iterable[Command]], principal: Principal = WORKER
+    context: StepContext,
+    plan: Callable[[ReadView], Iterable[Command]],
+    principal: Principal = WORKER,
+    stores: Sequence[Store] = (),
 ) -> None:
     """Write the commands of a plan as `write_once` does. Plan again if one is refused, as after a person's change."""
     for _ in range(_MAX_PLANS):
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None, stores=stores)) as view:
             commands = list(plan(view))
         receipts = [check_result(context, context.tenant.write_sync(each, principal)) for each in commands]
         if all(receipts):

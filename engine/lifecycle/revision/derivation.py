@@ -26,13 +26,14 @@ from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.proposal_writer import write_planned
 from engine.lifecycle.proposals.work_proposals import propose_work
 from engine.lifecycle.reading_progress import plan_read, read_state
-from engine.lifecycle.runs import count_results
+from engine.lifecycle.runs import count_results, read_annotated_through
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import Command, StateInput
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.turns import finish
+from memql.compiler import Store
 
 _ANY_TIME = ReadOptions(valid_at=None)
 
@@ -77,7 +78,8 @@ def _read_batch(context: StepContext, dense_ids: Sequence[int]) -> Batch:
         context.state.update_entities(view)
         context.state.update_run(view)
         events = [event for event in view.items(dense_ids) if not (event.retired or event.erased)]
-        unannotated = {event.id for event in events if context.tenant.reader and lacks_annotation(view, event)}
+        start = read_annotated_through(view) if context.tenant.reader else view.scope.count
+        unannotated = {event.id for event in events if event.dense > start and lacks_annotation(view, event)}
         return Batch(events, (), context.state.find_remembered(view, events), unannotated=unannotated)
 
 
@@ -115,8 +117,9 @@ def write_facts(context: StepContext, batch: Batch, *, event_count: int) -> None
 
 def _write_differences(context: StepContext, batch: Batch) -> None:
     mark_ignored(context, batch)
+    stores: list[Store] = ["vectors"] if batch.unannotated and context.embedder else []
     for event in batch.events:  # Each in a new view, since withdrawing one fact may reopen the next.
-        write_planned(context, partial(_compare, batch, event))
+        write_planned(context, partial(_compare, batch, event), stores=stores)
 
 
 def _compare(batch: Batch, event: ItemState, view: ReadView) -> Iterator[Command]:

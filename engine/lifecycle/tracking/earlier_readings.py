@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 
+from engine.context.messages import MessageReader
 from engine.lifecycle.tracking.derived_item import read_origin
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import read_sort
@@ -18,7 +19,11 @@ from engine.read.amounts import read_amounts, read_target
 from engine.read.edited_messages import sort_memories
 from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
-from engine.text.annotation import Annotation
+from engine.search.weights import SELECTION_WEIGHTS
+from engine.text.annotation import Annotation, SentenceAnnotation
+from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation.spans import CHORES, FIGURES
+from engine.text.labels.labels import Act
 from engine.text.speakers import is_from_person
 from engine.tracking.readings import AmountEntry, DoubtEntry, PlanEntry, Reading, TargetEntry
 from memql.catalog.catalog import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
@@ -60,11 +65,23 @@ def list_item_links(view: ReadView, memory: ItemState) -> list[ItemLink]:
     return links
 
 
-def keep_earlier_items(view: ReadView, memory: ItemState, annotation: Annotation) -> Annotation:
-    """Return the annotation to store for an older message. Without spans, what was tracked from it is recalled."""
-    if all(each.relation.kind == POSSIBLY_OUTDATED_BY for each in list_item_links(view, memory)):
-        return annotation
-    return replace(annotation, sentences=[replace(each, spans=None) for each in annotation.sentences])
+def select_annotation(view: ReadView, memory: ItemState, annotation: Annotation) -> tuple[Annotation, bool]:
+    """Return the annotation to store for an older message, and whether anything follows from it. Without spans, what
+    was tracked from the message is recalled."""
+    links, (message,) = list_item_links(view, memory), MessageReader(view).analyze([(memory, 0)])
+    if any(each.relation.kind != POSSIBLY_OUTDATED_BY for each in links):
+        annotation = replace(annotation, sentences=[replace(each, spans=None) for each in annotation.sentences])
+    pairs = ((each.annotation, annotation.find(message.offset + each.start)) for each in message.sentences)
+    is_news = any(new and _reads_otherwise(estimate, new) for estimate, new in pairs)
+    return annotation, bool(annotation.role_play or is_news or not all(it.is_supported(annotation) for it in links))
+
+
+def _reads_otherwise(estimate: SentenceAnnotation, new: SentenceAnnotation) -> bool:
+    """A line of the profile that the new annotation would only add doesn't count."""
+    minimum, pair = SELECTION_WEIGHTS["standing health"], (estimate, new)
+    traits = {(it.is_asserted, it.is_lasting_instruction, it.is_personal and it[Act.HEALTH] >= minimum) for it in pair}
+    told, tells = (it.is_personal and it.find_max((Act.ABOUT, Act.TASTE)) >= LIKELY for it in pair)
+    return len(traits) > 1 or told > tells or any(span.kind in (*CHORES, *FIGURES) for span in new.spans or ())
 
 
 def recall_reading(view: ReadView, memory: ItemState, annotation: Annotation | None, zone: tzinfo | None) -> Reading:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
@@ -13,8 +14,8 @@ from engine.embedding.contract import Embedder
 from engine.lifecycle.annotation_step import read_surroundings
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.proposals.proposal_writer import find_proposal
-from engine.lifecycle.runs import VERSIONS_WITH_READER, find_steps_version, read_annotated_through, read_run
-from engine.lifecycle.tracking.earlier_readings import recall_reading
+from engine.lifecycle.runs import find_steps_version, read_run
+from engine.lifecycle.tracking.earlier_readings import list_item_links, recall_reading
 from engine.lifecycle.tracking.progress import list_lasting_memories
 from engine.lifecycle.tracking.stored_readings import find_reading
 from engine.model.local_time import local_time
@@ -134,7 +135,7 @@ class TurnReader:
                 item.id, message, time, item.root, item.stream, message.is_by_person,
                 partial(self._read_previous, item), partial(self._read_vectors, message), readings[item.dense],
                 partial(self._read_reply, item), int(message.order[1]), self._is_undone_plea(item),
-                self._annotate(message, readings[item.dense]),
+                self._annotate(message),
             )  # fmt: skip
             if _measure_turn(turn) <= _CACHED_CHARACTERS:
                 self._turns[item.dense] = turn
@@ -146,27 +147,26 @@ class TurnReader:
     def _find_reading(self, memory: ItemState) -> Reading:
         """Return the entries of a language model, and in its other parts those that earlier steps have tracked."""
         view, reading = self._view, find_reading(self._view, memory)
-        steps = read_run(view, memory).get("steps_version")
-        if steps == find_steps_version(self._reader) or not is_from_person(memory):
+        if not self._is_from_other_steps(memory) or not is_from_person(memory):
             return reading
         if (annotation := read_annotation(memory.properties)) and annotation.has_spans:
             return reading
         earlier = recall_reading(view, memory, annotation, self._read_time(memory).tzinfo)
-        is_unread = (
-            self._reader and steps not in (None, *VERSIONS_WITH_READER) and not annotation and memory.version == 1
-        )
-        if is_unread and view.root_of(str(memory.properties.get("external_key"))) > read_annotated_through(view):
-            # It gives nothing new until the reader has come to it: a wrong guess would be recalled for ever.
-            earlier = Reading(amounts=earlier.amounts or (), plans=earlier.plans or ())
         return earlier.model_copy(update={name: part for name, part in reading if part is not None})
 
-    def _annotate(self, message: Message, reading: Reading) -> Annotation | None:
+    def _is_from_other_steps(self, memory: ItemState) -> bool:
+        return read_run(self._view, memory).get("steps_version") != find_steps_version(self._reader)
+
+    def _annotate(self, message: Message) -> Annotation | None:
         """Read a message that has no stored spans for its present text, as after a correction."""
         stored, memory = message.annotation, message.item
         is_covered = stored and stored.has_spans and all(stored.find(each.start) for each in message.sentences)
-        is_covered = is_covered or (reading.plans is not None and reading.amounts is not None and not stored)
         if is_covered or not (self._reader and message.is_by_person) or len(message.text) > MAX_MESSAGE_LENGTH:
             return None
+        is_older = not stored and memory.version == 1 and self._is_from_other_steps(memory)
+        if is_older and not list_item_links(self._view, memory):
+            # Rereading stores any spans that it finds. A guess by plain forms would be recalled for ever.
+            return Annotation("", [replace(each.annotation, spans=()) for each in message.sentences])
         event = self._view.index.item(str(memory.properties.get("external_key")))
         return self._reader.read(message.text, read_surroundings(self._view, event) if event else Surroundings())
 

@@ -62,7 +62,7 @@ class RereadingWorker(RetryingWorker):
             return False
         unwrap(self._reader.load())
         revise_events(self._context, [event.dense for event in events])
-        # 0.5.0 left most messages without an annotation, so its `reread_through` doesn't tell where to continue.
+        # 0.5.0 stored no annotations for reports, so its `reread_through` doesn't tell where to continue.
         progress: Values = dict.fromkeys((ANNOTATED_STATE, "reread_through"), events[-1].dense)
         write_state(self._context, [StateInput(id=each.id, set=progress) for each in streams[:1]])
         self._remaining, self._position = remaining[_EVENTS_PER_TURN:], events[-1].born
