@@ -121,6 +121,23 @@ def use_tracked_items(dora):
     assert dora.threads() == []
 
 
+def use_steering(eva):
+    note = eva.remember("Eva needs step-free access.", pinned=True)
+    assert [each.id for each in eva.pinned()] == [note.id]
+    eva.unpin(note.id)
+    assert (eva.pinned(), eva.statements()) == ([], [])
+    assert eva.pin(note.id).id == note.id
+    (change,) = eva.changes(eva.add("I live in Graz."))
+    assert (change.action, eva.undo(change)) == ("added", True)
+    eva.conversation("quest").set_fiction()
+    eva.conversation("incognito").set_consolidation(False)
+    for key in ("quest", "incognito"):
+        eva.add("I live in Silverwood.", conversation=key)
+    assert eva.facts() == []
+    eva.add("Remind me to water the plants every Thursday.")
+    assert [(each.recurrence, each.is_reminder) for each in eva.tasks()] == [("FREQ=WEEKLY;BYDAY=TH", True)]
+
+
 async def use_coroutines(url):
     async with memql.connect_async(url) as db:
         cleo = db.user("cleo")
@@ -139,5 +156,6 @@ with memql.connect(sys.argv[1], timeout=120, retries=Retries(max_retries=2)) as 
     use_documents(database, user)
     use_cypher(database, user)
     use_tracked_items(database.user("dora", time_zone="Europe/Lisbon"))
+    use_steering(database.user("eva"))
 asyncio.run(use_coroutines(sys.argv[1]))
 sys.stdout.write("done\n")

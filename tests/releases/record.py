@@ -26,7 +26,7 @@ from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, run_etcd
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
-from tests.releases import client_packages, interfaces, sample_chats, sample_data
+from tests.releases import client_packages, interfaces, sample_chats, sample_data, sample_decisions
 from tests.releases.release_files import FOLDER, KEY_PREFIX, SECRET_PREFIX, ask
 from tests.server.conftest import Caller, run_server
 
@@ -51,6 +51,7 @@ def main() -> None:
         record_applications(draft, work / "clients")
         asyncio.run(record_data(draft, work))
         record_chats(draft, work / "chats")
+        record_decisions(draft, work / "decisions")
         asyncio.run(record_cluster(draft, work))
         shutil.copytree(draft, release)
     sys.stdout.write(f"recorded {release}\n")
@@ -128,10 +129,26 @@ def record_chats(release: Path, data: Path) -> None:
         positions = {name: sample_chats.add_plea(db, name) for name in sample_chats.PLEAS}
         users = {name: sample_chats.read_state(db.user(name)) for name in sample_chats.USERS}
     write_json(release / "chats.json", {"users": users, "plea_positions": positions})
+    pack_tenants(data, release / "chats.tar.xz")
+
+
+def record_decisions(release: Path, data: Path) -> None:
+    """Write a data directory with changed labels and what people have decided, and the state of each user."""
+    with memql.open(data, embedder="none") as db:
+        sample_decisions.add_before_reader(db)
+    with memql.open(data) as db:
+        sample_decisions.add_decisions(db)
+        assert sample_decisions.list_annotation_formats(db.user("jo")) == ["1", "2"]
+        users = {name: sample_decisions.read_state(db.user(name)) for name in sample_decisions.USERS}
+    write_json(release / "decisions.json", users)
+    pack_tenants(data, release / "decisions.tar.xz")
+
+
+def pack_tenants(data: Path, archive_path: Path) -> None:
     for path in data.iterdir():
         if path.name != "tenants":  # The server's log and address name this machine.
             path.unlink()
-    pack(data, release / "chats.tar.xz")
+    pack(data, archive_path)
 
 
 async def record_cluster(release: Path, work: Path) -> None:

@@ -14,6 +14,7 @@ RELEASES_WITH_DOCUMENTS = [path for path in RELEASES_WITH_CLIENTS if path.name !
 """These also have responses to grants, plain nodes, constraints, a webhook and the receipt of an erasure."""
 RELEASES_WITH_CHATS = [path for path in RELEASES_WITH_DOCUMENTS if path.name != "0.3.0"]
 """These also have the REST API and mem0's routes."""
+RELEASES_WITH_DECISIONS = [path for path in RELEASES_WITH_CHATS if path.name != "0.4.0"]
 KEY_PREFIX, SECRET_PREFIX = "mk_", "whsec_"
 """Keys and secrets of webhooks are recorded without these, since scanners for leaked credentials look for them."""
 

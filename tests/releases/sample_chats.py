@@ -57,9 +57,17 @@ def say(user, day, text, role="user", conversation=None):
     user.memories(limit=1)
 
 
-def mutate(client, name, **fields):
+def mutate(client, name, /, **fields):
     result = client.graphql(build_mutation(name, ""), {"input": fields})
     assert result["answer"]["__typename"].endswith("Payload"), result
+
+
+def derive_again(db):
+    """Read all messages again, as `memql consolidate` does."""
+    mutation = "mutation ($id: ID) { consolidate(input: {after: $id}) { ... on ConsolidatePayload { lastEvent } } }"
+    after = None
+    while after := db.graphql(mutation, {"id": after})["consolidate"]["lastEvent"]:
+        pass
 
 
 def add_tracked_items(ann):

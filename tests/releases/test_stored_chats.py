@@ -7,7 +7,7 @@ import pytest
 
 from tests.harness.servers.default_server import open_with_defaults
 from tests.releases.release_files import RELEASES_WITH_CHATS, read_json, unpack
-from tests.releases.sample_chats import HOB, TALK, mutate, read_state, say
+from tests.releases.sample_chats import HOB, TALK, derive_again, mutate, read_state, say
 
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("release", RELEASES_WITH_CHATS, ids=lambda path: path.name)]
 
@@ -23,14 +23,6 @@ def recorded(release):
 def db(release, data):
     with open_with_defaults(unpack(release / "chats.tar.xz", data)) as database:
         yield database
-
-
-def derive_again(db):
-    """Read all messages again, as `memql consolidate` does."""
-    mutation = "mutation ($id: ID) { consolidate(input: {after: $id}) { ... on ConsolidatePayload { lastEvent } } }"
-    after = None
-    while after := db.graphql(mutation, {"id": after})["consolidate"]["lastEvent"]:
-        pass
 
 
 def shows_secret(user):
