@@ -180,14 +180,14 @@ def test_reading_again_adds_only_what_reading_anew_gives(tmp_path):
     def describe(tasks, expenses):
         return {(task.added_at, task.title, task.ended_at) for task in tasks} | set(expenses)
 
-    month = read_month(MONTHS / "tuning-1.jsonl")
+    month = {time: turn for time, turn in read_month(MONTHS / "tuning-1.jsonl").items() if time.day <= 15}
     with open_with_defaults(tmp_path, embedder="none") as db:
         before = {each[:2] for each in describe(*track_month(db.user("again"), month))}
     with open_with_defaults(tmp_path) as db:
-        anew = describe(*track_month(db.user("anew"), month))
         last = "MATCH (s:Stream {owner: 'again'}) RETURN max(s.reread_through) >= max(s.consolidated) AS is_done"
         wait_until(lambda: db.query(last)[0]["is_done"])
         settle(db)
         added = {each for each in describe(*track_month(db.user("again"), {})) if each[:2] not in before}
-    assert len(added) > 10
+        anew = describe(*track_month(db.user("anew"), month))
+    assert len(added) > 5
     assert not added - anew

@@ -55,7 +55,6 @@ def test_state_is_the_same_and_stays_when_derived_again(db, release):
     check_decisions(db)
 
 
-@pytest.mark.xfail(strict=True, reason="an erased fact is derived again from its message")
 def test_erased_fact_stays_erased_when_derived_again(db, release):
     derive_again(db)
     assert read_state(db.user("ivo")) == read_json(release / "decisions.json")["ivo"]

@@ -40,7 +40,7 @@ from memql.errors import Reason, Refusal
 
 _CACHED_CHARACTERS, _TURN_CHARACTERS = 400_000, 100
 """Characters of the turns that a tenant keeps, and what each counts beside its text. Each takes about 50 bytes."""
-_CACHED_PHRASES = 4_000
+_CACHED_PHRASES, _CACHED_ANNOTATIONS = 4_000, 1_000
 _CONVERSATION_REACH = 40
 """Messages of the person before and after one that count as its conversation."""
 
@@ -53,6 +53,8 @@ class TurnReader:
         self._embedder, self._reader = embedder, reader
         self._turns: LRUCache[int, Turn] = LRUCache(_CACHED_CHARACTERS, _measure_turn)
         self._phrases: LRUCache[str, Vector] = LRUCache(_CACHED_PHRASES)
+        self._annotations: LRUCache[int, Annotation | None] = LRUCache(_CACHED_ANNOTATIONS)
+        """By version. They have no words, so they outlast `clear`."""
         classifier = find_classifier(embedder.model) if embedder else None
         self.model = PhraseModel(self._embed, classifier, bool(classifier and embedder and embedder.reads_all_scripts))
 
@@ -167,8 +169,11 @@ class TurnReader:
         if is_older and not list_item_links(self._view, memory):
             # Rereading stores any spans that it finds. A guess by plain forms would be recalled for ever.
             return Annotation("", [replace(each.annotation, spans=()) for each in message.sentences])
-        event = self._view.index.item(str(memory.properties.get("external_key")))
-        return self._reader.read(message.text, read_surroundings(self._view, event) if event else Surroundings())
+        if memory.dense not in self._annotations:
+            event = self._view.index.item(str(memory.properties.get("external_key")))
+            surroundings = read_surroundings(self._view, event) if event else Surroundings()
+            self._annotations[memory.dense] = self._reader.read(message.text, surroundings)
+        return self._annotations[memory.dense]
 
     def _is_undone_plea(self, memory: ItemState) -> bool:
         key = create_plea_key(str(memory.properties.get("external_key")))
