@@ -1,5 +1,6 @@
 """Only what users say about themselves is believed, on the defaults. The sentences are model-written."""
 
+import time
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -176,18 +177,17 @@ def test_older_messages_are_read_again_once_and_that_can_be_undone(tmp_path):
         assert read_state(ann) == before
 
 
-def test_reading_again_adds_only_what_reading_anew_gives(tmp_path):
+def test_reading_again_tracks_what_reading_anew_does(tmp_path):
     def describe(tasks, expenses):
         return {(task.added_at, task.title, task.ended_at) for task in tasks} | set(expenses)
 
-    month = {time: turn for time, turn in read_month(MONTHS / "tuning-1.jsonl").items() if time.day <= 15}
-    with open_with_defaults(tmp_path, embedder="none") as db:
-        before = {each[:2] for each in describe(*track_month(db.user("again"), month))}
+    month = {at: turn for at, turn in read_month(MONTHS / "tuning-1.jsonl").items() if at.day <= 15}
+    with open_with_defaults(tmp_path, {"limits.tracking": False}, embedder="none") as db:
+        track_month(db.user("again"), month)
     with open_with_defaults(tmp_path) as db:
-        last = "MATCH (s:Stream {owner: 'again'}) RETURN max(s.reread_through) >= max(s.consolidated) AS is_done"
-        wait_until(lambda: db.query(last)[0]["is_done"])
-        settle(db)
-        added = {each for each in describe(*track_month(db.user("again"), {})) if each[:2] not in before}
+        progress = "MATCH (s:Stream) RETURN max(s.reread_through) >= max(s.consolidated) AS is_done"
+        wait_until(lambda: time.sleep(0.5) or db.query(progress)[0]["is_done"])
         anew = describe(*track_month(db.user("anew"), month))
-    assert len(added) > 5
-    assert not added - anew
+        settle(db)
+        assert len(anew) > 20
+        assert describe(*track_month(db.user("again"), {})) == anew

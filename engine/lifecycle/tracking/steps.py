@@ -1,6 +1,7 @@
 """When tracked items are updated: with each batch of consolidation, after a memory has changed, and in a backfill."""
 
 from collections.abc import Iterable, Sequence
+from math import inf
 
 import numpy as np
 
@@ -35,12 +36,13 @@ def track_group(context: StepContext, reader: TurnReader, key: GroupKey, *, read
         unwrap(context.tenant.write_sync(FoldState(items=progress), WORKER))
 
 
-def track_again(context: StepContext, events: Sequence[ItemState]) -> None:
-    """Read all messages of the owners whose last event is among these, as the last step of their backfill."""
+def track_again(context: StepContext, events: Sequence[ItemState], end: float = inf) -> None:
+    """Read all messages of the owners whose last event up to `end` is among these, once all are derived again."""
     reader = TurnReader(context.embedder, context.tenant.reader)
     for owner in sorted({event.owner for event in events}):
         with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
             versions = list_own_versions(view.scope, owner, "Event")
+            versions = versions[versions <= end]
             domains = np.unique(view.scope.columns.column("domain")[versions]).tolist()
         for domain in (DOMAINS[number] for number in domains if versions[-1] <= events[-1].dense):
             if domain != ORGANIZATION:

@@ -14,7 +14,7 @@ from engine.embedding.contract import Embedder
 from engine.lifecycle.annotation_step import read_surroundings
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.proposals.proposal_writer import find_proposal
-from engine.lifecycle.runs import find_steps_version, read_run
+from engine.lifecycle.runs import find_steps_version, read_annotated_through, read_run
 from engine.lifecycle.tracking.earlier_readings import list_item_links, recall_reading
 from engine.lifecycle.tracking.progress import list_lasting_memories
 from engine.lifecycle.tracking.stored_readings import find_reading
@@ -154,6 +154,10 @@ class TurnReader:
         if (annotation := read_annotation(memory.properties)) and annotation.has_spans:
             return reading
         earlier = recall_reading(view, memory, annotation, self._read_time(memory).tzinfo)
+        is_unread = view.root_of(str(memory.properties.get("external_key"))) > read_annotated_through(view)
+        if self._reader and is_unread and not annotation and read_run(view, memory):
+            # It gives nothing new until it is read again: a wrong guess would be recalled for ever.
+            earlier = Reading(amounts=earlier.amounts or (), plans=earlier.plans or ())
         return earlier.model_copy(update={name: part for name, part in reading if part is not None})
 
     def _is_from_other_steps(self, memory: ItemState) -> bool:
@@ -167,7 +171,7 @@ class TurnReader:
             return None
         is_older = not stored and memory.version == 1 and self._is_from_other_steps(memory)
         if is_older and not list_item_links(self._view, memory):
-            # Rereading stores any spans that it finds. A guess by plain forms would be recalled for ever.
+            # It has no spans, or else rereading would have stored them.
             return Annotation("", [replace(each.annotation, spans=()) for each in message.sentences])
         if memory.dense not in self._annotations:
             event = self._view.index.item(str(memory.properties.get("external_key")))

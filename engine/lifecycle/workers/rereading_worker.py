@@ -10,6 +10,7 @@ from engine.lifecycle.batch import WORKER, StepContext, write_state
 from engine.lifecycle.revision.derivation import revise_events
 from engine.lifecycle.runs import ANNOTATED_STATE, VERSIONS_WITH_READER, read_annotated_through
 from engine.lifecycle.state import ConsolidationState
+from engine.lifecycle.tracking.steps import track_again
 from engine.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.model.commands import StateInput, Values
 from engine.model.record_format import Record
@@ -65,6 +66,7 @@ class RereadingWorker(RetryingWorker):
         # 0.5.0 stored no annotations for reports, so its `reread_through` doesn't tell where to continue.
         progress: Values = dict.fromkeys((ANNOTATED_STATE, "reread_through"), events[-1].dense)
         write_state(self._context, [StateInput(id=each.id, set=progress) for each in streams[:1]])
+        track_again(self._context, events, int(remaining[-1]))
         self._remaining, self._position = remaining[_EVENTS_PER_TURN:], events[-1].born
         with self._condition:
             return not self._condition.wait_for(lambda: self._is_closing, _REST * (time.perf_counter() - start))
