@@ -13,10 +13,12 @@ from engine.text.annotation.estimate import estimate_figures
 from engine.text.annotation.spans import CHORES, FIGURES
 from engine.text.english import tasks as english
 from engine.text.english.amounts import SPLIT
+from engine.text.english.series import CUE
 from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.tracking.plain_forms import find_plain_spans
 from engine.tracking.quantities import find_quantities, is_currency
+from engine.tracking.series_phrases import find_runs
 from engine.tracking.turns import Turn
 
 LONG_LIST = 6
@@ -89,7 +91,7 @@ def _mend_chores(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
     # A doubtful time after "from" or "for" is rather the end of the chore. If it is a time, it is found in that too.
     ends = {each.end + 1 for each in spans if each.kind in CHORES and english.BREAKS_OFF.search(text, 0, each.end)}
     clear = [it for it in spans if not (it.kind is SpanKind.TIME and it.start in ends and it.probability < _CONFIRMING)]
-    joined = _join_fragments(text, clear)
+    joined = _join_fragments(text, _mend_series(text, clear))
     joined = [_add_start(text, each, joined[n - 1].end if n else 0) for n, each in enumerate(joined)]
     limits = [*(each.start for each in joined[1:]), len(text)]
     mended = [
@@ -99,6 +101,16 @@ def _mend_chores(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
     ]
     is_long_list = sum(each.kind is SpanKind.ADD for each in mended) >= LONG_LIST
     return _fill_list(text, mended) if is_long_list else list(_separate_reasons(text, mended))
+
+
+def _mend_series(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
+    """Return the spans, with a chore as a time if it is only a piece of a repetition, as "year" in "every year"."""
+    has_several = sum(each.kind in CHORES for each in spans) > 1
+    runs = [each for each in find_runs(text) if each.has_cue] if has_several and CUE.search(text) else []
+    return [
+        replace(span, kind=SpanKind.TIME) if any(it.start <= span.start and span.end <= it.end for it in runs) else span
+        for span in spans
+    ]
 
 
 def _separate_reasons(text: str, spans: Sequence[MarkedSpan]) -> Iterator[MarkedSpan]:

@@ -1,6 +1,7 @@
 """Reminders and expenses as people say them, on the defaults. The sentences are model-written."""
 
 from datetime import UTC, datetime, timedelta, timezone
+from zoneinfo import ZoneInfo
 
 import pytest
 
@@ -71,6 +72,48 @@ def test_finishing_by_hand_brings_the_next_occurrence_until_it_is_reopened(ann):
         assert [each.due_at for each in ann.tasks()] == [task.due_at + timedelta(7)]
     ann.reopen_task(task.id)
     wait_until(lambda: [each.id for each in ann.tasks()] == [task.id])
+
+
+@pytest.mark.parametrize(
+    ("words", "expected"),
+    [
+        ("every 8 hours for a week", "08-31 20:00, 09-01 04:00, 09-01 12:00"),
+        ("every morning for a week", ", ".join(f"09-0{day} 09:00" for day in range(1, 8)) + ", over"),
+        ("every day for two weeks", "08-31, 09-01, 09-02"),
+        ("every day except Sunday", "08-31, 09-01, 09-03"),
+        ("every Monday through Friday at 9am", "09-03 09:00, 09-04 09:00, 09-05 09:00"),
+        ("every Monday to Friday", "08-31, 09-03, 09-04"),
+        ("every third day", "08-31, 09-03, 09-06"),
+        ("every day at 8am and 8pm", "08-31 20:00, 09-01 08:00, 09-01 20:00"),
+        ("on the 1st and 15th of each month", "09-01, 09-15, 10-01"),
+        ("on the 2nd Tuesday of every month", "09-11, 10-09, 11-13"),
+        ("at the end of every month", "08-31, 09-30, 10-31"),
+        ("every year on the first Monday of May", "05-06, 05-04, 05-03"),
+        ("every second month", "08-31, 10-31, 12-31, 02-28"),
+        ("every Friday at 5pm Pacific time", "09-01 02:00, 09-08 02:00, 09-15 02:00"),
+        ("on the 30th of every month", "09-30, 10-30, 11-30, 12-30, 01-30, 02-28, 03-30"),
+        ("every 6 months", "08-31, 02-28, 08-31"),
+    ],
+)
+def test_series_goes_on_as_it_was_asked_for(memql_db, words, expected):
+    """It is asked for on a Friday, and each task is reported as done when it is due."""
+    zone, ann, dues = ZoneInfo("Europe/Berlin"), memql_db.user("ann", time_zone="Europe/Berlin"), []
+    say(ann, f"Remind me to take my antibiotics {words}.", start=datetime(2018, 8, 31, 12, tzinfo=zone))
+    while len(dues) <= expected.count(",") and (tasks := ann.tasks()):
+        (due_at,) = (each.due_at.astimezone(zone) for each in tasks)
+        dues.append(f"{due_at:%m-%d %H:%M}".removesuffix(" 23:59"))
+        ann.add({"role": "user", "content": "I took my antibiotics.", "time": due_at}, conversation=str(due_at))
+    assert ", ".join(dues if ann.tasks() else [*dues, "over"]) == expected
+
+
+def test_series_that_is_finished_by_hand_has_its_length(ann):
+    say(ann, "Remind me to take my antibiotics every 8 hours for a day.", start=datetime.now(UTC))
+    for _ in range(3):
+        wait_until(ann.tasks)
+        ann.finish_task(ann.tasks()[0].id)
+    say(ann, "I need to buy stamps.", start=datetime.now(UTC))
+    dues = sorted(each.due_at for each in ann.tasks(status=None) if each.recurrence)
+    assert [each - dues[0] for each in dues] == [timedelta(hours=hours) for hours in (0, 8, 16)]
 
 
 def test_refund_reduces_the_sum(ann):

@@ -6,6 +6,7 @@ update costs the same after a year as after a week, and gives what reading every
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from itertools import takewhile
 
 from engine.lifecycle.tracking.derived_item import (
@@ -65,7 +66,14 @@ def _derive_tasks(update: Update, items: Sequence[ItemState]) -> Iterator[Derive
             first = read_sentence_links(view, [item])[item.root][0]
             ending = Ending(instant(time), "done" if item.properties.get("status") == "done" else "abandoned")
             endings[first.memory, first.start, read_origin(item).occurrence] = ending
-    return map(describe_task, track_tasks(update.read_all(items), update.reader.model, endings))
+    find_stored = partial(_find_first_task, view, items)
+    return map(describe_task, track_tasks(update.read_all(items), update.reader.model, endings, find_stored))
+
+
+def _find_first_task(view: ReadView, items: Sequence[ItemState], source: Source) -> ItemState | None:
+    roots = sorted(item.root for item in items if read_origin(item).place == source.place)
+    is_unchanged = len({str(each.properties.get("text")) for each in view.history(source.turn.id)}) == 1
+    return view.items(roots[:1])[0] if roots and is_unchanged else None
 
 
 def _find_ending_by_hand(view: ReadView, task: ItemState) -> int | None:

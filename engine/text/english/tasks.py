@@ -60,16 +60,16 @@ ASKS_IF_DONE = any_of("did you, have you, were you able")
 # Days and hours, as people type them
 
 NUMBERS = {word: int(number) for word, number in NUMERALS.items()}
-_WEEKDAY = r"(?:(?:mon|tues|wednes|thurs|fri|satur|sun)day|mon|tues?|weds?|thur?s?|fri|sat|sun)"
-_HOUR = r"(?:[01]?\d|2[0-3]|one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve)"
+WEEKDAY = r"(?:(?:mon|tues|wednes|thurs|fri|satur|sun)day|mon|tues?|weds?|thur?s?|fri|sat|sun)"
+HOUR = r"(?:[01]?\d|2[0-3]|one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve)"
 _MONTH = r"(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)"
 CLOCK = compile_lazily(
     r"(?<![\w$€£.:/-])(?P<at>(?:at|@|around|by|for|before) ?)?(?:(?P<named>noon|midday|midnight)\b"
-    rf"|(?P<half>half (?:past )?|quarter (?:past|to) )?(?P<hour>{_HOUR})(?:(?P<mark>[:.h]|(?=\d\d ?[ap]\.?m\b))"
+    rf"|(?P<half>half (?:past )?|quarter (?:past|to) )?(?P<hour>{HOUR})(?:(?P<mark>[:.h]|(?=\d\d ?[ap]\.?m\b))"
     r"(?P<minute>[0-5]\d))?(?: ?(?P<suffix>[ap]m\b|[ap]\.m\b\.?|o'?\s?clock\b))?(?![\w%/]|[.,]\d)"
     rf"(?! (?:of|quid|euro|dollar|pound|day|week|month|hour|min|{_MONTH})))"
 )
-BARE_HOUR = compile_lazily(rf"\A(?:to |until |from )?({_HOUR}(?:\.\d\d)?)\Z")
+BARE_HOUR = compile_lazily(rf"\A(?:to |until |from )?({HOUR}(?:\.\d\d)?)\Z")
 BARE_DAY = compile_lazily(r"\bthe [0-3]?\d\Z")
 MORNING = any_of("mornings?")
 EVENING = any_of("tonight, evenings?, nights?, dinner, supper, drinks, party, concert, gig, afternoons?")
@@ -86,18 +86,16 @@ SPELLED_DAY = compile_lazily(
     rf"(?<=the )(?:{'|'.join(ORDINALS)})(?= *\Z| (?:at|about|with|for|of (?:{_MONTH}|every|each|the month|next month)))"
 )
 DAY_OF_MONTH = compile_lazily(
-    rf"\b(?:(?:on|by|for|to|before|until|from) )?(?:{_WEEKDAY},? )?(?:the )?(?P<day>[0-3]?\d)(?:st|nd|rd|th)\b"
+    rf"\b(?:(?:on|by|for|to|before|until|from) )?(?:{WEEKDAY},? )?(?:the )?(?P<day>[0-3]?\d)(?:st|nd|rd|th)\b"
     r"(?: (?:to|-|until) (?:the )?\d\d?(?:st|nd|rd|th)\b)?"
     rf"(?! +(?:of )?{_MONTH}| (?:floor|birthday|anniversary|time|grade|year|place|century)) *"
 )
 SHORT_DAY = compile_lazily(
     r"\b(?:(?:on|by|for|to|before|until) )?(?:tmrw|tmr|tomoz|tomorow|tommorr?ow"
-    rf"|(?<!last )(?<!every )(?!(?<!on )(?<!by )(?<!is )(?<!\A)s[au][tn]\b)(?P<weekday>{_WEEKDAY}))\b"
+    rf"|(?<!last )(?<!every )(?!(?<!on )(?<!by )(?<!is )(?<!\A)s[au][tn]\b)(?P<weekday>{WEEKDAY}))\b"
 )
-ENDS_WITH_DAY = compile_lazily(rf"(?:\d(?:st|nd|rd|th)|\b{_WEEKDAY}|\b(?P<month>{_MONTH})\w*|tomorrow),? \Z")
-BEGINS_WITH_DAY = compile_lazily(
-    rf" (?:in the |this )?(?:morning|afternoon|evening|tonight|tomorrow|tmrw|{_WEEKDAY})\b"
-)
+ENDS_WITH_DAY = compile_lazily(rf"(?:\d(?:st|nd|rd|th)|\b{WEEKDAY}|\b(?P<month>{_MONTH})\w*|tomorrow),? \Z")
+BEGINS_WITH_DAY = compile_lazily(rf" (?:in the |this )?(?:morning|afternoon|evening|tonight|tomorrow|tmrw|{WEEKDAY})\b")
 _DURATION = r"(?:[\w.-]+ ){0,3}?\d*(?:hours?|hrs?|minutes?|mins?|(?<=\d)[hm])\b(?: and (?:a half|\w+(?: min\w*)?))?"
 DELAY = compile_lazily(rf"\b(?:in|after) (?P<ahead>{_DURATION})|\b(?P<behind>{_DURATION}) from now")
 DAYS_AHEAD = compile_lazily(r"\bin (?P<count>\d\d?|[a-z]{1,6}) (?P<unit>day|week)s?\b")
@@ -108,27 +106,8 @@ ZONES = {
     "Asia/Tokyo": "jst japan", "Asia/Singapore": "sgt", "Australia/Sydney": "aest aedt",
 }  # fmt: skip
 """People write "EST" in summer too, so each name stands for the place."""
-_ZONE_NAME = " ".join(ZONES.values()).replace(" ", "|")
+ZONE_NAME = " ".join(ZONES.values()).replace(" ", "|")
 ZONE = compile_lazily(
-    rf" \(?(?:(?:utc|gmt) ?(?P<hours>[+-]\d\d?)(?::(?P<minutes>[0-5]\d))?|(?P<name>{_ZONE_NAME})"
+    rf" \(?(?:(?:utc|gmt) ?(?P<hours>[+-]\d\d?)(?::(?P<minutes>[0-5]\d))?|(?P<name>{ZONE_NAME})"
     r"(?: standard| daylight)?(?: time)?|(?P<city>[a-z]+(?: [a-z]+)?) time)\b\)?"
 )
-
-# Repetitions
-
-FREQUENCIES = {
-    "year": ("YEARLY", 1), "annual": ("YEARLY", 1), "quarter": ("MONTHLY", 3), "month": ("MONTHLY", 1),
-    "fortnight": ("WEEKLY", 2), "biweek": ("WEEKLY", 2), "week": ("WEEKLY", 1), "hour": ("HOURLY", 1),
-    "day": ("DAILY", 1), "dai": ("DAILY", 1), "morning": ("DAILY", 1), "afternoon": ("DAILY", 1),
-    "evening": ("DAILY", 1), "night": ("DAILY", 1),
-}  # fmt: skip
-"""The frequency and the interval of RFC 5545 for each word, the longest period first."""
-DAY_GROUPS = {"weekday": "MO,TU,WE,TH,FR", "workday": "MO,TU,WE,TH,FR", "weekend": "SA"}
-_PERIOD = rf"(?:{_WEEKDAY}|{'|'.join((*DAY_GROUPS, *FREQUENCIES))})"
-REPETITION = compile_lazily(
-    rf"\b(?:(?:every|each|once an?) ?(?:(?P<interval>\w+) )??{_PERIOD}s?|(?:on )?(?:\w+day|weekend)(?<!holiday)s"
-    rf"|(?:{'|'.join(FREQUENCIES)})ly)\b(?:(?:,| and|/) ?{_WEEKDAY}s?\b)*"
-)
-PERIOD = compile_lazily(rf"\b(?:(first|second|third|fourth|last) )?(?:every)?({_PERIOD})(?:s|ly)?\b")
-UNTIL = any_of("until, till, through")
-STARTING = any_of("starting, beginning, from")

@@ -3,30 +3,30 @@ it to the 12th"), and a loose number beside it is an hour."""
 
 import re
 from dataclasses import dataclass, replace
-from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
-from functools import cache
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
 
 from engine.text.english import tasks as english
+from engine.text.english.series import CUE
 from engine.text.english.times import WEEKDAYS
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.quantities import find_quantities
-from engine.tracking.tasks.repetitions import end_rule, find_occurrence, read_rule
-from memql.types.temporal.zones import load_zone, zone_names
+from engine.tracking.series_phrases import find_runs
+from engine.tracking.tasks.clocks import END_OF_DAY, read_clock, read_zone
+from engine.tracking.tasks.repetitions import find_occurrence, read_step
+from engine.tracking.tasks.series_grammar import read_series
 
-_END_OF_DAY = time(23, 59, 59)
-_FIRST_MORNING_HOUR = 7
-"""Nobody has an appointment "at 3" in the night."""
 _NIGHT = timedelta(hours=6)
 """How far "tonight" reaches into the next day."""
 _HALF_DAY, _DAY, _MONTH = timedelta(hours=12), timedelta(days=1), timedelta(days=31)
-_MAX_OFFSET_HOURS, _MAX_DELAY = 14, timedelta(days=366)
+_MAX_DELAY = timedelta(days=366)
 
 
 @dataclass(frozen=True, slots=True)
 class Due:
     """A day, an hour in a `zone`, a `delay` from now, or a `rule` of repetition. `spans` are their characters in the
     text. `lacks_month`: the day is "the 12th". `is_vague`: it is the last one of a longer period, or a deadline.
-    `may_be_evening`: nothing says that "at 8" is in the morning."""
+    `may_be_evening`: nothing says that "at 8" is in the morning. `words` of a repetition that no rule expresses
+    belong in the title."""
 
     day: date | None = None
     clock: time | None = None
@@ -38,6 +38,7 @@ class Due:
     zone: tzinfo | None = None
     delay: timedelta | None = None
     rule: str = ""
+    words: str = ""
 
     def __bool__(self) -> bool:
         return self.day is not None or self.clock is not None or bool(self.delay or self.rule)
@@ -54,10 +55,10 @@ class Due:
         if former and self.lacks_month:
             day = _find_day_of_month(day.day, max(said_at, former - _MONTH / 2).date()) or day
         keeps_clock = former is not None and (self.keeps_clock or former.date() == day)
-        clock = self.clock or (former.time() if former and keeps_clock else _END_OF_DAY)
+        clock = self.clock or (former.time() if former and keeps_clock else END_OF_DAY)
         moment = datetime.combine(day, clock, now.tzinfo)
         if self.rule:
-            first = now if "HOURLY" in self.rule and not self.clock else moment
+            first = now if read_step(self.rule) and not self.clock else moment
             moment = find_occurrence(self.rule, first, now) or moment
         elif self.clock and moment <= now and not former:
             later = [moment + _HALF_DAY] * self.may_be_evening + [moment + _DAY] * (not self.day)
@@ -73,30 +74,20 @@ class Due:
 
 def read_time(words: str, said_at: datetime, sentence: str) -> Due:
     """Return what words mean that are known to be a time, so that even a bare number is one."""
+    if CUE.search(words):
+        runs = [each for each in find_runs(words) if (each.start, each.end) == (0, len(words))]
+        series = read_series(runs[0].phrases, said_at, sentence, is_reminder=False) if runs else None
+        return Due(series.day, series.clock, zone=series.zone, rule=series.rule) if series else Due(words=words)
     return find_due(english.BARE_DAY.sub(r"\g<0>th", english.BARE_HOUR.sub(r"at \1", words)), said_at, sentence)
 
 
 def find_due(text: str, said_at: datetime, sentence: str = "") -> Due:
-    """Return the time that a text in lower case names. Of several days the last counts: "from 3 to 5 May" is one, but
+    """Return the moment that a text in lower case names. Of several days the last counts: "from 3 to 5 May" is one, but
     "tomorrow is off, it's now the 23rd" has two. Its `sentence` may tell that "at 7" is in the evening."""
     text = english.SPELLED_DAY.sub(lambda day: f"{english.ORDINALS.index(day[0]) + 1}th".ljust(len(day[0])), text)
-    if repetition := english.REPETITION.search(text):
-        return _find_series(text, repetition, said_at, sentence or text)
     if (match := english.DELAY.search(text)) and (delay := _read_delay(match["ahead"] or match["behind"])):
         return Due(spans=(match.span(),), delay=delay)
     return _find_moment(text, said_at, sentence or text)
-
-
-def _find_series(text: str, repetition: re.Match[str], said_at: datetime, sentence: str) -> Due:
-    until = english.UNTIL.search(text, repetition.end())
-    own = text[: until.start()] if until else text
-    due = _find_moment(Due(spans=(repetition.span(),)).remove_from(own), said_at, sentence)
-    rule = read_rule(own, due.day.day if due.day and due.lacks_month else None)
-    spans = [*due.spans, repetition.span()]
-    if rule and until and (end := _find_moment(text[until.start() :], said_at, "").resolve(said_at)):
-        rule, spans = end_rule(rule, end), [*spans, (until.start(), len(text))]
-    day = due.day if "BY" not in rule or english.STARTING.search(own) else None
-    return replace(due, day=day, spans=tuple(sorted(spans)), rule=rule)
 
 
 def _read_delay(words: str) -> timedelta:
@@ -110,33 +101,17 @@ def _find_moment(text: str, said_at: datetime, sentence: str) -> Due:
     clocks = [each for each in english.CLOCK.finditer(text) if _is_clock(each, text)]
     for each in clocks:
         match = english.ZONE.match(text, each.end())
-        zone = _read_zone(match) if match else None
+        zone = read_zone(match) if match else None
         spans.append((each.start(), match.end() if match and zone else each.end()))
     text = Due(spans=tuple(spans)).remove_from(text)
     days = [each for each in _find_days(text, said_at) if not text.startswith("'s", each.spans[0][1])]
     days.sort(key=lambda each: each.spans)
     due = next((each for each in reversed(days) if each.day and each.day >= said_at.date()), Due())
     if clocks and (due or not days):
-        clock, may_be_evening = _read_clock(clocks[-1], sentence)
+        clock, may_be_evening = read_clock(clocks[-1], sentence)
         due = replace(due, clock=clock, may_be_evening=may_be_evening, zone=zone)
     spans += (each.spans[0] for each in days)
     return replace(due, spans=tuple(sorted(spans)), keeps_clock=english.SAME_TIME.search(text) is not None)
-
-
-def _read_zone(match: re.Match[str]) -> tzinfo | None:
-    if match["hours"]:
-        offset = timedelta(hours=abs(int(match["hours"])), minutes=int(match["minutes"] or 0))
-        is_valid = offset <= timedelta(hours=_MAX_OFFSET_HOURS)
-        return timezone(-offset if match["hours"][0] == "-" else offset) if is_valid else None
-    name = _list_zones().get(match["name"] or match["city"])
-    return load_zone(name) if name else None
-
-
-@cache
-def _list_zones() -> dict[str, str]:
-    """Return the zones by their cities and their usual names, in lower case."""
-    cities = {name.rpartition("/")[2].replace("_", " ").lower(): name for name in sorted(zone_names()) if "/" in name}
-    return cities | {word: name for name, words in english.ZONES.items() for word in words.split()}
 
 
 def _find_days(text: str, said_at: datetime) -> list[Due]:
@@ -182,18 +157,3 @@ def _is_clock(match: re.Match[str], text: str) -> bool:
     if day := english.ENDS_WITH_DAY.search(text, max(0, match.start() - 12), match.start()):
         return bool(match["mark"]) or (match.end() == len(text) and not day["month"])
     return english.BEGINS_WITH_DAY.match(text, match.end()) is not None
-
-
-def _read_clock(match: re.Match[str], text: str) -> tuple[time, bool]:
-    """Return the hour, and whether it may also mean the evening."""
-    if match["named"]:
-        return _END_OF_DAY if match["named"] == "midnight" else time(12), False
-    hour, suffix = english.NUMBERS.get(match["hour"]) or int(match["hour"]), match["suffix"] or ""
-    is_open = hour < 12 and match["hour"][0] != "0" and not english.MORNING.search(text)
-    if suffix.startswith(("a", "p")):
-        hour, is_open = hour % 12 + 12 * suffix.startswith("p"), False
-    elif is_open and (hour < _FIRST_MORNING_HOUR or english.EVENING.search(text)):
-        hour, is_open = hour + 12, False
-    fraction = match["half"] or ""
-    minutes = 30 if "half" in fraction else -15 if "to" in fraction else 15 if fraction else int(match["minute"] or 0)
-    return (datetime.combine(date(2000, 1, 2), time(hour)) + timedelta(minutes=minutes)).time(), is_open

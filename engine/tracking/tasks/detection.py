@@ -10,6 +10,7 @@ from engine.text.annotation import Attribution, MarkedSpan, SpanKind
 from engine.text.annotation.spans import CHORES
 from engine.text.english import tasks as english
 from engine.text.english.plain_forms import DEED, UNREAL
+from engine.text.english.series import CUE
 from engine.text.english.sincerity import CONDITION
 from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
@@ -20,6 +21,7 @@ from engine.tracking.spans import LONG_LIST, read_spans
 from engine.tracking.tasks.dates import Due, find_due, read_time
 from engine.tracking.tasks.matters import Matter, read_matter, stem, stem_all
 from engine.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Outcome, Plan, Report
+from engine.tracking.tasks.series_words import find_lone_series, find_series, list_afterthoughts
 from engine.tracking.turns import Turn
 
 _REPORTING = stem_all(english.REPORTING_WORDS)
@@ -82,7 +84,7 @@ def _read_chores(turn: Turn, clauses: Sequence[Clause]) -> Iterator[Plan | Repor
             reports.append(replace(report, is_uncertain=True) if _may_be_attempt(turn, clause) else report)
         elif _may_add(turn, sentence) and not is_impersonal:
             is_shared = first.head.kind is SpanKind.ADD and not clause.select(SpanKind.TIME)
-            if plan := _read_plan(turn, clause, leading if is_shared else ()):
+            if plan := _read_plan(turn, clause, replace(first, details=leading) if is_shared and leading else None):
                 yield from _share_terms(reports)
                 reports.clear()
                 # "The party is on Friday, remind me at 6."
@@ -147,9 +149,16 @@ def _extend_by_zone(text: str, span: MarkedSpan) -> str:
 # Plans
 
 
-def _read_plan(turn: Turn, clause: Clause, shared: Sequence[MarkedSpan]) -> Plan | None:
+def _read_plan(turn: Turn, clause: Clause, shared: Clause | None) -> Plan | None:
+    """`shared` is another clause, whose time holds for this one too."""
     annotation, (start, end) = turn.annotate(clause.sentence), clause.place
-    due, name = _read_time(clause, turn.time, shared)
+    if series := find_series(clause, turn.time):
+        (due, clause), end = series, max([end, *(each.end for each in list_afterthoughts(clause))])
+        name = clause.quote(clause.head.start, clause.head.end)
+    elif shared and (series := find_series(shared, turn.time)):
+        due, name = series[0], clause.quote(clause.head.start, clause.head.end)
+    else:
+        due, name = _read_time(clause, turn.time, shared.select(SpanKind.TIME) if shared else ())
     name = _strip_quotation_marks(name[: tail.start()] if (tail := english.TITLE_TAIL.search(fold(name))) else name)
     is_reminder = english.REMINDER.search(clause.text, 0, clause.share[1]) is not None
     if (
@@ -168,7 +177,7 @@ def _read_plan(turn: Turn, clause: Clause, shared: Sequence[MarkedSpan]) -> Plan
     if objects and objects <= _VAGUE and not (is_reminder or due or english.NAMED_OBJECT.match(fold(name))):
         return None
     title, topic = _write_title(clause, name, lacks_object=lacks_object)
-    if not title or not (verb or due or is_appointment or _may_be_list(turn)):
+    if not title or not (verb or due or series or is_appointment or _may_be_list(turn)):
         return None
     if other := english.REMINDS_OTHER.search(clause.text, clause.bounds[0], clause.head.start):
         title = f"{clause.quote(other.start(), clause.head.start)} {title}"
@@ -176,14 +185,15 @@ def _read_plan(turn: Turn, clause: Clause, shared: Sequence[MarkedSpan]) -> Plan
         title = f"{clause.quote(clause.bounds[0], clause.head.start)} {title}"  # "I still haven't paid the rent."
     if topic:
         matter = read_matter(f"{matter.text} {topic}", [verb])
-    if is_reminder and not due.clock:
+    if is_reminder and not (due.clock or series):
         due = _add_usual_hour(due, clause, turn.time)
-    if is_appointment := is_appointment and not (is_reminder and not due):
+    if is_appointment := is_appointment and bool(due or not (is_reminder or series)):
         title = title[article.end() :] if (article := english.ARTICLE.match(fold(title))) else title
     title = title[:1].upper() + title[1:]
+    whole = f"{title} {due.words}".rstrip()
     if is_appointment:
-        return Plan("appointment", start, end, title, "", read_matter(title), due, is_reminder)
-    return Plan("todo", start, end, title, verb, replace(matter, text=title), due, is_reminder)
+        return Plan("appointment", start, end, whole, "", read_matter(title), due, is_reminder)
+    return Plan("todo", start, end, whole, verb, replace(matter, text=title), due, is_reminder)
 
 
 def _may_be_list(turn: Turn) -> bool:
@@ -237,6 +247,8 @@ def _find_lone_time(turn: Turn, sentence: AnnotatedSentence) -> Due:
     if turn.annotate(sentence).find_max((Act.TO_DO, Act.APPOINTMENT, Act.CHANGE)) < MIN_PROBABILITY:
         return Due()
     text = fold(sentence.sincere_words)
+    if times and (series := find_lone_series(sentence, times, turn.time)) is not None:
+        return series
     return read_time(" ".join(_extend_by_zone(text, each) for each in times), turn.time, text)
 
 
@@ -254,7 +266,11 @@ def _apply_later_times(mentions: Sequence[Plan | Report]) -> list[Plan | Report]
         is_time = isinstance(each, Report) and each.outcome is Outcome.MOVED and each.is_reference
         if is_time and each.due and result and isinstance(plan := result[-1], Plan):
             due = replace(each.due, day=each.due.day or plan.due.day, clock=each.due.clock or plan.due.clock)
-            result[-1] = replace(plan, end=each.end, due=due)
+            if each.start < plan.end:  # It was read with the series.
+                due = plan.due
+            elif plan.due.rule and not due.rule:
+                due = replace(due, rule=plan.due.rule, zone=due.zone or plan.due.zone)
+            result[-1] = replace(plan, end=max(plan.end, each.end), due=due)
         elif (
             is_time
             and result
@@ -281,8 +297,11 @@ def read_report(clause: Clause, said_at: datetime) -> Report:
     """Return the report of a clause that finishes, moves or cancels something."""
     kind, words = clause.head.kind, clause.words
     due, name = _read_time(clause, said_at)
+    if kind is SpanKind.MOVE and (series := find_series(clause, said_at)):
+        due = series[0]
     verbs = stem_all([*english.PAST.findall(words), *(english.SEND for _ in english.DISPATCH.finditer(words))])
-    untimed = find_due(fold(name), said_at).remove_from(name)
+    times = (*find_due(fold(name), said_at).spans, *(each.span() for each in CUE.finditer(fold(name))))
+    untimed = Due(spans=times).remove_from(name)
     matter = replace(read_matter(untimed, verbs | _REPORTING), text=name)
     is_reference = not matter or english.ON_PRONOUN.match(fold(name)) is not None
     matters = [matter]

@@ -22,7 +22,8 @@ from engine.tracking.tasks.matching import Certainty, is_repetition, match_repor
 from engine.tracking.tasks.matters import Matter, read_matter, stem
 from engine.tracking.tasks.mentions import PLAUSIBLE, Outcome, Plan, Report
 from engine.tracking.tasks.other_languages import find_local_mentions
-from engine.tracking.tasks.repetitions import find_next
+from engine.tracking.tasks.repetitions import find_next, remove_end
+from engine.tracking.tasks.stored_series import FindStored, keep_stored_rule
 from engine.tracking.tasks.task import TrackedTask
 from engine.tracking.turns import PhraseModel, Source, Turn
 
@@ -56,14 +57,16 @@ def may_concern_tasks(turn: Turn, model: PhraseModel) -> bool:
     return bool(_find_mentions(turn, model) or _find_echoes(turn))
 
 
-def track_tasks(turns: Sequence[Turn], model: PhraseModel, endings: Endings | None = None) -> list[TrackedTask]:
+def track_tasks(
+    turns: Sequence[Turn], model: PhraseModel, endings: Endings | None = None, find_stored: FindStored = lambda _: None
+) -> list[TrackedTask]:
     """Return the tasks in the order in which they were added. `turns` are one person's, in the order of time."""
     tasks = _TaskList(model)
     for turn in turns:
         tasks.end_before(turn.time, endings or {})
         for mention in _find_mentions(turn, model):
             if isinstance(mention, Plan):
-                tasks.add(turn, mention)
+                tasks.add(turn, keep_stored_rule(mention, Source(turn, mention.start, mention.end), find_stored))
             elif isinstance(mention, PlanEntry):
                 tasks.change(turn, mention)
             elif not (turn.is_undone_plea and mention.outcome is Outcome.ABANDONED):
@@ -101,6 +104,8 @@ def _find_echoes(turn: Turn) -> list[tuple[Report, Source]]:
 def _create_plan(entry: PlanEntry, marked: Plan | None) -> Plan:
     """Return an entry as a plan, so that later messages can be matched with it. An entry can't say that it repeats or
     is a reminder, so the plan that is `marked` at the same words tells that."""
+    if marked and marked.due.words:  # The entry would lose what no rule expresses.
+        return marked
     verb = stem(fold(entry.title).partition(" ")[0]) if entry.sort == "todo" else ""
     verb = verb if read_matter(entry.title, [verb]) else ""
     category: Literal["todo", "appointment"] = "todo" if entry.sort == "todo" else "appointment"
@@ -173,7 +178,7 @@ class _TaskList:
                 return  # These words have moved it.
             if entry.plan.category != plan.category or not is_repetition(entry.plan, plan, self.model):
                 continue
-            if entry.plan.due.rule and plan.due and plan.due.rule != entry.plan.due.rule:
+            if entry.plan.due.rule and plan.due and remove_end(plan.due.rule) != remove_end(entry.plan.due.rule):
                 continue
             if plan.category == "appointment" and due_at and entry.due_at and due_at.date() != entry.due_at.date():
                 if entry.count_days_left(turn):
@@ -251,8 +256,8 @@ class _TaskList:
 
     def _end(self, entry: _Entry, status: Status, time: datetime) -> None:
         """Give a task a status. If it repeats and is done, add its next occurrence."""
-        entry.status, rule = status, entry.plan.due.rule
-        if status == "done" and rule and entry.due_at and (due_at := find_next(rule, entry.due_at, time)):
+        entry.status, rule, zone = status, entry.plan.due.rule, entry.plan.due.zone
+        if status == "done" and rule and entry.due_at and (due_at := find_next(rule, entry.due_at, time, zone)):
             follows = time.astimezone(due_at.tzinfo)
             self.entries.append(
                 _Entry(entry.plan, due_at, entry.sources[:1], occurrence=entry.occurrence + 1, follows=follows)

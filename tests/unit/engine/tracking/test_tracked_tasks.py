@@ -174,6 +174,25 @@ def test_a_title_stands_alone(message, expected):
     assert [describe(each) for each in track(message)] == [expected]
 
 
+@pytest.mark.parametrize("model", [None, WITHOUT_EMBEDDER], ids=["with the reader", "by plain forms"])
+@pytest.mark.parametrize(
+    ("words", "title", "rule"),
+    [
+        ("feed the fish every day except Sunday", "Feed the fish", "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR,SA"),
+        ("walk the dog every day. Not on weekends.", "Walk the dog", "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR"),
+        ("take my pills at 8am and 8pm every day", "Take my pills", "FREQ=DAILY;BYHOUR=8,20;BYMINUTE=0"),
+        ("take my pills every day after lunch", "Take my pills after lunch", "FREQ=DAILY"),
+        ("check the monthly figures every Friday", "Check the monthly figures", "FREQ=WEEKLY;BYDAY=FR"),
+        ("send the weekly report on Friday", "Send the weekly report", ""),
+        ("fix the tap, it drips every night", "Fix the tap", ""),
+        ("water the ferns every day unless it rains", "Water the ferns every day unless it rains", ""),
+        ("take my pills twice a day", "Take my pills twice a day", ""),
+    ],
+)
+def test_words_of_a_repetition_are_in_the_rule_or_in_the_title(words, title, rule, model):
+    assert [(each.title, each.recurrence) for each in track(f"Remind me to {words}", model)] == [(title, rule)]
+
+
 def test_a_sentence_may_have_an_appointment_and_a_to_do():
     tasks = track("I've got the optician on Thursday at 10 and I must renew my permit")
     assert [(describe(each), each.category) for each in tasks] == [
