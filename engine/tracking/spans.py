@@ -151,11 +151,13 @@ def _join_fragments(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
 
 
 def _add_start(text: str, span: MarkedSpan, limit: int) -> MarkedSpan:
-    """Return a chore with the verb before it, or with the start of "a page of the essay" if it begins at "of"."""
+    """Return a chore with its verb or article, or with the start of "a page of the essay" if it begins at "of"."""
     if span.kind is SpanKind.FINISH and text[span.start :].partition(" ")[0] in english.PREPOSITIONS:
         ends = (each.end() for each in english.SEPARATOR.finditer(text, limit, span.start))
         return replace(span, start=max(ends, default=limit))
     start = span.start - 1 - len(word := text[limit : span.start].removesuffix(" ").rpartition(" ")[2])
+    if span.kind is SpanKind.ADD and start == 0 and word == "the":
+        return replace(span, start=0)
     is_verb = word in english.CHORE_VERBS and english.BEFORE_VERB.search(text, 0, start)
     return (
         replace(span, start=start) if span.kind is SpanKind.ADD and is_verb and not english.LIST.search(text) else span
@@ -178,6 +180,7 @@ def _split(text: str, span: MarkedSpan) -> Iterator[MarkedSpan]:
         before, after = text[start : separator.start()].rstrip(), text[separator.end() : span.end].lstrip()
         is_own = after.partition(" ")[0] in english.CHORE_VERBS or all(map(english.PAST.search, (before, after)))
         is_own &= " " in after and not english.ON_PRONOUN.match(after)
+        is_own |= span.kind is SpanKind.ADD and is_further_object(text[span.start : separator.start()], after)
         if not after:
             end = start + len(before)
         elif not before or (is_own and " " in before):
@@ -185,6 +188,14 @@ def _split(text: str, span: MarkedSpan) -> Iterator[MarkedSpan]:
                 yield replace(span, start=start, end=start + len(before))
             start = span.end - len(after)
     yield replace(span, start=start, end=end)
+
+
+def is_further_object(chore: str, words: str) -> bool:
+    """Return whether the verb of a chore holds for some words after it too: "book the band", and "the florist". After
+    a preposition, they may belong to that."""
+    is_plain = english.NAMED_OBJECT.match(chore) and english.PREPOSITIONS.isdisjoint(chore.split())
+    is_name = english.FURTHER_OBJECT.fullmatch(english.ITEM_SEPARATOR.split(words)[0].strip())
+    return bool(is_plain and is_name and chore.partition(" ")[0] in english.CHORE_VERBS and "between" not in chore)
 
 
 def _fill_list(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:

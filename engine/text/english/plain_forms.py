@@ -27,6 +27,7 @@ REMOVAL = compile_lazily(
 )
 MOVE = compile_lazily(
     r"\A(.{1,40}?) (?:is|was|got|has been) (?:moved|postponed) to\b|\b(?:moved?|postponed?) (.+) to\b"
+    r"|\b(?:moved|postponed) (it|that)\Z"
 )
 DEED = compile_lazily(rf"\A(?:{_WRITER})?{_ADVERBS}{PAST_FORM} \w|\A(?:[\w'-]+ ){{1,4}}{PAST_FORM}\Z")
 PAYMENT = compile_lazily(rf"(?:\b{_WRITER}|{OPENING}){_ADVERBS}(?:spent|paid)\b")

@@ -36,6 +36,12 @@ AND = compile_lazily(r"\b(?:and|n)\b|[&+]")
 FIRST_PERSON = any_of("i, im, ive, ill, my, we, weve, our, gotta")
 SPEAKER = any_of("i, im, ive, we, weve")
 ARTICLE = compile_lazily(r"(?:an?|the) (?=\w)")
+DETERMINER = compile_lazily(r"(?:the|my|our) ")
+FURTHER_OBJECT = compile_lazily(
+    rf"{DETERMINER.pattern}(?!.*\b(?:is|are|was|has|have|needs?|wants?|rest|others?)\b)[\w'-]+(?: [\w'-]+){{0,2}}"
+)
+"""A short name without a verb of its own."""
+COMPLEMENT = compile_lazily(r" (?:to|with|for|about) \w")
 BREAKS_OFF = compile_lazily(r"\b(?:an?|the|my|our|his|their|of|for|from|at|with|to|about|\w+'s)\Z")
 TITLE_TAIL = compile_lazily(r" (?:soon|later|for|at|by|(?:is )?coming(?: up)?)\Z")
 NAMED_OBJECT = compile_lazily(r"\w+ (?:the|my|our) ")

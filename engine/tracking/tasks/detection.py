@@ -17,7 +17,7 @@ from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.text.sentences import MAX_SENTENCE_CHARACTERS
 from engine.tracking.clauses import Clause, find_clauses
 from engine.tracking.plain_forms import split_at_separators
-from engine.tracking.spans import LONG_LIST, read_spans
+from engine.tracking.spans import LONG_LIST, is_further_object, read_spans
 from engine.tracking.tasks.dates import Due, find_due, read_time
 from engine.tracking.tasks.matters import Matter, read_matter, stem, stem_all
 from engine.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Outcome, Plan, Report
@@ -78,13 +78,14 @@ def _read_chores(turn: Turn, clauses: Sequence[Clause]) -> Iterator[Plan | Repor
     leading = [each for each in first.select(SpanKind.TIME) if each.start < first.head.start]
     reports: list[Report] = []
     day = None
-    for clause in clauses:
+    for clause, group in ((it, each) for each in _group_by_verb(clauses) for it in each):
         if clause.head.kind is not SpanKind.ADD:
             report = read_report(clause, turn.time)
             reports.append(replace(report, is_uncertain=True) if _may_be_attempt(turn, clause) else report)
         elif _may_add(turn, sentence) and not is_impersonal:
-            is_shared = first.head.kind is SpanKind.ADD and not clause.select(SpanKind.TIME)
-            if plan := _read_plan(turn, clause, replace(first, details=leading) if is_shared and leading else None):
+            shared = replace(first, details=leading) if leading and first.head.kind is SpanKind.ADD else None
+            shared = group[-1] if group[-1].select(SpanKind.TIME) else shared
+            if plan := _read_plan(turn, clause, None if clause.select(SpanKind.TIME) else shared, group[0]):
                 yield from _share_terms(reports)
                 reports.clear()
                 # "The party is on Friday, remind me at 6."
@@ -92,6 +93,20 @@ def _read_chores(turn: Turn, clauses: Sequence[Clause]) -> Iterator[Plan | Repor
                 yield replace(plan, due=replace(plan.due, day=day)) if is_hour else plan
                 day = plan.due.day
     yield from _share_terms(reports)
+
+
+def _group_by_verb(clauses: Sequence[Clause]) -> list[list[Clause]]:
+    """Return the clauses in groups, each of which has the verb of its first one."""
+    groups = [[clauses[0]]]
+    for clause in clauses[1:]:
+        heads = groups[-1][0].head, clause.head
+        is_listed = all(each.kind is SpanKind.ADD for each in heads) and clause.bounds[0] == clause.head.start
+        is_listed &= english.FURTHER_OBJECT.match(clause.words) is not None
+        if is_listed and is_further_object(*(clause.text[each.start : each.end] for each in heads)):
+            groups[-1].append(clause)
+        else:
+            groups.append([clause])
+    return groups
 
 
 def _may_be_attempt(turn: Turn, clause: Clause) -> bool:
@@ -149,8 +164,8 @@ def _extend_by_zone(text: str, span: MarkedSpan) -> str:
 # Plans
 
 
-def _read_plan(turn: Turn, clause: Clause, shared: Clause | None) -> Plan | None:
-    """`shared` is another clause, whose time holds for this one too."""
+def _read_plan(turn: Turn, clause: Clause, shared: Clause | None, action: Clause) -> Plan | None:
+    """`shared` is another clause, whose time holds for this one too. `action` is the one that has its verb."""
     annotation, (start, end) = turn.annotate(clause.sentence), clause.place
     if series := find_series(clause, turn.time):
         (due, clause), end = series, max([end, *(each.end for each in list_afterthoughts(clause))])
@@ -159,6 +174,8 @@ def _read_plan(turn: Turn, clause: Clause, shared: Clause | None) -> Plan | None
         due, name = series[0], clause.quote(clause.head.start, clause.head.end)
     else:
         due, name = _read_time(clause, turn.time, shared.select(SpanKind.TIME) if shared else ())
+    if action.head.end <= clause.share[0]:
+        name = f"{action.quote(action.head.start, action.head.end).split()[0]} {name}"
     name = _strip_quotation_marks(name[: tail.start()] if (tail := english.TITLE_TAIL.search(fold(name))) else name)
     is_reminder = english.REMINDER.search(clause.text, 0, clause.share[1]) is not None
     if (
@@ -183,6 +200,8 @@ def _read_plan(turn: Turn, clause: Clause, shared: Clause | None) -> Plan | None
         title = f"{clause.quote(other.start(), clause.head.start)} {title}"
     elif english.PAST.match(fold(name)) and UNREAL.search(clause.text, clause.bounds[0], clause.head.start):
         title = f"{clause.quote(clause.bounds[0], clause.head.start)} {title}"  # "I still haven't paid the rent."
+    elif is_appointment and not (verb or topic or series or is_reminder) and len(matter.terms) <= 1:
+        title = _describe_occasion(clause, title)
     if topic:
         matter = read_matter(f"{matter.text} {topic}", [verb])
     if is_reminder and not (due.clock or series):
@@ -224,12 +243,38 @@ def _write_title(clause: Clause, name: str, *, lacks_object: bool) -> tuple[str,
     purposes = clause.select(SpanKind.PURPOSE)
     if after := " ".join(clause.quote(it.start, it.end) for it in purposes if it.start > clause.head.start):
         return f"{name} {after}", after
-    topics = [clause.quote(each.start, each.end) for each in purposes if each.start < clause.head.start]
+    topics = [_quote_topic(clause, each) for each in purposes if each.start < clause.head.start]
     if (lacks_object or fold(name) in english.HANDOVER_VERBS) and not topics:
         topics = sorted(_list_antecedents(clause), key=lambda each: bool(english.SPEAKER.match(fold(each))))
     if topic := " ".join(topics[0].split()[:_MAX_TOPIC_WORDS]) if topics else "":
         return f"{name} ({topic})", topic
     return "" if lacks_object else name, ""
+
+
+def _quote_topic(clause: Clause, topic: MarkedSpan) -> str:
+    """Return a topic with what is said of it, if that is a short clause of its own: "the tap is dripping"."""
+    for start, end in split_at_separators(clause.text):
+        is_subject = start == topic.start or english.DETERMINER.fullmatch(clause.text, start, topic.start)
+        if (
+            is_subject
+            and topic.end <= end <= clause.head.start
+            and len(clause.text[start:end].split()) <= _MAX_DEED_WORDS
+        ):
+            return clause.quote(start, end)
+    return clause.quote(topic.start, topic.end)
+
+
+def _describe_occasion(clause: Clause, name: str) -> str:
+    """Return the single word that names an appointment with what its clause adds: who wants it, or what it is for."""
+    (start, end), head = clause.bounds, clause.head
+    if not clause.details or clause.details[0].start < head.start:
+        return name
+    lead, last = clause.quote(start, head.start), clause.details[-1].end
+    if english.DETERMINER.match(fold(lead)) and lead.split()[-1] in english.PREPOSITIONS:
+        name = f"{lead} {name}"
+    if english.COMPLEMENT.match(clause.text, last, end) and len(clause.text[last:end].split()) <= _MAX_DEED_WORDS:
+        name = f"{name} {clause.quote(last, end)}"
+    return name
 
 
 def _add_usual_hour(due: Due, clause: Clause, said_at: datetime) -> Due:
@@ -299,6 +344,9 @@ def read_report(clause: Clause, said_at: datetime) -> Report:
     due, name = _read_time(clause, said_at)
     if kind is SpanKind.MOVE and (series := find_series(clause, said_at)):
         due = series[0]
+    elif kind is SpanKind.MOVE and not due:  # "They moved it, the 12th at 9."
+        rest = clause.text[clause.bounds[1] : clause.share[1]]
+        due = due if read_matter((later := find_due(rest, said_at)).remove_from(rest)) else later
     verbs = stem_all([*english.PAST.findall(words), *(english.SEND for _ in english.DISPATCH.finditer(words))])
     times = (*find_due(fold(name), said_at).spans, *(each.span() for each in CUE.finditer(fold(name))))
     untimed = Due(spans=times).remove_from(name)

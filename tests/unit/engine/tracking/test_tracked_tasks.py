@@ -33,13 +33,16 @@ def describe(task):
             "I must renew the permit by the 18th and buy nails and glue",
             ["Renew the permit @ 06-18", "Buy nails and glue"],
         ),
-        ("I need to book the band and the florist", ["Book the band and the florist"]),
+        ("I need to book the band and the florist", ["Book the band", "Book the florist"]),
+        ("I need to call the bank and the dentist tomorrow", ["Call the bank @ 06-02", "Call the dentist @ 06-02"]),
+        ("I need to pay the rent, the gas bill and my tutor", ["Pay the rent", "Pay the gas bill", "Pay my tutor"]),
+        ("I need to call the school about the trip and the fees", ["Call the school about the trip and the fees"]),
         ("the gate needs painting", ["The gate needs painting"]),
-        ("the tap is dripping, I need to fix it", ["Fix it (the tap)"]),
+        ("the tap is dripping, I need to fix it", ["Fix it (the tap is dripping)"]),
         ("add polish the boots to my todo list", ["Polish the boots"]),
         ("todo - stamps, call gran", ["Stamps", "Call gran"]),
         ("jobs for the weekend: oil the hinges, new doormat", ["Oil the hinges", "New doormat"]),
-        ("the hall light needs a new bulb", ["Hall light needs a new bulb"]),
+        ("the hall light needs a new bulb", ["The hall light needs a new bulb"]),
         (
             "I've got Ola's ladder here. I need to give it back to her",
             ["Give it back to her (I've got Ola's ladder here)"],
@@ -159,13 +162,14 @@ def test_a_chance_a_musing_or_a_past_day_is_no_task(message):
         ("I'll have to call the roofer tomorrow", "Call the roofer @ 06-02"),
         ("Yikes I guess I need to buy light bulbs and stuff like that", "Buy light bulbs"),
         ("The freezer is icing up. I've been so lazy. I need to defrost it", "Defrost it (The freezer is icing up)"),
-        ("the bulb is dead, I need to change it", "Change it (the bulb)"),
+        ("the bulb is dead, I need to change it", "Change it (the bulb is dead)"),
         ("The old films are the best and I need to buy a projector", "Buy a projector"),
         ("I'm a bit anxious about my upcoming driving test on June 19", "Driving test @ 06-19"),
         ("really looking forward to the choir audition on June 19 at 6pm", "Choir audition @ 06-19 18:00"),
         ("nah dentist is on 9 june at 3pm", "Dentist @ 06-09 15:00"),
-        ("I have a viewing on 9 june at 3pm to see a flat", "Viewing @ 06-09 15:00"),
-        ("the surgeon wants me in for a review on 9 june at 3pm", "Review @ 06-09 15:00"),
+        ("I have a viewing on 9 june at 3pm to see a flat", "Viewing to see a flat @ 06-09 15:00"),
+        ("I have a meeting on friday at 2 with the bank", "Meeting with the bank @ 06-05 14:00"),
+        ("the surgeon wants me in for a review on 9 june at 3pm", "Surgeon wants me in for a review @ 06-09 15:00"),
         ("the van has its inspection on 9 june at 3pm", "Van has its inspection @ 06-09 15:00"),
         ("I booked the ski course for 12 February", "Ski course @ 02-12"),
     ],
@@ -198,6 +202,11 @@ def test_a_sentence_may_have_an_appointment_and_a_to_do():
     assert [(describe(each), each.category) for each in tasks] == [
         ("Optician @ 06-04 10:00", "appointment"), ("Renew my permit", "todo"),
     ]  # fmt: skip
+
+
+def test_each_object_of_a_verb_is_finished_by_itself():
+    tasks = track("I need to book the band and the florist\n# 2026-06-02\nbooked the band")
+    assert [(each.title, each.status) for each in tasks] == [("Book the band", "done"), ("Book the florist", "open")]
 
 
 def test_the_reason_for_a_chore_is_no_second_one():
@@ -237,13 +246,9 @@ MONTH = """
 """
 
 
-@pytest.mark.parametrize(
-    ("script", "model"),
-    [(MONTH, None), (MONTH.replace("it, 12th", "it to the 12th"), WITHOUT_EMBEDDER)],
-    ids=["with the reader", "by plain forms"],
-)
-def test_tasks_are_finished_moved_repeated_and_added_again(script, model):
-    assert [(describe(each), each.status, len(each.sources)) for each in track(script, model)] == [
+@pytest.mark.parametrize("model", [None, WITHOUT_EMBEDDER], ids=["with the reader", "by plain forms"])
+def test_tasks_are_finished_moved_repeated_and_added_again(model):
+    assert [(describe(each), each.status, len(each.sources)) for each in track(MONTH, model)] == [
         ("Bike insurance", "done", 2),
         ("Book the sweep @ 06-12", "open", 2),
         ("Buy a ladder", "done", 2),
