@@ -27,7 +27,7 @@ from engine.forgetting.matter import find_candidates, join_signals, rank_candida
 from engine.forgetting.pleas import Plea, find_plea
 from engine.refusals import unwrap
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
-from engine.text.annotation import Reader, Surroundings
+from engine.text.annotation import Annotation, Reader, Surroundings
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.time_expressions import DAY
 from engine.tracking.turns import PhraseModel
@@ -97,6 +97,9 @@ class WrittenChat:
 
     def read_chat(self, message: ChatMessage) -> Chat:
         return [each for each in self.messages if self._conversations[each] == self._conversations[message]]
+
+    def read_annotation(self, message: ChatMessage) -> Annotation | None:
+        return self.annotations.get(message)
 
     def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
         return False

@@ -12,6 +12,7 @@ import numpy as np
 
 from engine.context.messages import NEGATIONS, find_terms
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.annotation import Annotation
 from engine.text.corrections import locate_sentences
 from engine.text.english import pleas as words
 from engine.text.labels.labels import Act
@@ -69,6 +70,9 @@ class Archive(Protocol):
 
     def search(self, text: str, before: ChatMessage) -> Sequence[ChatMessage]:
         """Return the earlier messages and notes that match a text best, by their meaning or their words."""
+
+    def read_annotation(self, message: ChatMessage) -> Annotation | None:
+        """Return what the reader has said of a message, even if it is hidden by now."""
 
     def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
         """Return whether a sentence is in no memory."""

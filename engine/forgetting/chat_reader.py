@@ -14,9 +14,11 @@ from engine.model.transcript import is_transcript_only
 from engine.profiles.own_profile import find_user_names
 from engine.projections.columns.visibility import Numbers
 from engine.read.edited_messages import find_replaced_events, rank_events
+from engine.read.hidden_sentences import read_memory_versions
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import list_own_versions
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.annotation import Annotation, read_annotation
 from engine.text.corrections import still_says
 from engine.text.event_text import read_content
 from engine.text.speakers import Authorship, is_from_person, is_kept_out, judge_authorship
@@ -86,6 +88,11 @@ class ChatReader:
     def judge(self, event: ItemState) -> Authorship:
         authorship = judge_authorship(event)
         return judge_authorship(event, self._user_names) if authorship is Authorship.UNKNOWN else authorship
+
+    def read_annotation(self, message: ChatMessage) -> Annotation | None:
+        versions = reversed(read_memory_versions(self._view, self._items[message]))
+        whole = (each for each in versions if str(each.properties.get("text")).startswith(message.text.text))
+        return next((read_annotation(each.properties) for each in whole), None)
 
     def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
         memory = self.find_memory(message)

@@ -24,6 +24,7 @@ from engine.forgetting.chat import (
     read_terms,
     remove_plea_words,
 )
+from engine.forgetting.directions import is_direction
 from engine.forgetting.extent import Extent, find_extent
 from engine.forgetting.other_languages import LocalCandidates, only_announces, read_local_reply
 from engine.forgetting.pleas import Plea, normalize
@@ -160,7 +161,9 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
     count = next((count for pattern, count in words.LAST_MESSAGES.items() if pattern.search(clauses)), 0)
     matter.extent = Extent.MATTER if count else find_extent(plea)
     count = len(own) if matter.extent.includes_past else count
-    if count or matter.extent is not Extent.MATTER:
+    names_chat = bool(count) or matter.extent is not Extent.MATTER
+    matter.is_clear = matter.is_clear and not is_direction(candidates, best, archive, names_chat=names_chat)
+    if names_chat:
         for each in own[:count]:
             matter.add(each, each.text.sentences)
     elif (

@@ -36,7 +36,8 @@ _SHORT_WORDS, _SHORT_CHARACTERS = 6, 200
 class Plea:
     """The sentences of a message that may be a plea. `clauses` are their parts that ask for it, as the patterns read
     them, and `leads` what comes before these. `targets` are the words that the reader has marked as to be forgotten.
-    `signals` are those of `PLEA_WEIGHTS`, or of `UNREAD_PLEA_WEIGHTS`. `language` is None for English."""
+    `signals` are those of `PLEA_WEIGHTS`, or of `UNREAD_PLEA_WEIGHTS`. `language` is None for English.
+    `probability` is that of the reader's label; None if it has given none."""
 
     sentences: Sequence[AnnotatedSentence]
     leads: Sequence[str]
@@ -44,6 +45,7 @@ class Plea:
     targets: Sequence[str]
     signals: Mapping[str, float]
     language: str | None = None
+    probability: float | None = None
 
 
 class _Clause(NamedTuple):
@@ -92,7 +94,10 @@ def find_plea(message: AnnotatedText, model: PhraseModel, annotation: Annotation
         "change": max(model.classify(each.text).find_max((Act.CHANGE, Act.DECISION, Ask.DRAFT)) for each in own),
     }
     targets = list(dict.fromkeys(target for each in clauses for target in each.targets))
-    return Plea(own, [each.lead for each in clauses], [each.text for each in clauses], targets, signals, language)
+    read = [annotation.find(each.start) for each in own] if annotation and not language else []
+    probability = max((each[Act.FORGET] for each in read if each and each.is_asserted), default=None)
+    leads, texts = [each.lead for each in clauses], [each.text for each in clauses]
+    return Plea(own, leads, texts, targets, signals, language, probability)
 
 
 def _find_language(text: str) -> str | None:

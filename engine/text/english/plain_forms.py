@@ -16,6 +16,13 @@ REQUESTS = (
     compile_lazily(rf"\b(?:add|put) (?P<chores>.{{1,80}}?) (?:to|on) {_LIST}"),
     compile_lazily(r"\A\W*to[- ]?dos?(?: list)? ?: *(?P<chores>.+)"),
 )
+TRACKING_REQUEST = compile_lazily(
+    r"\b(?:remind|alert|notify|ping|nudge) (?:me|us)\b|\blet me forget\b|\bnote to self\b"
+    r"|\b(?:set|add|create|new|schedule|track)(?: up| me)? (?:(?:an?|my|the|another) )?(?:\w+ )?"
+    r"(?:reminder|alarm|task|to[- ]?do|goal|budget)s?\b"
+    rf"|\b(?:to|on|in|into) (?:(?!the list){_LIST}|my (?:calendar|diary|agenda))|\A\W*(?:my )?to[- ]?dos?\b"
+)
+"""The wordings that give a task or a goal even during work, if the reader finds one in them."""
 DUTY = compile_lazily(rf"(?:\b{_WRITER}|{OPENING}){_ADVERBS}(?:need to|have to|got to|gotta|must) (?P<chores>.+)")
 APPOINTMENT = compile_lazily(
     rf"{OPENING}(?:(?:i|we) have )?(?:(?:an?|the|my|our) )?(?P<name>[\w' -]{{1,40}}?)(?: is)? "

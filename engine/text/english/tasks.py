@@ -52,6 +52,8 @@ CAUSATIVE = compile_lazily(rf"\A(?:get|have) (?:\S+ ){{1,5}}?(?<!the )(?<!a )(?<
 BEFORE_VERB = compile_lazily(r"\b(?:to|must|gotta|should) \Z")
 REMINDER = any_of(r"remind\w*, alert, notif\w+, ping, nudge, let me forget")
 REMINDS_OTHER = compile_lazily(r"\bremind (?!me\b|us\b|myself\b)\w")
+REMINDS_FOR_READER = compile_lazily(r"\bremind (?:all (?:of )?)?your?\b")
+"""The second person shows a notice to somebody else."""
 LIST = any_of(r"remind\w*, list, to[- ]?dos?, calendar, jobs, tasks, chores, errands")
 COMPLETION = compile_lazily(r"\b(?:done|did|sorted|finished|completed?|handled|dealt with|care of|ticked)\b|[✓✔✅]")
 """Words that report any task as done, whatever its verb."""

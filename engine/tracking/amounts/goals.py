@@ -39,6 +39,7 @@ from engine.tracking.readings import DoubtEntry, PlanEntry
 from engine.tracking.spans import read_spans
 from engine.tracking.tasks.dates import Due
 from engine.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Source, Turn
+from engine.tracking.work import belongs_to_work
 
 _PLAUSIBLE, _LIKELY, _SURE = 0.1, 0.5, 0.8
 _MAX_TITLE_WORDS = 16
@@ -119,7 +120,7 @@ def _is_about_aims(turn: Turn, sentence: AnnotatedSentence) -> bool:
 def _read_aims(turn: Turn) -> Sequence[_Aim]:
     if turn not in _aims:
         own = (each for each in _iterate_statements(turn) if turn.annotate(each[0]).is_about_writer)
-        _aims[turn] = [aim for each in own for aim in _read_sentence(turn, *each)]
+        _aims[turn] = [aim for each in own for aim in _read_sentence(turn, *each) if not belongs_to_work(turn, each[0])]
     return _aims[turn]
 
 

@@ -23,6 +23,7 @@ from engine.tracking.tasks.matters import Matter, read_matter, stem, stem_all
 from engine.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Outcome, Plan, Report
 from engine.tracking.tasks.series_words import find_lone_series, find_series, list_afterthoughts
 from engine.tracking.turns import Turn
+from engine.tracking.work import belongs_to_work
 
 _REPORTING = stem_all(english.REPORTING_WORDS)
 _VAGUE = stem_all(english.VAGUE_WORDS)
@@ -134,7 +135,8 @@ def _may_add(turn: Turn, sentence: AnnotatedSentence) -> bool:
     is_labelled = annotation.spans is None or to_come >= (PLAUSIBLE if is_confirmed else LIKELY)
     is_work = annotation.spans is not None and annotation[Ask.DRAFT] >= _MIN_DRAFT
     is_others = annotation[Attribution.OTHER] >= max(LIKELY, annotation[Act.TO_DO])
-    return is_labelled and not is_work and annotation.is_about_writer and not is_others
+    is_others |= english.REMINDS_FOR_READER.search(fold(sentence.text)) is not None
+    return is_labelled and annotation.is_about_writer and not (is_others or is_work or belongs_to_work(turn, sentence))
 
 
 def _read_time(clause: Clause, said_at: datetime, shared: Sequence[MarkedSpan] = ()) -> tuple[Due, str]:
