@@ -146,7 +146,7 @@ AFTER_ADVERB = compile_lazily(
     r" *(?:[^\w ]|\Z)| (?:to|about|that|at|on|in|for|with|and|i|please|remind\w*|al[ae]r\w+)\b"
 )
 RESTRICTION = any_of(
-    r"except\w*, excluding, apart from, other than, besides, barring, minus, save for, but, not, skip\w*, unless, "
+    r"except\w*, excluding, apart from, other than, besides, barring, minus, save for, but, no, not, skip\w*, unless, "
     r"if(?! you\b| possible| that), provided, as long as, as needed, depending, \w+ permitting, when(?:ever)?, while, "
     r"whilst, during, throughout, outside, until, till?, up to, through, thru, starting, beginning, stop(?:ping)?, "
     r"ending, after, before(?! i forget), between, or, then, only"
@@ -158,7 +158,10 @@ TIME_WORD = compile_lazily(
     r"|\b(?:at|on|from|and|to|the) \d"
 )
 REASON = any_of("because, cause, cos, since, so(?! often), as (?:i|we|it), or (?:else|i|we|it|they), otherwise")
-POLITENESS = compile_lazily(r"(?:\W+(?:please|pls|thanks|thank you))*[ ,;.!?]*\Z")
+POLITENESS = compile_lazily(
+    r"(?:\W+(?:please|pls|plz|thanks|thx|thank you|for me|ok|okay|too|as well|again|now|instead|lol|"
+    r"if you can|if possible|going forward))*[ ,;.!?]*\Z"
+)
 AFTERTHOUGHT = any_of(
     r"(?:but )?(?:except|excluding|apart from|unless|only|not (?:on|in|at|when|if|during)|skip|until|while|during), "
     r"if(?! you\b| possible| that), starting, stop (?:after|on|at|in|when)"
@@ -166,5 +169,8 @@ AFTERTHOUGHT = any_of(
 """The start of a clause that only restricts the one beside it."""
 BEFORE_NOUN = compile_lazily(r"\b(?:an?|the|my|our|his|their|good|about) \Z")
 SUBJECT = any_of("i, we, it, its, he, she, they, there")
+RELATIVE_CLAUSE = compile_lazily(r" (?:that|which|who) (?:\w+s|i|we)\b")
+CIRCUMSTANCE = compile_lazily(r"(?:at|with|about|to|on|via|by|for(?! the\b| now)|in(?= (?P<place>.+))) \w")
+"""The start of words after a repetition that tell where, with whom or why."""
 RANGE_MARK = compile_lazily(_TO)
 REQUEST = compile_lazily(r" (?:(?:to|about|that|for)\Z|(?:please |can you )?remind|(?:i|we) (?:need|have|must))")

@@ -33,12 +33,12 @@ def read_zone(match: re.Match[str]) -> tzinfo | None:
         offset = timedelta(hours=abs(int(match["hours"])), minutes=int(match["minutes"] or 0))
         is_valid = offset <= timedelta(hours=_MAX_OFFSET_HOURS)
         return timezone(-offset if match["hours"][0] == "-" else offset) if is_valid else None
-    name = _list_zones().get(match["name"] or match["city"])
+    name = list_zones().get(match["name"] or match["city"])
     return load_zone(name) if name else None
 
 
 @cache
-def _list_zones() -> dict[str, str]:
+def list_zones() -> dict[str, str]:
     """Return the zones by their cities and their usual names, in lower case."""
     cities = {name.rpartition("/")[2].replace("_", " ").lower(): name for name in sorted(zone_names()) if "/" in name}
     return cities | {word: name for name, words in english.ZONES.items() for word in words.split()}

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta, tzinfo
-from itertools import groupby, product
+from itertools import groupby, pairwise, product
 from typing import TypeAlias
 
 from dateutil.relativedelta import relativedelta
@@ -28,6 +28,8 @@ _STEPS = {
 _DAY_CODES = [name[:2].upper() for name in WEEKDAYS]
 _WORKDAYS, _WEEKEND = range(5), range(5, 7)
 _SHORTEST_MONTH, _LONGEST_MONTH, _FULL_WEEKS = 28, 31, 4
+_EARLY_AFTERNOON = range(12, 17)
+"""What "at 1" usually means, but not at night."""
 _MAX_CLOCKS, _MAX_YEARS = 48, 100
 _DAY, _SECOND = timedelta(days=1), timedelta(seconds=1)
 
@@ -181,6 +183,7 @@ class _SeriesReader:
             _require(len(days) < len(_WORKDAYS))
         if excepted := _list_weekdays(" ".join(each[0] for each in self._take(Part.EXCEPTION))):
             _require(days or self._frequency != "WEEKLY")
+            _require((Part.EXCEPTION, Part.DAY_PART) not in pairwise(each.part for each in self._phrases))
             _require(days := [each for each in days or range(7) if each not in excepted])
         if days:
             self._rule["BYDAY"] = [_DAY_CODES[each] for each in days]
@@ -382,14 +385,20 @@ def _list_weekdays(words: str) -> list[int]:
 def _read_hour(words: str, surroundings: str) -> tuple[time, bool]:
     if not (match := task_words.CLOCK.match(english.SHORT_SUFFIX.sub("m", words))):
         raise _NotUnderstoodError
-    return read_clock(match, surroundings)
+    clock, may_be_evening = read_clock(match, surroundings)
+    if surroundings == "night" and not (match["suffix"] or match["named"]) and clock.hour in _EARLY_AFTERNOON:
+        return END_OF_DAY if clock == time(12) else clock.replace(hour=clock.hour - 12), False
+    return clock, may_be_evening
 
 
 def _read_hours(words: Iterable[str], surroundings: str) -> list[time]:
     """Return the hours of a list, which goes through the day: "at 8, 2 and 8"."""
     clocks: list[time] = []
+    may_be_evening = False
     for each in words:
+        is_open = may_be_evening and clocks[-1] < time(12)
         clock, may_be_evening = _read_hour(each, surroundings)
+        _require(not (is_open and _to_afternoon(clocks[-1]) < clock))  # "At 8 and 10pm" has two meanings.
         clocks.append(_to_afternoon(clock) if may_be_evening and clocks and clock <= clocks[-1] else clock)
     _require(len(set(clocks)) == len(clocks))
     return clocks
@@ -409,7 +418,8 @@ def _read_date(words: str, now: datetime) -> tuple[date, date]:
         day += _STEPS[frequency] * count
     elif match := english.DAY_OF_MONTH.fullmatch(words):
         _require(0 < (number := _read_number(match[1])) <= _LONGEST_MONTH)
-        day += relativedelta(months=number < day.day, day=number)
+        while day.day != number:
+            day += _DAY
     elif english.MONTH.fullmatch(words):
         day += relativedelta(months=(_read_month(words) - day.month) % 12, day=1)
         return day, day + relativedelta(day=_LONGEST_MONTH)

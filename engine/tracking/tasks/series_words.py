@@ -6,28 +6,30 @@ The reader's marks aren't enough for that. It often leaves out a small word, suc
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime
-from itertools import pairwise, takewhile
+from itertools import combinations, pairwise, takewhile, zip_longest
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import MarkedSpan, SpanKind
 from engine.text.english import series as english
 from engine.text.english.series import Part
-from engine.text.english.tasks import REMINDER
+from engine.text.english.tasks import REMINDER, SEPARATOR
 from engine.text.folding import fold
 from engine.text.passages import Span
 from engine.tracking.clauses import Clause
 from engine.tracking.plain_forms import split_at_separators
 from engine.tracking.series_phrases import PhraseRun, find_runs
-from engine.tracking.tasks.dates import Due
-from engine.tracking.tasks.series_grammar import read_series
+from engine.tracking.tasks.clocks import list_zones
+from engine.tracking.tasks.dates import Due, find_due
+from engine.tracking.tasks.repetitions import read_step
+from engine.tracking.tasks.series_grammar import Series, read_series
 
 _MAX_AFTERTHOUGHT_WORDS, _MAX_AFTERTHOUGHTS = 8, 3
 
 
 def find_series(clause: Clause, said_at: datetime) -> tuple[Due, Clause] | None:
     """Return the time of a chore that repeats, and its clause with spans that lack those words. Return None if nothing
-    says that it repeats. If a word of time isn't understood, the time has only the user's `words`."""
+    says that it repeats. If a word of time isn't understood, the time has the user's `words` and no rule."""
     if not (english.CUE.search(clause.text) or english.EVERY.search(clause.text) or list_afterthoughts(clause)):
         return None
     text = _read_own_words(clause)
@@ -42,13 +44,14 @@ def find_series(clause: Clause, said_at: datetime) -> tuple[Due, Clause] | None:
     phrases, is_reminder = [it for each in runs for it in each.phrases], REMINDER.search(clause.text) is not None
     series = None if unread else read_series(phrases, said_at, clause.words, is_reminder=is_reminder)
     head, *purposes = names
-    if series is None:
-        words = _quote_times(clause, text, head, [*places, *unread])
-        return Due(words=words), replace(clause, head=head, details=[it for it in purposes if it.start < head.start])
-    # A time may interrupt a name: "mail the team every Monday about the rota".
-    rest = max((end for start, end in places if start < clause.head.end), default=0)
-    kept = sorted([*(each.span() for each in series.remarks), (max(rest, head.end), clause.head.end)])
-    words = " ".join(clause.quote(start, end) for start, end in kept if start < end)
+    tails = list(_find_tails(text, runs, head))
+    if series is None or not all(_is_circumstance(text[slice(*each)], series) for each in tails):
+        due = _read_leading_day(clause, cues, said_at)
+        words = _quote_times(clause, text, head, [it for it in (*places, *unread) if not due or it[0] > head.start])
+        return replace(due, words=words), replace(
+            clause, head=head, details=[it for it in purposes if it.start < head.start]
+        )
+    words = " ".join(clause.quote(*each) for each in sorted([*(each.span() for each in series.remarks), *tails]))
     due = Due(series.day, series.clock, zone=series.zone, rule=series.rule, words=words)
     return due, replace(clause, head=head, details=purposes)
 
@@ -106,7 +109,9 @@ def _find_cues(clause: Clause, text: str, runs: Sequence[PhraseRun]) -> Iterator
 def _is_in_remark(clause: Clause, text: str, position: int) -> bool:
     """Return whether a word is in a further clause, as in "fix the tap, it drips every night"."""
     parts = (start for start, end in split_at_separators(text) if clause.head.end <= start <= position < end)
-    return any(english.SUBJECT.match(text, start) for start in parts)
+    has_own_time = any(each.end <= clause.head.start for each in clause.select(SpanKind.TIME))
+    is_relative = has_own_time and english.RELATIVE_CLAUSE.search(text, clause.head.start, position) is not None
+    return is_relative or any(english.SUBJECT.match(text, start) for start in parts)
 
 
 def _trim_names(clause: Clause, text: str, runs: Sequence[PhraseRun], cues: Sequence[Span]) -> Iterator[MarkedSpan]:
@@ -143,6 +148,38 @@ def _find_unread(clause: Clause, rest: str, runs: Sequence[PhraseRun], cues: Seq
     for run, following in pairwise(runs):
         if english.RANGE_MARK.fullmatch(clause.text, run.end, following.start):  # "The 1st to the 5th"
             yield run.end, following.start
+    # Unknown words before a further weekday may exclude it, as "ignoring Sundays" does.
+    for run, following in combinations(runs, 2):
+        if _has_weekdays(following) and (_has_weekdays(run) or (run.start > clause.head.start and run.has_cue)):
+            yield following.start, following.end
+
+
+def _has_weekdays(run: PhraseRun) -> bool:
+    return any(each.part is Part.WEEKDAYS for each in run.phrases)
+
+
+def _find_tails(text: str, runs: Sequence[PhraseRun], head: MarkedSpan) -> Iterator[Span]:
+    """Yield the words with which a clause goes on after a time that follows its name."""
+    for run, following in zip_longest(runs, runs[1:]):
+        rest = SEPARATOR.split(text[run.end : following.start if following else None])[0].partition(". ")[0]
+        words = english.POLITENESS.sub("", rest)
+        if run.start >= head.end and words.strip():
+            yield run.end + len(words) - len(words.lstrip()), run.end + len(words)
+
+
+def _is_circumstance(words: str, series: Series) -> bool:
+    """Return whether such words leave a rule as it is. Those of "every hour at work" or "at 5 in Tokyo" don't."""
+    match = english.CIRCUMSTANCE.match(words)
+    return match is not None and not read_step(series.rule) and not (series.clock and match["place"] in list_zones())
+
+
+def _read_leading_day(clause: Clause, cues: Sequence[Span], said_at: datetime) -> Due:
+    """Return the time of "remind me tomorrow to report that it leaks every night", which doesn't repeat."""
+    lead = clause.text[clause.bounds[0] : clause.head.start]
+    if any(start < clause.head.start for start, _ in cues) or english.RESTRICTION.search(lead):
+        return Due()
+    due = find_due(lead, said_at)
+    return due if (due.day and not due.is_vague) or due.delay else Due()
 
 
 def _quote_times(clause: Clause, text: str, head: MarkedSpan, times: Sequence[Span]) -> str:

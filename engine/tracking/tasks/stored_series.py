@@ -19,7 +19,7 @@ FindStored: TypeAlias = Callable[[Source], ItemState | None]
 
 def keep_stored_rule(plan: Plan, source: Source, find_stored: FindStored) -> Plan:
     """Return a plan with the rule of its stored task, if its own repetition isn't understood."""
-    if plan.due or not plan.due.words or (task := find_stored(source)) is None:
+    if plan.due.rule or not plan.due.words or (task := find_stored(source)) is None:
         return plan
     rule, due_at, title = map(task.properties.get, ("recurrence", "due_at", "title"))
     # A task that has had the words from the start has its rule from a later message.

@@ -83,6 +83,7 @@ def list_dues(words, count):
         ("every second month", "06-01, 08-01, 10-01"),
         ("every second tuesday", "06-02, 06-16, 06-30"),
         ("on alternate days", "06-01, 06-03, 06-05"),
+        ("every night at 1", "06-02 01:00, 06-03 01:00"),
         ("every half hour", "06-01 17:30, 06-01 18:00"),
         ("every day except tuesday and thursday", "06-01, 06-03, 06-05, 06-06"),
         ("daily, but not on weekends, starting friday", "06-05, 06-08"),
@@ -136,6 +137,7 @@ def test_series_ends(words, count, last):
         "every day except holidays", "every week except sunday", "every day until it heals", "every month on friday",
         "the second to last day of every month", "two days before the end of each month", "every year on april 31",
         "every day at 8am and before bed", "every day at 9am narnia time", "every 999 years", "daily for 0 days",
+        "every day at 8 and 10pm", "every day except sunday morning",
     ],
 )  # fmt: skip
 def test_repetition_that_is_not_understood_in_full_gives_no_rule(words):

@@ -197,6 +197,21 @@ def test_words_of_a_repetition_are_in_the_rule_or_in_the_title(words, title, rul
     assert [(each.title, each.recurrence) for each in track(f"Remind me to {words}", model)] == [(title, rule)]
 
 
+@pytest.mark.parametrize(
+    "words",
+    ["every day, Sundays off", "every day ignoring Sundays", "every hour at work", "every Friday for the duration"],
+)
+def test_unknown_words_beside_a_repetition_give_no_rule(words):
+    tasks = track(f"Remind me to check the post {words}")
+    assert [(each.title, each.recurrence, each.due_at) for each in tasks] == [(f"Check the post {words}", "", None)]
+
+
+@pytest.mark.parametrize("chore", ["ask Tom about swimming on Mondays", "cancel the box that comes every week"])
+def test_a_repetition_within_a_chore_leaves_its_own_day(chore):
+    (task,) = track(f"Remind me on Friday to {chore}")
+    assert (describe(task).lower(), task.recurrence) == (f"{chore.lower()} @ 06-05", "")
+
+
 def test_a_sentence_may_have_an_appointment_and_a_to_do():
     tasks = track("I've got the optician on Thursday at 10 and I must renew my permit")
     assert [(describe(each), each.category) for each in tasks] == [
