@@ -20,6 +20,8 @@ def is_direction(candidates: Candidates, anchor: Candidate, archive: Archive, *,
     if plea.probability is None:
         return False
     told = _annotate(archive, anchor.message) if anchor.message else []
+    if any(each.source is Attribution.FICTION for each in told):  # In a play, the assistant's reply decides.
+        return False
     # "We keep it in a cache" is the writer's own decision, but about the work.
     if any(each.is_personal and each[Act.DECISION] < LIKELY for each in (*_annotate(archive, message), *told)):
         return False

@@ -3,7 +3,7 @@ the commas and conjunctions of the sentence."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise, zip_longest
+from itertools import pairwise, product, zip_longest
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence
@@ -104,13 +104,17 @@ def _mend_chores(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
 
 
 def _mend_series(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
-    """Return the spans, with a chore as a time if it is only a piece of a repetition, as "year" in "every year"."""
-    has_several = sum(each.kind in CHORES for each in spans) > 1
-    runs = [each for each in find_runs(text) if each.has_cue] if has_several and CUE.search(text) else []
-    return [
-        replace(span, kind=SpanKind.TIME) if any(it.start <= span.start and span.end <= it.end for it in runs) else span
-        for span in spans
+    """Return the spans, with a chore as a time if it is a piece of a repetition, as "year" in "every year", or runs on
+    from that of another chore."""
+    chores = [each for each in spans if each.kind in CHORES]
+    runs = [each for each in find_runs(text) if each.has_cue] if len(chores) > 1 and CUE.search(text) else []
+    pieces = [
+        chore
+        for chore, run in product(chores, runs)
+        if run.start <= chore.start < chore.end <= run.end
+        or (chores[0].start < run.start and chore.start == run.end + 1 and not _begins_with_verb(text, chore))
     ]
+    return [replace(each, kind=SpanKind.TIME) if each in pieces else each for each in spans]
 
 
 def _separate_reasons(text: str, spans: Sequence[MarkedSpan]) -> Iterator[MarkedSpan]:

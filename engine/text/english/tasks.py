@@ -43,7 +43,9 @@ FURTHER_OBJECT = compile_lazily(
 """A short name without a verb of its own."""
 COMPLEMENT = compile_lazily(r" (?:to|with|for|about) \w")
 BREAKS_OFF = compile_lazily(r"\b(?:an?|the|my|our|his|their|of|for|from|at|with|to|about|\w+'s)\Z")
-TITLE_TAIL = compile_lazily(r" (?:soon|later|for|at|by|(?:is )?coming(?: up)?)\Z")
+TITLE_TAIL = compile_lazily(
+    r" (?:soon|later|for|at|by|(?:is )?coming(?: up)?|(?:to|on) my (?:to[- ]?do|list)(?: list)?)\Z"
+)
 NAMED_OBJECT = compile_lazily(r"\w+ (?:the|my|our) ")
 ON_PRONOUN = compile_lazily(r"(?:\w+ ){0,2}(?:it|them|that|this)(?: done)?\Z|\w+ (?:it|them)\b")
 """An action on something that was named before."""

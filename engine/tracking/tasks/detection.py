@@ -144,6 +144,8 @@ def _read_time(clause: Clause, said_at: datetime, shared: Sequence[MarkedSpan] =
     text, head = clause.text, clause.head
     if times := clause.select(SpanKind.TIME) or shared:
         words = " ".join(_extend_by_zone(text, each) for each in times)
+        if CUE.search(words) and times[0].start < head.start < times[-1].start:  # The repetition is a part of the name.
+            return find_due(text[times[0].start : head.start], said_at), clause.quote(head.start, clause.bounds[1])
         if due := read_time(words, said_at, text[slice(*clause.share)]):
             return due, clause.quote(head.start, head.end)
     start, end = clause.bounds

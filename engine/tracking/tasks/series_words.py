@@ -103,7 +103,9 @@ def _find_cues(clause: Clause, text: str, runs: Sequence[PhraseRun]) -> Iterator
         is_adjective = cue["adjective"] or cue[0] == "everyday"
         if (is_marked or is_adverb or not is_adjective) and not _is_in_remark(clause, text, cue.start()):
             yield cue.span()
-    yield from (it.span() for it in english.EVERY.finditer(text) if any(_has(each, it.start()) for each in times))
+    for cue in english.EVERY.finditer(text):  # "Every payday"
+        if any(_has(each, cue.start()) for each in times) and not _is_in_remark(clause, text, cue.start()):
+            yield cue.span()
 
 
 def _is_in_remark(clause: Clause, text: str, position: int) -> bool:
