@@ -3,7 +3,7 @@ the commas and conjunctions of the sentence."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise, zip_longest
+from itertools import pairwise, product, zip_longest
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence
@@ -13,10 +13,12 @@ from engine.text.annotation.estimate import estimate_figures
 from engine.text.annotation.spans import CHORES, FIGURES
 from engine.text.english import tasks as english
 from engine.text.english.amounts import SPLIT
+from engine.text.english.series import CUE
 from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.tracking.plain_forms import find_plain_spans
 from engine.tracking.quantities import find_quantities, is_currency
+from engine.tracking.series_phrases import find_runs
 from engine.tracking.turns import Turn
 
 LONG_LIST = 6
@@ -89,7 +91,7 @@ def _mend_chores(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
     # A doubtful time after "from" or "for" is rather the end of the chore. If it is a time, it is found in that too.
     ends = {each.end + 1 for each in spans if each.kind in CHORES and english.BREAKS_OFF.search(text, 0, each.end)}
     clear = [it for it in spans if not (it.kind is SpanKind.TIME and it.start in ends and it.probability < _CONFIRMING)]
-    joined = _join_fragments(text, clear)
+    joined = _join_fragments(text, _mend_series(text, clear))
     joined = [_add_start(text, each, joined[n - 1].end if n else 0) for n, each in enumerate(joined)]
     limits = [*(each.start for each in joined[1:]), len(text)]
     mended = [
@@ -99,6 +101,20 @@ def _mend_chores(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
     ]
     is_long_list = sum(each.kind is SpanKind.ADD for each in mended) >= LONG_LIST
     return _fill_list(text, mended) if is_long_list else list(_separate_reasons(text, mended))
+
+
+def _mend_series(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
+    """Return the spans, with a chore as a time if it is a piece of a repetition, as "year" in "every year", or runs on
+    from that of another chore."""
+    chores = [each for each in spans if each.kind in CHORES]
+    runs = [each for each in find_runs(text) if each.has_cue] if len(chores) > 1 and CUE.search(text) else []
+    pieces = [
+        chore
+        for chore, run in product(chores, runs)
+        if run.start <= chore.start < chore.end <= run.end
+        or (chores[0].start < run.start and chore.start == run.end + 1 and not _begins_with_verb(text, chore))
+    ]
+    return [replace(each, kind=SpanKind.TIME) if each in pieces else each for each in spans]
 
 
 def _separate_reasons(text: str, spans: Sequence[MarkedSpan]) -> Iterator[MarkedSpan]:
@@ -139,11 +155,13 @@ def _join_fragments(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
 
 
 def _add_start(text: str, span: MarkedSpan, limit: int) -> MarkedSpan:
-    """Return a chore with the verb before it, or with the start of "a page of the essay" if it begins at "of"."""
+    """Return a chore with its verb or article, or with the start of "a page of the essay" if it begins at "of"."""
     if span.kind is SpanKind.FINISH and text[span.start :].partition(" ")[0] in english.PREPOSITIONS:
         ends = (each.end() for each in english.SEPARATOR.finditer(text, limit, span.start))
         return replace(span, start=max(ends, default=limit))
     start = span.start - 1 - len(word := text[limit : span.start].removesuffix(" ").rpartition(" ")[2])
+    if span.kind is SpanKind.ADD and start == 0 and word == "the":
+        return replace(span, start=0)
     is_verb = word in english.CHORE_VERBS and english.BEFORE_VERB.search(text, 0, start)
     return (
         replace(span, start=start) if span.kind is SpanKind.ADD and is_verb and not english.LIST.search(text) else span
@@ -166,6 +184,7 @@ def _split(text: str, span: MarkedSpan) -> Iterator[MarkedSpan]:
         before, after = text[start : separator.start()].rstrip(), text[separator.end() : span.end].lstrip()
         is_own = after.partition(" ")[0] in english.CHORE_VERBS or all(map(english.PAST.search, (before, after)))
         is_own &= " " in after and not english.ON_PRONOUN.match(after)
+        is_own |= span.kind is SpanKind.ADD and is_further_object(text[span.start : separator.start()], after)
         if not after:
             end = start + len(before)
         elif not before or (is_own and " " in before):
@@ -173,6 +192,14 @@ def _split(text: str, span: MarkedSpan) -> Iterator[MarkedSpan]:
                 yield replace(span, start=start, end=start + len(before))
             start = span.end - len(after)
     yield replace(span, start=start, end=end)
+
+
+def is_further_object(chore: str, words: str) -> bool:
+    """Return whether the verb of a chore holds for some words after it too: "book the band", and "the florist". After
+    a preposition, they may belong to that."""
+    is_plain = english.NAMED_OBJECT.match(chore) and english.PREPOSITIONS.isdisjoint(chore.split())
+    is_name = english.FURTHER_OBJECT.fullmatch(english.ITEM_SEPARATOR.split(words)[0].strip())
+    return bool(is_plain and is_name and chore.partition(" ")[0] in english.CHORE_VERBS and "between" not in chore)
 
 
 def _fill_list(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:

@@ -113,7 +113,8 @@ class Comparison:
 
     def _cites_ignored(self, event: ItemState, link: RelationState) -> bool:
         spans = event.kind == "Event" and find_ignored(self.view, [event], self.batch.annotations).get(event.id)
-        return bool(spans and overlaps(*(_read_span(link) or (None, None)), locate_spans(event, spans)))
+        start, end = _read_span(link) or (None, None)
+        return bool(spans and overlaps(start, end, locate_spans(event, spans)))
 
     def _plan_reversals(self, event: ItemState, memory: ItemState | None) -> Iterator[Command]:
         """Take back the doubts and endings of facts that rules have drawn from a message. If a model has seen a fact

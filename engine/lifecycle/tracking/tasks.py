@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import takewhile
 
 from engine.lifecycle.tracking.derived_item import DerivedItem, describe_task, read_origin
@@ -14,6 +15,7 @@ from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_sentence_links
 from engine.tracking.tasks.tracker import Ending, track_tasks
+from engine.tracking.turns import Source
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import Value, instant
 
@@ -29,8 +31,9 @@ def derive_tasks(update: Update, items: Sequence[ItemState]) -> Iterator[Derived
             first = read_sentence_links(view, [item])[item.root][0]
             endings[first.memory, first.start, read_origin(item).occurrence] = _end(item, report.valid_from)
     series: dict[tuple[int, int], _Series] = {}
+    find_stored = partial(_find_first_task, view, items)
     while True:  # Once a series is known to have ended, later words may begin another.
-        tasks = list(map(describe_task, track_tasks(turns, update.reader.model, endings)))
+        tasks = list(map(describe_task, track_tasks(turns, update.reader.model, endings, find_stored)))
         firsts = [task for task in tasks if not task.occurrence]
         if not (new := [it for it in firsts if it.properties["recurrence"] and _locate(it) not in series]):
             break
@@ -71,6 +74,12 @@ class _Series:
         overrides = self._overrides.get(task.occurrence, {})
         self._values |= {name: overrides[name] for name in overrides.keys() & _SERIES_PROPERTIES}
         self._is_reopened |= overrides.get("status", "done") not in FINISHED_STATUSES
+
+
+def _find_first_task(view: ReadView, items: Sequence[ItemState], source: Source) -> ItemState | None:
+    roots = sorted(item.root for item in items if read_origin(item).place == source.place)
+    is_unchanged = len({str(each.properties.get("text")) for each in view.history(source.turn.id)}) == 1
+    return view.items(roots[:1])[0] if roots and is_unchanged else None
 
 
 def _locate(task: DerivedItem) -> tuple[int, int]:

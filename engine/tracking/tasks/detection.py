@@ -10,17 +10,20 @@ from engine.text.annotation import Attribution, MarkedSpan, SpanKind
 from engine.text.annotation.spans import CHORES
 from engine.text.english import tasks as english
 from engine.text.english.plain_forms import DEED, UNREAL
+from engine.text.english.series import CUE
 from engine.text.english.sincerity import CONDITION
 from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.text.sentences import MAX_SENTENCE_CHARACTERS
 from engine.tracking.clauses import Clause, find_clauses
 from engine.tracking.plain_forms import split_at_separators
-from engine.tracking.spans import LONG_LIST, read_spans
+from engine.tracking.spans import LONG_LIST, is_further_object, read_spans
 from engine.tracking.tasks.dates import Due, find_due, read_time
 from engine.tracking.tasks.matters import Matter, read_matter, stem, stem_all
 from engine.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Outcome, Plan, Report
+from engine.tracking.tasks.series_words import find_lone_series, find_series, list_afterthoughts
 from engine.tracking.turns import Turn
+from engine.tracking.work import belongs_to_work
 
 _REPORTING = stem_all(english.REPORTING_WORDS)
 _VAGUE = stem_all(english.VAGUE_WORDS)
@@ -76,13 +79,14 @@ def _read_chores(turn: Turn, clauses: Sequence[Clause]) -> Iterator[Plan | Repor
     leading = [each for each in first.select(SpanKind.TIME) if each.start < first.head.start]
     reports: list[Report] = []
     day = None
-    for clause in clauses:
+    for clause, group in ((it, each) for each in _group_by_verb(clauses) for it in each):
         if clause.head.kind is not SpanKind.ADD:
             report = read_report(clause, turn.time)
             reports.append(replace(report, is_uncertain=True) if _may_be_attempt(turn, clause) else report)
         elif _may_add(turn, sentence) and not is_impersonal:
-            is_shared = first.head.kind is SpanKind.ADD and not clause.select(SpanKind.TIME)
-            if plan := _read_plan(turn, clause, leading if is_shared else ()):
+            shared = replace(first, details=leading) if leading and first.head.kind is SpanKind.ADD else None
+            shared = group[-1] if group[-1].select(SpanKind.TIME) else shared
+            if plan := _read_plan(turn, clause, None if clause.select(SpanKind.TIME) else shared, group[0]):
                 yield from _share_terms(reports)
                 reports.clear()
                 # "The party is on Friday, remind me at 6."
@@ -90,6 +94,20 @@ def _read_chores(turn: Turn, clauses: Sequence[Clause]) -> Iterator[Plan | Repor
                 yield replace(plan, due=replace(plan.due, day=day)) if is_hour else plan
                 day = plan.due.day
     yield from _share_terms(reports)
+
+
+def _group_by_verb(clauses: Sequence[Clause]) -> list[list[Clause]]:
+    """Return the clauses in groups, each of which has the verb of its first one."""
+    groups = [[clauses[0]]]
+    for clause in clauses[1:]:
+        heads = groups[-1][0].head, clause.head
+        is_listed = all(each.kind is SpanKind.ADD for each in heads) and clause.bounds[0] == clause.head.start
+        is_listed &= english.FURTHER_OBJECT.match(clause.words) is not None
+        if is_listed and is_further_object(*(clause.text[each.start : each.end] for each in heads)):
+            groups[-1].append(clause)
+        else:
+            groups.append([clause])
+    return groups
 
 
 def _may_be_attempt(turn: Turn, clause: Clause) -> bool:
@@ -117,7 +135,8 @@ def _may_add(turn: Turn, sentence: AnnotatedSentence) -> bool:
     is_labelled = annotation.spans is None or to_come >= (PLAUSIBLE if is_confirmed else LIKELY)
     is_work = annotation.spans is not None and annotation[Ask.DRAFT] >= _MIN_DRAFT
     is_others = annotation[Attribution.OTHER] >= max(LIKELY, annotation[Act.TO_DO])
-    return is_labelled and not is_work and annotation.is_about_writer and not is_others
+    is_others |= english.REMINDS_FOR_READER.search(fold(sentence.text)) is not None
+    return is_labelled and annotation.is_about_writer and not (is_others or is_work or belongs_to_work(turn, sentence))
 
 
 def _read_time(clause: Clause, said_at: datetime, shared: Sequence[MarkedSpan] = ()) -> tuple[Due, str]:
@@ -125,6 +144,8 @@ def _read_time(clause: Clause, said_at: datetime, shared: Sequence[MarkedSpan] =
     text, head = clause.text, clause.head
     if times := clause.select(SpanKind.TIME) or shared:
         words = " ".join(_extend_by_zone(text, each) for each in times)
+        if CUE.search(words) and times[0].start < head.start < times[-1].start:  # The repetition is a part of the name.
+            return find_due(text[times[0].start : head.start], said_at), clause.quote(head.start, clause.bounds[1])
         if due := read_time(words, said_at, text[slice(*clause.share)]):
             return due, clause.quote(head.start, head.end)
     start, end = clause.bounds
@@ -147,9 +168,18 @@ def _extend_by_zone(text: str, span: MarkedSpan) -> str:
 # Plans
 
 
-def _read_plan(turn: Turn, clause: Clause, shared: Sequence[MarkedSpan]) -> Plan | None:
+def _read_plan(turn: Turn, clause: Clause, shared: Clause | None, action: Clause) -> Plan | None:
+    """`shared` is another clause, whose time holds for this one too. `action` is the one that has its verb."""
     annotation, (start, end) = turn.annotate(clause.sentence), clause.place
-    due, name = _read_time(clause, turn.time, shared)
+    if series := find_series(clause, turn.time):
+        (due, clause), end = series, max([end, *(each.end for each in list_afterthoughts(clause))])
+        name = clause.quote(clause.head.start, clause.head.end)
+    elif shared and (series := find_series(shared, turn.time)):
+        due, name = series[0], clause.quote(clause.head.start, clause.head.end)
+    else:
+        due, name = _read_time(clause, turn.time, shared.select(SpanKind.TIME) if shared else ())
+    if action.head.end <= clause.share[0]:
+        name = f"{action.quote(action.head.start, action.head.end).split()[0]} {name}"
     name = _strip_quotation_marks(name[: tail.start()] if (tail := english.TITLE_TAIL.search(fold(name))) else name)
     is_reminder = english.REMINDER.search(clause.text, 0, clause.share[1]) is not None
     if (
@@ -168,22 +198,25 @@ def _read_plan(turn: Turn, clause: Clause, shared: Sequence[MarkedSpan]) -> Plan
     if objects and objects <= _VAGUE and not (is_reminder or due or english.NAMED_OBJECT.match(fold(name))):
         return None
     title, topic = _write_title(clause, name, lacks_object=lacks_object)
-    if not title or not (verb or due or is_appointment or _may_be_list(turn)):
+    if not title or not (verb or due or series or is_appointment or _may_be_list(turn)):
         return None
     if other := english.REMINDS_OTHER.search(clause.text, clause.bounds[0], clause.head.start):
         title = f"{clause.quote(other.start(), clause.head.start)} {title}"
     elif english.PAST.match(fold(name)) and UNREAL.search(clause.text, clause.bounds[0], clause.head.start):
         title = f"{clause.quote(clause.bounds[0], clause.head.start)} {title}"  # "I still haven't paid the rent."
+    elif is_appointment and not (verb or topic or series or is_reminder) and len(matter.terms) <= 1:
+        title = _describe_occasion(clause, title)
     if topic:
         matter = read_matter(f"{matter.text} {topic}", [verb])
-    if is_reminder and not due.clock:
+    if is_reminder and not (due.clock or series):
         due = _add_usual_hour(due, clause, turn.time)
-    if is_appointment := is_appointment and not (is_reminder and not due):
+    if is_appointment := is_appointment and bool(due or not (is_reminder or series)):
         title = title[article.end() :] if (article := english.ARTICLE.match(fold(title))) else title
     title = title[:1].upper() + title[1:]
+    whole = f"{title} {due.words}".rstrip()
     if is_appointment:
-        return Plan("appointment", start, end, title, "", read_matter(title), due, is_reminder)
-    return Plan("todo", start, end, title, verb, replace(matter, text=title), due, is_reminder)
+        return Plan("appointment", start, end, whole, "", read_matter(title), due, is_reminder)
+    return Plan("todo", start, end, whole, verb, replace(matter, text=title), due, is_reminder)
 
 
 def _may_be_list(turn: Turn) -> bool:
@@ -214,12 +247,38 @@ def _write_title(clause: Clause, name: str, *, lacks_object: bool) -> tuple[str,
     purposes = clause.select(SpanKind.PURPOSE)
     if after := " ".join(clause.quote(it.start, it.end) for it in purposes if it.start > clause.head.start):
         return f"{name} {after}", after
-    topics = [clause.quote(each.start, each.end) for each in purposes if each.start < clause.head.start]
+    topics = [_quote_topic(clause, each) for each in purposes if each.start < clause.head.start]
     if (lacks_object or fold(name) in english.HANDOVER_VERBS) and not topics:
         topics = sorted(_list_antecedents(clause), key=lambda each: bool(english.SPEAKER.match(fold(each))))
     if topic := " ".join(topics[0].split()[:_MAX_TOPIC_WORDS]) if topics else "":
         return f"{name} ({topic})", topic
     return "" if lacks_object else name, ""
+
+
+def _quote_topic(clause: Clause, topic: MarkedSpan) -> str:
+    """Return a topic with what is said of it, if that is a short clause of its own: "the tap is dripping"."""
+    for start, end in split_at_separators(clause.text):
+        is_subject = start == topic.start or english.DETERMINER.fullmatch(clause.text, start, topic.start)
+        if (
+            is_subject
+            and topic.end <= end <= clause.head.start
+            and len(clause.text[start:end].split()) <= _MAX_DEED_WORDS
+        ):
+            return clause.quote(start, end)
+    return clause.quote(topic.start, topic.end)
+
+
+def _describe_occasion(clause: Clause, name: str) -> str:
+    """Return the single word that names an appointment with what its clause adds: who wants it, or what it is for."""
+    (start, end), head = clause.bounds, clause.head
+    if not clause.details or clause.details[0].start < head.start:
+        return name
+    lead, last = clause.quote(start, head.start), clause.details[-1].end
+    if english.DETERMINER.match(fold(lead)) and lead.split()[-1] in english.PREPOSITIONS:
+        name = f"{lead} {name}"
+    if english.COMPLEMENT.match(clause.text, last, end) and len(clause.text[last:end].split()) <= _MAX_DEED_WORDS:
+        name = f"{name} {clause.quote(last, end)}"
+    return name
 
 
 def _add_usual_hour(due: Due, clause: Clause, said_at: datetime) -> Due:
@@ -237,6 +296,8 @@ def _find_lone_time(turn: Turn, sentence: AnnotatedSentence) -> Due:
     if turn.annotate(sentence).find_max((Act.TO_DO, Act.APPOINTMENT, Act.CHANGE)) < MIN_PROBABILITY:
         return Due()
     text = fold(sentence.sincere_words)
+    if times and (series := find_lone_series(sentence, times, turn.time)) is not None:
+        return series
     return read_time(" ".join(_extend_by_zone(text, each) for each in times), turn.time, text)
 
 
@@ -254,7 +315,11 @@ def _apply_later_times(mentions: Sequence[Plan | Report]) -> list[Plan | Report]
         is_time = isinstance(each, Report) and each.outcome is Outcome.MOVED and each.is_reference
         if is_time and each.due and result and isinstance(plan := result[-1], Plan):
             due = replace(each.due, day=each.due.day or plan.due.day, clock=each.due.clock or plan.due.clock)
-            result[-1] = replace(plan, end=each.end, due=due)
+            if each.start < plan.end:  # It was read with the series.
+                due = plan.due
+            elif plan.due.rule and not due.rule:
+                due = replace(due, rule=plan.due.rule, zone=due.zone or plan.due.zone)
+            result[-1] = replace(plan, end=max(plan.end, each.end), due=due)
         elif (
             is_time
             and result
@@ -281,8 +346,14 @@ def read_report(clause: Clause, said_at: datetime) -> Report:
     """Return the report of a clause that finishes, moves or cancels something."""
     kind, words = clause.head.kind, clause.words
     due, name = _read_time(clause, said_at)
+    if kind is SpanKind.MOVE and (series := find_series(clause, said_at)):
+        due = series[0]
+    elif kind is SpanKind.MOVE and not due:  # "They moved it, the 12th at 9."
+        rest = clause.text[clause.bounds[1] : clause.share[1]]
+        due = due if read_matter((later := find_due(rest, said_at)).remove_from(rest)) else later
     verbs = stem_all([*english.PAST.findall(words), *(english.SEND for _ in english.DISPATCH.finditer(words))])
-    untimed = find_due(fold(name), said_at).remove_from(name)
+    times = (*find_due(fold(name), said_at).spans, *(each.span() for each in CUE.finditer(fold(name))))
+    untimed = Due(spans=times).remove_from(name)
     matter = replace(read_matter(untimed, verbs | _REPORTING), text=name)
     is_reference = not matter or english.ON_PRONOUN.match(fold(name)) is not None
     matters = [matter]
