@@ -9,6 +9,7 @@ from engine.lifecycle.stream_events import read_backwards, read_forwards
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
+from engine.read.edited_messages import find_replaced_events
 from engine.read.hidden_sentences import read_memory_versions
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
@@ -73,6 +74,9 @@ def annotate_events(context: StepContext, batch: Batch) -> InTurns[None]:
         stored = {each.id: read_stored_annotation(view, each) for each in turns if each.id in batch.remembered}
         firsts = {event.stream: event for event in reversed(turns) if reader and event.stream in streams}
         conversations = {stream: _read_conversation(view, event) for stream, event in firsts.items()}
+        # An edit is read where its message was said, although it comes last in the transcript.
+        originals = {it.id: find_replaced_events(view, it.root)[-1:] for it in turns if "message_id" in it.properties}
+        places = {id_: read_surroundings(view, it) for id_, roots in originals.items() for it in view.items(roots)}
     batch.annotations = {id_: annotation for id_, annotation in stored.items() if annotation}
     pending, characters = {each.event.id for each in batch.pending} | batch.unannotated, 0
     for event in (each for each in turns if each.stream in conversations):
@@ -82,7 +86,8 @@ def annotate_events(context: StepContext, batch: Batch) -> InTurns[None]:
                 characters = 0
                 yield
             characters += len(text := read_memory_text(event))
-            if annotation := (yield from reader.read_in_turns(text, conversation.surround(event))):
+            surroundings = places.get(event.id) or conversation.surround(event)
+            if annotation := (yield from reader.read_in_turns(text, surroundings)):
                 batch.annotations[event.id] = annotation
         conversations[event.stream] = conversation.add(event, batch.annotations.get(event.id))
 

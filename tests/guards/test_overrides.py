@@ -143,6 +143,14 @@ def test_edit_that_says_something_else_wins(ann):
     assert (list_texts(ann.facts()), ann.pinned()) == (["Ann lives in Ghent", "Ann works at Globex"], [])
 
 
+def test_edit_is_read_with_the_question_that_it_answered(ann):
+    tell(ann, "I'd like a recipe for tonight.", "Any allergies?")
+    say(ann, "Shellfish")
+    ann.add({"role": "assistant", "content": "What would you like in the paella?"})
+    say(ann, "Shellfish.")
+    assert "Shellfish" in str(ann.pinned())
+
+
 def test_doubt_returns_with_its_sentence(ann, rederive):
     tell(ann, "I work at Globex.", conversation="before")
     say(ann, text := "I got laid off today.")

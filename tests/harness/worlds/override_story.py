@@ -6,7 +6,7 @@
 """
 
 from collections import defaultdict
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from tests.harness.clients.chats import read_as_model
 from tests.harness.clients.operations import apply_rules, derive_again, mutate, set_labels, settle
@@ -15,7 +15,7 @@ from tests.harness.worlds.story import USERS, Story, find_markers
 HOME, SERIES = "I live in {}.", "Remind me every Thursday at 7pm to call {}."
 SENTENCES = (
     HOME, SERIES, "I am allergic to {}.", "I have a cat called {}.", "I need to visit {}.",
-    "I spent £12 on {} tickets.", "Coeliac here, ever since {}.",
+    "I spent £{price} on {} tickets.", "Coeliac here, ever since {}.",
 )  # fmt: skip
 LABELS = {"ignored": ["health", "todo", "about"], "pinned": ["health", "about"], "withheld": ["health"]}
 OVERRIDE_STEPS = {
@@ -39,18 +39,21 @@ class Message:
     sentences: dict
     ending: str = "Thnks"
 
-    def send(self, user, omitted=frozenset(), **options):
-        texts = [text.format(marker.title()) for marker, text in self.sentences.items() if marker not in omitted]
+    def send(self, user, **options):
+        # The same price on the same day may count as one expense.
+        texts = [text.format(marker.title(), price=self.id[1:]) for marker, text in self.sentences.items()]
         message = {"role": "user", "content": " ".join([*texts, self.ending]), "id": self.id, "time": self.time}
         user.add(message, conversation=self.conversation, **options)
 
 
 @dataclass
 class Decisions:
-    """Those of one user, by markers. `hidden` ones reach no model, and `removed` ones have no item."""
+    """Those of one user, by markers. `hidden` ones reach no model, and `removed` ones have no item. A sentence
+    may give a task and a statement, so `kinds` has that of the one that was removed or renamed."""
 
     hidden: set = field(default_factory=set)
     removed: set = field(default_factory=set)
+    kinds: dict = field(default_factory=dict)
     pins: dict = field(default_factory=dict)
     new_names: dict = field(default_factory=dict)
     finished_counts: dict = field(default_factory=dict)
@@ -67,6 +70,8 @@ class OverrideStory(Story):
     def __init__(self, server, seed):
         super().__init__(server, seed)
         self.messages, self.decisions = defaultdict(list), defaultdict(Decisions)
+        self.sent = defaultdict(list)
+        """With all edits: the reader sees each message beside the one that came before it."""
         self.fiction, self.labels, self.patterns = defaultdict(set), {}, {}
 
     def take_step(self):
@@ -76,7 +81,9 @@ class OverrideStory(Story):
 
     def check_decisions(self, actor):
         decisions, rows = self.decisions[actor], self.list_derived(self.client(actor))
-        assert not find_markers(rows) & {*decisions.removed, *decisions.new_names}, (decisions, rows)
+        for row in rows:
+            for marker in find_markers(row) & {*decisions.removed, *decisions.new_names}:
+                assert decisions.kinds.get(marker, row["kind"]) != row["kind"], f"{row} {decisions}"
         if decisions.hidden:
             assert not find_markers(read_as_model(self.client(actor), REQUEST)) & decisions.hidden
         for marker in decisions.changed - decisions.removed - decisions.new_names.keys():
@@ -88,7 +95,7 @@ class OverrideStory(Story):
             if own and marker in decisions.finished_counts:
                 statuses = [row["status"] for row in own]
                 assert statuses.count("done") == decisions.finished_counts[marker], own
-                assert statuses.count("open") == bool(own[0]["recurrence"]) or not is_derived, own
+                assert statuses.count("open") == any(row["recurrence"] for row in own) or not is_derived, own
 
     def is_derived(self, actor, marker):
         """Return False if its sentence may give nothing now. An edit then has no item that could keep a decision."""
@@ -115,22 +122,26 @@ class OverrideStory(Story):
     def create_twin(self, actor, suffix=""):
         return self.server.db.user(f"twin{len(self.steps)}{suffix}", name=actor.title())
 
+    def send(self, actor, message, **options):
+        self.sent[actor].append((replace(message), options))
+        message.send(self.client(actor), **options)
+
     # What derives again
 
     def tell(self, actor):
         self.messages[actor].append(message := self.create_message(actor))
-        message.send(self.client(actor))
+        self.send(actor, message)
 
     def tell_off_record(self, actor):
         self.messages[actor].append(message := self.create_message(actor))
-        message.send(self.client(actor), consolidate=False)
+        self.send(actor, message, consolidate=False)
         self.decisions[actor].hidden.update(message.sentences)
         self.decisions[actor].removed.update(message.sentences)
 
     def edit(self, actor):
         for message in self.rng.sample(self.messages[actor], min(1, len(self.messages[actor]))):
             message.ending = f"{message.ending.replace('Thnks', 'Thanks')}!"
-            message.send(self.client(actor))
+            self.send(actor, message)
 
     def mark_fiction(self, actor):
         key = min(self.fiction[actor], default=self.rng.choice(["home", "work", "club"]))
@@ -171,10 +182,12 @@ class OverrideStory(Story):
 
     def rename(self, actor):
         decisions, rows = self.decisions[actor], self.list_derived(self.client(actor))
-        for row, marker in self.pick_row(actor, lambda row: not find_markers(row) & decisions.changed):
+        for row, marker in self.pick_row(
+            actor, lambda row: not find_markers(row) & (decisions.changed | decisions.removed)
+        ):
             if sum(marker in find_markers(each) for each in rows) == 1:
                 decisions.new_names[marker] = new = self.create_marker(actor).lower()
-                self.patterns[new] = self.patterns[marker]
+                self.patterns[new], decisions.kinds[marker] = self.patterns[marker], row["kind"]
                 text = row["text"].replace(marker, new).replace(marker.title(), new.title())
                 values = {"title" if row["kind"] == "Task" else "text": text}
                 assert "problems" not in mutate(self.client(actor), "correctItem", id=row["id"], set=values)
@@ -190,6 +203,7 @@ class OverrideStory(Story):
         for row, marker in self.pick_row(actor, lambda row: not find_markers(row) & decisions.changed):
             self.rng.choice([user.forget, user.erase])(row["id"])
             decisions.removed.add(marker)
+            decisions.kinds[marker] = row["kind"]
             if row["kind"] == "Fact" or row["category"] == "statement":
                 decisions.hidden.add(marker)
 
@@ -199,8 +213,9 @@ class OverrideStory(Story):
         twin, decisions = self.create_twin(actor), self.decisions[actor]
         for key in self.fiction[actor]:
             twin.conversation(key).set_fiction()
-        for message in self.messages[actor]:
-            message.send(twin)
+        for message, options in self.sent[actor]:
+            message.send(twin, **options)
+            settle(self.server.db)
         decided = decisions.changed | decisions.removed
         if any(self.patterns.get(marker) == HOME for marker in decided):  # Each home ends the one before it.
             decided |= {marker for marker, pattern in self.patterns.items() if pattern == HOME}
@@ -208,7 +223,7 @@ class OverrideStory(Story):
             [row | {"id": None} for row in self.list_derived(user) if not find_markers(row) & decided]
             for user in (self.client(actor), twin)
         )
-        assert again == anew, (self.messages[actor], decisions, self.labels, self.fiction[actor])
+        assert again == anew, f"{self.messages[actor]} {decisions} {self.labels} {self.fiction[actor]}"
 
     def compare_removals(self, actor):
         """The replies have markers of their own, which tell whether they are shown."""
