@@ -22,6 +22,7 @@ from .event_keys import (
     shares_answer,
 )
 from .messages import Message, Messages, read_messages
+from .resent_history import align_keys
 from .results import Added, Item
 from .variables import Lifetime, check_boolean, to_expiry, to_variable, without_none
 
@@ -41,7 +42,7 @@ class Conversation:
     """The messages that a user has exchanged under one key, in their order. `User.conversation` returns it."""
 
     def __init__(self, connection: Connection, key: str, user_name: str | None) -> None:
-        self.key = key
+        self.key: str = to_variable(key)
         self._connection = connection
         self._user_name = user_name
 
@@ -66,7 +67,8 @@ class Conversation:
         last_keys = [event["externalKey"] for event in last_events[-len(spoken) :]]
         if may_have_earlier_keys(spoken, [first_key, *last_keys]):
             spoken = apply_earlier_keys(spoken, self.events(len(spoken) + TURN_EVENTS))
-        keys, recorded = assign_keys(spoken, first_key, last_keys), set(last_keys)
+        keys = align_keys(spoken, assign_keys(spoken, first_key, last_keys), last_events, to_variable(metadata))
+        recorded = set(last_keys)
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
         events = [
             message.to_event(self._user_name) | common | without_none(externalKey=key, messageId=message_id)

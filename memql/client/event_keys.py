@@ -16,18 +16,21 @@ import re
 import uuid
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from datetime import timedelta
 from itertools import takewhile
 from typing import Any
 
 from .messages import Message, hash_values
 
+RETRY_TIME = timedelta(minutes=15)
+"""For how long a turn that comes again counts as a retry, if nothing else shows that it is one."""
 _PLACEHOLDER_ID = re.compile(r"__\w+__")
 """What an SDK gives to all messages of a provider that has no IDs."""
 
 
 def assign_keys(messages: Sequence[Message], first_key: str | None, last_keys: Sequence[str | None]) -> list[str]:
     """Return the external key of each message, for a conversation with this first event and these last ones."""
-    from_start = _chain(messages, None)
+    from_start = chain_keys(messages, None)
     overlap = count_overlap(messages, last_keys)
     if overlap < len(last_keys):
         # Or an answer was generated again, or a message edited. A single message that equals the first is said again.
@@ -35,7 +38,7 @@ def assign_keys(messages: Sequence[Message], first_key: str | None, last_keys: S
         if last_keys[-1] in from_start or is_branch:
             return from_start
     known = [str(key) for key in last_keys[len(last_keys) - overlap :]]
-    return known + _chain(messages[overlap:], (last_keys[-1] or "") if last_keys else None)
+    return known + chain_keys(messages[overlap:], (last_keys[-1] or "") if last_keys else None)
 
 
 def find_message_ids(messages: Sequence[Message]) -> list[str | None]:
@@ -92,22 +95,23 @@ def create_own_key() -> str:
     return f"own-{uuid.uuid4().hex}"
 
 
-def _chain(messages: Sequence[Message], previous: str | None) -> list[str]:
+def chain_keys(messages: Sequence[Message], previous: str | None) -> list[str]:
+    """Return the keys of new messages after the event with the key `previous`."""
     keys = []
     for message in messages:
-        previous = _to_own_key(message) or f"{message.digest}-{hash_values(previous)}"
+        previous = to_own_key(message) or f"{message.digest}-{hash_values(previous)}"
         keys.append(previous)
     return keys
 
 
-def _to_own_key(message: Message) -> str | None:
+def to_own_key(message: Message) -> str | None:
     return f"{message.digest}={hash_values(message.id, message.time)}" if message.id or message.time else None
 
 
 def count_overlap(messages: Sequence[Message], last_keys: Sequence[str | None]) -> int:
     """Return the largest number of first messages that equal the last events. A response may have an ID, and its copy
     in the next prompt none."""
-    given = [(message.digest, _to_own_key(message), message.is_distinct) for message in messages[: len(last_keys)]]
+    given = [(message.digest, to_own_key(message), message.is_distinct) for message in messages[: len(last_keys)]]
 
     def is_same(message: tuple[str, str | None, bool], key: str | None) -> bool:
         digest, own_key, is_distinct = message

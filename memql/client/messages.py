@@ -78,6 +78,8 @@ class Message:
     """Whether it may become a memory, if it says so."""
     is_distinct: bool = False
     """Whether its ID or time also tells it from an equal message that was recorded without these."""
+    version_id: str | None = None
+    """An appended message replaces the earlier one that has this too."""
 
     @property
     def digest(self) -> str:
@@ -91,6 +93,8 @@ class Message:
             event["author"] = author
         if occurred_at := self.time or self.other_time:
             event["occurredAt"] = occurred_at
+        if self.version_id:
+            event["messageId"] = self.version_id
         is_skipped_tool = self.role == "tool" and not self.consolidate
         if not event["content"] or self.role == "system" or is_skipped_tool:
             event["consolidate"] = False

@@ -5,6 +5,8 @@ No mutation selects its errors, so the transport raises them.
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from .core.protocol import Document, Resumption
 from .core.runtime import PROBLEMS
 
@@ -64,7 +66,9 @@ EVENT_KEYS = Document(
     "EventKeys",
     """query EventKeys($stream: ItemReference!, $last: Int!) {
     first: events(stream: $stream, first: 1) { nodes { externalKey metadata } }
-    last: events(stream: $stream, last: $last) { nodes { id externalKey role author consolidate } }
+    last: events(stream: $stream, last: $last) {
+        nodes { id externalKey role author consolidate validFrom recordedAt metadata }
+    }
 }""",
 )
 ITEM = _query(
@@ -142,9 +146,9 @@ CHANGES = _query(
     "turnChanges(events: $events, first: $first) "
     f"{{ totalCount nodes {{ id action text eventId item {{ {_VERSION} }} }} }}",
 )
-_QUERY_VARIABLES = f"$query: String!, $params: JSON, {_WAIT}"
+_QUERY_VARIABLES = f"$query: String!, $params: JSON, $atLeast: Position, {_WAIT}"
 _QUERY_FIELD = (
-    "memql(query: $query, params: $params, waitForMemories: $waitForMemories) "
+    "memql(query: $query, params: $params, atLeast: $atLeast, waitForMemories: $waitForMemories) "
     f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}"
 )
 QUERY = _query("Query", _QUERY_VARIABLES, _QUERY_FIELD)
@@ -229,3 +233,9 @@ LIVE = Document(
 }}""",
     resumption=Resumption("after", "result", "ResumeAfter"),
 )
+
+
+def select_time_types(statement: Document) -> Document:
+    """Return `QUERY`, `WRITE` or `LIVE` with the types of the times in its rows, which servers have from 0.6.0."""
+    text = statement.text.replace(_TABLE, f"{_TABLE} timeTypes").replace("key row place", "key row place timeTypes")
+    return replace(statement, text=text)

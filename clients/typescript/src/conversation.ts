@@ -19,6 +19,7 @@ import { readMessages, toEvent } from "./messages.js";
 import type { Message, Messages } from "./messages.js";
 import { operations } from "./operations.js";
 import { ADD_OPTIONS, refuseArguments } from "./options.js";
+import { alignKeys } from "./resent_history.js";
 import { parseItem } from "./results.js";
 import type { Added, Item, PageJson } from "./results.js";
 import { checkBoolean, isObject, toExpiry, toPayload } from "./variables.js";
@@ -67,7 +68,8 @@ export class Conversation {
     const count = spoken.length + TURN_EVENTS;
     spoken = await applyEarlierKeys(spoken, [firstKey, ...lastKeys], () => this.events(count));
     const messageIds = findMessageIds(spoken);
-    const keys = await assignKeys(spoken, firstKey, lastKeys);
+    const assigned = await assignKeys(spoken, firstKey, lastKeys);
+    const keys = await alignKeys(spoken, assigned, lastEvents, options.metadata);
     const events = this.toEvents(spoken, options).map((event, index) => ({
       ...event,
       externalKey: keys[index],

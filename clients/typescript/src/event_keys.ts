@@ -15,6 +15,8 @@ export interface RecordedEvent {
   readonly role: string | null;
   readonly author: string | null;
   readonly consolidate?: boolean;
+  readonly validFrom?: string;
+  readonly recordedAt?: string;
   readonly metadata?: Readonly<Record<string, unknown>> | null;
 }
 
@@ -118,12 +120,12 @@ export function createOwnKey(): string {
   return `own-${toHex(crypto.getRandomValues(new Uint8Array(16)))}`;
 }
 
-async function identify({ role, text, author, callIds, id, time }: Message): Promise<Identity> {
+export async function identify({ role, text, author, callIds, id, time }: Message): Promise<Identity> {
   const digest = await hash(role, text, author, callIds);
   return [digest, id || time ? `${digest}=${await hash(id, time)}` : null];
 }
 
-async function chain(identities: readonly Identity[], previous: Key): Promise<string[]> {
+export async function chain(identities: readonly Identity[], previous: Key): Promise<string[]> {
   const keys = [];
   for (const [digest, ownKey] of identities) {
     previous = ownKey ?? `${digest}-${await hash(previous)}`;

@@ -71,7 +71,7 @@ export const operations = {
     "EventKeys",
     "$stream: ItemReference!, $last: Int!",
     `first: events(stream: $stream, first: 1) { nodes { externalKey metadata } }
-    last: events(stream: $stream, last: $last) { nodes { id externalKey role author consolidate } }`,
+    last: events(stream: $stream, last: $last) { nodes { id externalKey role author consolidate validFrom recordedAt metadata } }`,
   ),
   item: query(
     "Item",

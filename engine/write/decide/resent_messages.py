@@ -49,7 +49,7 @@ class ResentMessages:
         self._lives = [*sorted(lives), stream.root]
         self._removed = [root for life in self._lives for root in view.ended_events(life)]
         self._contents = view.state_values(CONTENT_STATE)
-        cleared = _list_cleared_events(view, stream) if self._contents and _count_turns(entries) > 1 else []
+        cleared = list_cleared_events(view, stream) if self._contents and _count_turns(entries) > 1 else []
         if entries and (self._removed or cleared):
             fingerprints = [take_fingerprint(self._stream, dict(entry)) for entry in entries]
             self._match_identities(entries, fingerprints)
@@ -125,7 +125,7 @@ def _count_turns(entries: Sequence[EventInput]) -> int:
     return sum(entry.role == "user" for entry in entries)
 
 
-def _list_cleared_events(view: DecisionView, stream: ItemRecorded | ItemState) -> list[int]:
+def list_cleared_events(view: DecisionView, stream: ItemRecorded | ItemState) -> list[int]:
     """Return the events of the cleared conversations that had the key of this one."""
     query = NameQuery(str(stream.properties.get("external_key")), ("Stream",), frozenset([stream.owner]), limit=None)
     return [root for life in view.items_named(query) if life.retired for root in view.ended_events(life.root)]

@@ -13,6 +13,7 @@ from engine.model.reference_resolution import ReferenceContext, resolve_referenc
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
+from engine.write.decide.copied_messages import mark_copies
 from engine.write.decide.decision import Decision, DecisionView, find_owner
 from engine.write.decide.event_offsets import find_local_offset
 from engine.write.decide.external_keys import find_key_holder
@@ -84,8 +85,9 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
     switches = _find_switches(view, target, command)
     stream_version = _switch_stream(view, target, switches, principal) if switches else target.creation
     batch = _EventBatch(view, target, principal, [stream_version] if stream_version else [])
-    resent = ResentMessages(view, target.creation or view.item_by_root(target.root), () if refusals else command.events)
-    for index, entry in enumerate(command.events):
+    stream = target.creation or view.item_by_root(target.root)
+    resent = ResentMessages(view, stream, () if refusals else command.events)
+    for index, entry in enumerate(command.events if refusals else mark_copies(view, stream, command.events)):
         try:
             if index in resent.known:
                 batch.add_known(entry, resent.known[index])
