@@ -129,6 +129,13 @@ async def find_memory(call: Call, memory_id: str, *, may_be_deleted: bool = Fals
     return Target(user, call.connect(user, "memory_id"), node)
 
 
+async def reload_target(target: Target) -> Target:
+    node = (await target.connection.execute(_ITEM, {"id": target.node["id"]}))["result"]
+    if not node or not node.get("properties") or node["retiredAt"]:
+        raise _not_found()
+    return Target(target.user, target.connection, node)
+
+
 def _decode_user(encoded: str) -> str | None:
     try:
         return check_name(base64.urlsafe_b64decode(f"{encoded}==").decode())
