@@ -26,17 +26,20 @@ from google.adk.tools.tool_context import ToolContext
 from google.genai.types import Content, FunctionDeclaration, Part
 
 from memql.client import Context, ContextLine, Database, Item, User
+from memql.client.event_keys import RETRY_TIME
 from memql.client.messages import RECENT_TURNS, replace_surrogates
 from memql.client.tool_definitions import DEFAULT_NAMES, Tool, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 from memql.text.cleaning import clean_message, clean_text
 
-from .prompts import CITATION_REQUEST, PendingRecalls, Recall, escape_tag, to_question
+from .prompts import CITATION_REQUEST, PendingRecalls, PendingValues, Recall, escape_tag, to_question
 
 _TURN_AGE = timedelta(minutes=30)
 """ADK doesn't say which session searches, so the user's latest messages in the app stand for its last turns."""
 _BUDGET_STEP = 10
 """Tokens to within which the budget for a `limit` is found."""
+_BLOCK_REASONS = ("SAFETY", "BLOCKLIST", "PROHIBITED_CONTENT", "JAILBREAK", "MODEL_ARMOR")
+"""The error codes with which Gemini refuses a prompt."""
 
 
 class MemQLMemoryService(BaseMemoryService):
@@ -62,6 +65,7 @@ class MemQLMemoryService(BaseMemoryService):
         self._db, self._get_name, self._limit, self._has_profile = db, get_name, limit, profile
         self._max_tokens, self._asks_to_cite, self._get_time_zone = max_tokens, cite, get_time_zone
         self._recalls, self._invocation_recalls = PendingRecalls(), PendingRecalls()
+        self._call_counters = PendingValues[object]()
 
     def preload(self) -> BaseTool:
         """Return a tool that the model doesn't see, and that puts the context into the user's last message. Unlike that
@@ -94,7 +98,7 @@ class MemQLMemoryService(BaseMemoryService):
         conversation = f"{app_name}/{session_id or DEFAULT_CONVERSATION}"
         metadata = {**(custom_metadata or {}), "app": app_name}
         user = self._select_user(user_id)
-        await asyncio.to_thread(_record, user, conversation, list(events), metadata)
+        await asyncio.to_thread(_record, user, conversation, list(events), metadata, self._find_blocked(user, events))
         question, answer = _read_last_turn(events)
         if answer:
             recall = self._recalls.pop(user, f"{app_name}/{question}")
@@ -136,13 +140,21 @@ class MemQLMemoryService(BaseMemoryService):
         if memory_id:
             await asyncio.to_thread(_forget, self._select_user(user_id), app_name, memory_id)
 
+    def _find_blocked(self, user: User, events: Sequence[Event]) -> set[str]:
+        """Return the invocations in which a callback has answered in place of the model. Their events look like any
+        others, so this reads ADK's private count of calls."""
+        answered = {event.invocation_id for event in events if not _is_from_user(event) and event.content}
+        return {id_ for id_ in answered if getattr(self._call_counters.get(user, id_), "_number_of_llm_calls", 1) == 0}
+
     def _recall_turn(self, run: ToolContext) -> Recall:
         user, session = self._select_user(run.user_id), run.session
+        if (invocation := run._invocation_context).live_request_queue is None:  # Live speech counts no calls.
+            self._call_counters.put(user, run.invocation_id, getattr(invocation, "_invocation_cost_manager", None))
         if (recall := self._invocation_recalls.get(user, run.invocation_id)) is None:
             question, rewound, recall = _read_question(run.user_content), _find_rewound(session.events), Recall()
             if question or self._has_profile:
                 earlier = (e for e in session.events if e.invocation_id != run.invocation_id and e.id not in rewound)
-                turns = [text for event in earlier if (text := _read_text(event.content))][-RECENT_TURNS:]
+                turns = [text for event in earlier if (text := _read_words(event))][-RECENT_TURNS:]
                 context = self._read_context(user, session.app_name, question, list(map(to_question, turns)))
                 recall = Recall.from_context(context, cite=self._asks_to_cite)
             self._invocation_recalls.put(user, run.invocation_id, recall)
@@ -226,13 +238,29 @@ def _read_latest_turns(user: User, app_name: str) -> list[str]:
     return [each.text for each in reversed(latest) if each.role and datetime.now(UTC) - each.valid_from < _TURN_AGE]
 
 
-def _record(user: User, conversation: str, events: Sequence[Event], metadata: Mapping[str, object]) -> None:
+def _record(
+    user: User, conversation: str, events: Sequence[Event], metadata: Mapping[str, object], blocked: set[str]
+) -> None:
     rewound = _find_rewound(events)
     if rewound:
         for recorded in user.conversation(conversation).events():
             if recorded.message.get("id") in rewound:
                 user.forget(recorded.id, reason="the session was rewound")
-    messages = [_to_message(event) for event in events if not event.partial and event.id not in rewound]
+    messages: list[dict[str, Any]] = []
+    question: dict[str, Any] = {}
+    for event in (event for event in events if not event.partial and event.id not in rewound):
+        message = _to_message(event)
+        if message["role"] == "user" and message["content"]:
+            # A run that has failed leaves its question in the session, before that of the retry.
+            is_repeated = messages[-1:] == [question] and question["content"] == message["content"]
+            if is_repeated and message["time"] - question["time"] < RETRY_TIME:
+                continue
+            question = message
+        is_blocked = event.invocation_id in blocked or event.error_code in _BLOCK_REASONS
+        if is_blocked or (event.custom_metadata or {}).get("consolidate") is False:
+            question["consolidate"] = message["consolidate"] = False
+        if message["content"] or event.content:
+            messages.append(message)
     user.add([message for message in messages if message["content"]], conversation=conversation, metadata=metadata)
 
 
@@ -240,10 +268,11 @@ def _read_last_turn(events: Sequence[Event]) -> tuple[str, str]:
     """Return the user's last message as `preload_memory` searches for it, and the last text after it, if any."""
     answer = ""
     for event in reversed(events):
-        parts = event.content.parts or () if event.content and not event.partial else ()
-        if event.author == "user" and parts and (question := _read_question(event.content)):
+        if event.partial:
+            continue
+        if _is_from_user(event) and (question := _read_question(event.content) or to_question(_read_words(event))):
             return question, answer
-        answer = answer or (_read_text(event.content) if parts else "")
+        answer = answer or _read_words(event)
     return "", ""
 
 
@@ -270,9 +299,20 @@ def _forget(user: User, app_name: str, memory_id: str) -> None:
 
 
 def _to_message(event: Event) -> dict[str, Any]:
-    speaker = {"role": "user"} if event.author == "user" else {"role": "assistant", "author": event.author}
+    speaker = {"role": "user"} if _is_from_user(event) else {"role": "assistant", "author": event.author}
     time = datetime.fromtimestamp(event.timestamp, UTC)
-    return {**speaker, "content": _read_text(event.content), "id": event.id, "time": time}
+    return {**speaker, "content": _read_words(event), "id": event.id, "time": time}
+
+
+def _is_from_user(event: Event) -> bool:
+    return event.author == "user" or (event.input_transcription is not None and not _read_text(event.content))
+
+
+def _read_words(event: Event) -> str:
+    """Return what was written or spoken. The finished transcription of live speech repeats all of its pieces."""
+    speech = event.input_transcription or event.output_transcription
+    transcript = speech.text if speech and speech.finished is not False else None
+    return _read_text(event.content) or replace_surrogates(transcript or "").strip()
 
 
 def _read_text(content: Content | None) -> str:

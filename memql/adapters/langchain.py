@@ -8,21 +8,32 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Any, Unpack
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import replace
+from datetime import UTC, datetime
+from typing import Annotated, Any, NotRequired, Unpack
 
 from langchain.agents.middleware import AgentMiddleware, AgentState, ModelRequest, ModelResponse
+from langchain.agents.middleware.types import ExtendedModelResponse, PrivateStateAttr
+from langchain_core.callbacks import BaseCallbackHandler
 from langchain_core.messages import AIMessage, AnyMessage, HumanMessage, SystemMessage
 from langchain_core.tools import BaseTool
+from langchain_core.tracers.context import register_configure_hook
 from langgraph.config import get_config
 from langgraph.runtime import Runtime, get_runtime
+from langgraph.types import Command
+from typing_extensions import TypedDict
 
+from memql.client.messages import hash_values, read_messages
 from memql.client.tool_definitions import ToolOptions, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 from memql.client.variables import without_none
 
 from .prompts import (
     ContextOptions,
+    PendingValues,
     Placement,
     Recall,
     TurnRecalls,
@@ -31,6 +42,37 @@ from .prompts import (
     insert_part,
     select_user,
 )
+from .turns import record_turn
+
+
+class _Turn(TypedDict):
+    """What has reached the model in a run. A summary may replace these messages before the run ends."""
+
+    messages: dict[str, dict[str, Any]]
+    times: dict[str, str]
+    last_id: str | None
+    previous_question: str | None
+
+
+class _State(AgentState[Any]):
+    memql_turn: NotRequired[Annotated[_Turn | None, PrivateStateAttr]]
+
+
+class _ModelCall(BaseCallbackHandler):
+    """Tells a model's reply from one of inner middleware, such as a refusal or the text of an error."""
+
+    run_inline = True
+    has_started = has_failed = False
+
+    def on_chat_model_start(self, *_: Any, **__: Any) -> None:
+        self.has_started, self.has_failed = True, False
+
+    def on_llm_error(self, *_: Any, **__: Any) -> None:
+        self.has_failed = True
+
+
+_MODEL_CALL: ContextVar[_ModelCall | None] = ContextVar("memql_model_call", default=None)
+register_configure_hook(_MODEL_CALL, inheritable=True)
 
 
 class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
@@ -40,6 +82,8 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
     `metadata`. The `placement` of the context is the "user"'s last message or the "system"'s; `options` are those of
     `User.context`.
     """
+
+    state_schema = _State
 
     def __init__(
         self,
@@ -51,47 +95,73 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
     ) -> None:
         self._user, self._metadata, self._placement = user, metadata, check_placement(placement)
         self._recalls = TurnRecalls(options)
+        self._failed_turns = PendingValues[_Turn]()
 
     def wrap_model_call(
         self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], ModelResponse]
-    ) -> ModelResponse:
-        recall = self._recall(request)
-        response = handler(_add_context(request, recall.text, self._placement))
-        self._record_answer(recall, response)
-        return response
+    ) -> ModelResponse | ExtendedModelResponse:
+        recall, turn = self._recall(request), _extend_turn(request.state)
+        with self._watch_call(request, turn) as call:
+            response = handler(_add_context(request, recall.text, self._placement))
+        return self._finish_call(call, recall, turn, response)
 
     async def awrap_model_call(
         self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], Awaitable[ModelResponse]]
-    ) -> ModelResponse:
-        recall = await asyncio.to_thread(self._recall, request)
-        response = await handler(_add_context(request, recall.text, self._placement))
-        await asyncio.to_thread(self._record_answer, recall, response)
-        return response
+    ) -> ModelResponse | ExtendedModelResponse:
+        recall, turn = await asyncio.to_thread(self._recall, request), _extend_turn(request.state)
+        with self._watch_call(request, turn) as call:
+            response = await handler(_add_context(request, recall.text, self._placement))
+        return await asyncio.to_thread(self._finish_call, call, recall, turn, response)
 
-    def after_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> None:
-        messages = [
-            {"role": message.type, "content": str(message.text), "id": message.id, "name": message.name}
-            | without_none(consolidate=message.additional_kwargs.get("consolidate"))
-            for message in _find_last_turn(state["messages"])
-            if message.text and (_is_from_user(message) or isinstance(message, AIMessage))
-        ]
-        select_user(self._user, runtime).add(messages, conversation=_read_thread(), metadata=self._metadata)
+    def after_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> dict[str, Any]:
+        user = select_user(self._user, runtime)
+        # After a call that has failed, the last message is the text of its error.
+        failed = self._failed_turns.take(user, _identify_call(state["messages"][:-1]))
+        turn, accepted = failed or _extend_turn(state), failed or _read_turn(state)
+        messages = []
+        for message in read_messages(list(turn["messages"].values())):
+            is_blocked = not accepted or (message.role == "user" and message.id not in accepted["messages"])
+            consolidate = False if is_blocked else message.consolidate
+            messages.append(replace(message, other_time=turn["times"][str(message.id)], consolidate=consolidate))
+        record_turn(user, _read_thread(), messages, self._metadata, previous_question=turn["previous_question"])
+        return {"memql_turn": None}
 
-    async def aafter_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> None:
-        await asyncio.to_thread(self.after_agent, state, runtime)
+    async def aafter_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> dict[str, Any]:
+        return await asyncio.to_thread(self.after_agent, state, runtime)
 
     def _recall(self, request: ModelRequest[Any]) -> Recall:
         last_turn = _find_last_turn(request.messages)
         question = "\n".join(message.text for message in last_turn if _is_from_user(message))
+        if not question and (turn := _read_turn(request.state)):
+            question = "\n".join(each["content"] for each in turn["messages"].values() if each["role"] == "human")
         earlier = request.messages[: -len(last_turn)]
         turns = [str(each.text) for each in earlier if _is_from_user(each) or isinstance(each, AIMessage)]
         user, is_later_step = select_user(self._user, request.runtime), not all(map(_is_from_user, last_turn))
         return self._recalls.read(user, question, turns, is_later_step=is_later_step, conversation=_read_thread())
 
-    def _record_answer(self, recall: Recall, response: ModelResponse) -> None:
+    @contextmanager
+    def _watch_call(self, request: ModelRequest[Any], turn: _Turn) -> Iterator[_ModelCall]:
+        """Keep the turn of a call that fails: an exception can't change the state, but may become a reply."""
+        user, key = select_user(self._user, request.runtime), _identify_call(request.state["messages"])
+        self._failed_turns.take(user, key)
+        token = _MODEL_CALL.set(call := _ModelCall())
+        try:
+            yield call
+        finally:
+            _MODEL_CALL.reset(token)
+            if call.has_failed:
+                self._failed_turns.put(user, key, turn)
+
+    def _finish_call(
+        self, call: _ModelCall, recall: Recall, turn: _Turn, response: ModelResponse
+    ) -> ModelResponse | ExtendedModelResponse:
+        # A provider's reply has metadata, also if it comes from a cache, or a thread that the callback doesn't reach.
+        if call.has_failed or not (call.has_started or any(message.response_metadata for message in response.result)):
+            return response
         for message in response.result:
             if isinstance(message, AIMessage) and not message.tool_calls:
                 recall.record_answer(str(message.text), _read_thread(), self._metadata)
+        return ExtendedModelResponse(response, Command(update={"memql_turn": turn}))
 
 
 def create_tools(user: UserSelector[Runtime[Any]], **options: Unpack[ToolOptions]) -> list[BaseTool]:
@@ -116,6 +186,37 @@ class _MemoryTool(BaseTool):
 
 def _read_thread() -> str:
     return str(get_config().get("configurable", {}).get("thread_id", DEFAULT_CONVERSATION))
+
+
+def _identify_call(messages: Sequence[AnyMessage]) -> str:
+    return hash_values(_read_thread(), [message.id for message in messages[-1:]])
+
+
+def _read_turn(state: Mapping[str, Any]) -> _Turn | None:
+    return state.get("memql_turn")
+
+
+def _extend_turn(state: AgentState[Any]) -> _Turn:
+    """Return the turn of a state, with the present version of each of its messages: middleware may redact them."""
+    history = state["messages"]
+    ids = [message.id for message in history]
+    if (turn := _read_turn(state)) is None:
+        start = len(history) - len(_find_last_turn(history))
+        question = next((str(each.text) for each in reversed(history[:start]) if _is_from_user(each)), None)
+        turn = _Turn(messages={}, times={}, last_id=None, previous_question=question)
+    elif turn["last_id"] in ids:  # What is unknown before that one is a summary, or belongs to earlier turns.
+        start = ids.index(turn["last_id"])
+    else:
+        start = max((index for index, each in enumerate(history) if isinstance(each, AIMessage)), default=0)
+    spoken = {
+        str(message.id): {"role": message.type, "content": str(message.text), "id": message.id, "name": message.name}
+        | without_none(consolidate=message.additional_kwargs.get("consolidate"))
+        for index, message in enumerate(history)
+        if index >= start or message.id in turn["messages"]
+        if message.text and (_is_from_user(message) or isinstance(message, AIMessage))
+    }
+    times = dict.fromkeys(spoken, datetime.now(UTC).isoformat()) | turn["times"]
+    return {**turn, "messages": turn["messages"] | spoken, "times": times, "last_id": ids[-1] if ids else None}
 
 
 def _add_context(request: ModelRequest[Any], context: str, placement: Placement) -> ModelRequest[Any]:

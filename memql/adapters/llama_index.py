@@ -8,7 +8,11 @@ from __future__ import annotations
 
 import asyncio
 import copy
+import re
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+from itertools import pairwise, takewhile
 from typing import Any, Self, Unpack
 
 from llama_index.core.bridge.pydantic import BaseModel, Field, PrivateAttr
@@ -18,10 +22,17 @@ from llama_index.core.memory.memory import DEFAULT_TOKEN_LIMIT
 from llama_index.core.tools import FunctionTool, ToolMetadata
 
 from memql.client import User
+from memql.client.messages import Message, read_messages
 from memql.client.tool_definitions import Tool, ToolOptions
 from memql.client.variables import without_none
 
 from .prompts import ContextOptions, Recall, recall_context, split_at_question
+from .turns import record_turn
+
+_COMPARED_EVENTS = 4
+"""The last two turns: a history lacks the last one if that is run again."""
+_CODE, _CODE_RESULT = re.compile(r"<execute>.*?</execute>", re.DOTALL), "Result of executing the code given:\n\n"
+"""`CodeActAgent` has its tool calls in the assistant's text, and their results in messages of the user."""
 
 
 class MemQLMemory(Memory):
@@ -35,6 +46,8 @@ class MemQLMemory(Memory):
     _recall: Recall = PrivateAttr(default_factory=Recall)
     _question: str | None = PrivateAttr(default=None)
     """The message of `_recall`, until anything else is said: the steps of a tool loop get the same context."""
+    _set_at: str | None = PrivateAttr(default=None)
+    """The time of `set`, until anything is put. The history may then end with a question that isn't recorded."""
 
     @classmethod
     def from_user(
@@ -52,7 +65,7 @@ class MemQLMemory(Memory):
 
     async def aget(self, input: str | ChatMessage | None = None, **block_kwargs: Any) -> list[ChatMessage]:  # noqa: A002
         history = await super().aget(input, **block_kwargs)
-        spoken = [(message.role.value, _read_spoken(message)) for message in history]
+        spoken = [(message.role.value, _read_spoken(message)) for message in history if not _is_result(message)]
         turns, question = split_at_question(spoken)
         asked = input if input is None or isinstance(input, str) else input.content
         # Chat engines with a retriever put the question into the memory only together with its answer.
@@ -77,18 +90,33 @@ class MemQLMemory(Memory):
         await self._record(messages)
         await super().aput_messages(messages)
 
+    async def aset(self, messages: list[ChatMessage]) -> None:
+        await super().aset(messages)
+        self._set_at = datetime.now(UTC).isoformat()
+
     async def _record(self, messages: Sequence[ChatMessage]) -> None:
-        spoken = [
-            {"role": message.role.value, "content": text}
-            | without_none(consolidate=message.additional_kwargs.get("consolidate"))
-            for message in messages
-            if (text := _read_spoken(message))
-        ]
-        await asyncio.to_thread(self.user.conversation(self.session_id).append, spoken, metadata=self.metadata)
-        self._question = None if spoken else self._question
-        if spoken and spoken[-1]["role"] != MessageRole.USER.value:
+        if not (spoken := _to_messages(messages)):
+            return
+        history = _to_messages(await self.aget_all())
+        if self._set_at and spoken[0].role != "user":
+            start = len(history) - len(list(takewhile(lambda each: each.role == "user", reversed(history))))
+            questions = [replace(message, other_time=self._set_at) for message in history[start:]]
+            history, spoken = history[:start], [*questions, *spoken]
+        await asyncio.to_thread(self._record_spoken, history, spoken)
+        self._question, self._set_at = None, None
+        if spoken[-1].role != "user":
             recall, self._recall = self._recall, Recall()
-            await asyncio.to_thread(recall.record_answer, spoken[-1]["content"], self.session_id, self.metadata)
+            await asyncio.to_thread(recall.record_answer, spoken[-1].text, self.session_id, self.metadata)
+
+    def _record_spoken(self, history: Sequence[Message], spoken: Sequence[Message]) -> None:
+        if not history and len(spoken) > 1:  # A program may fill an empty memory with the history, or its summary.
+            events = self.user.conversation(self.session_id).events(_COMPARED_EVENTS)
+            recorded = set(pairwise((event.role, event.text) for event in events))
+            pairs = enumerate(pairwise((message.role, message.text) for message in spoken), 2)
+            start = max((end for end, pair in pairs if pair in recorded), default=0)
+            history, spoken = spoken[:start], spoken[start:]
+        question = next((message.text for message in reversed(history) if message.role == "user"), None)
+        record_turn(self.user, self.session_id, spoken, self.metadata, previous_question=question)
 
 
 def create_tools(user: User, **options: Unpack[ToolOptions]) -> list[FunctionTool]:
@@ -123,7 +151,7 @@ def _insert_context(history: Sequence[ChatMessage], context: str) -> list[ChatMe
     """
     block = _InsertedBlock(text=f"{context}\n")
     for index, message in reversed(list(enumerate(history))):
-        if message.role == MessageRole.USER:
+        if message.role == MessageRole.USER and not _is_result(message):
             extended = message.model_copy(update={"blocks": [block, *message.blocks]})
             return [*history[:index], extended, *history[index + 1 :]]
     return _append_context(history, context)
@@ -136,12 +164,27 @@ def _append_context(history: Sequence[ChatMessage], context: str) -> list[ChatMe
     return [*history, message, ChatMessage(role=MessageRole.ASSISTANT, blocks=[_InsertedBlock(text="OK.")])]
 
 
+def _to_messages(messages: Sequence[ChatMessage]) -> list[Message]:
+    return read_messages(
+        {"role": message.role.value, "content": text}
+        | without_none(consolidate=message.additional_kwargs.get("consolidate"))
+        for message in messages
+        if (text := _read_spoken(message))
+    )
+
+
+def _is_result(message: ChatMessage) -> bool:
+    return message.role == MessageRole.USER and (message.content or "").startswith(_CODE_RESULT)
+
+
 def _read_spoken(message: ChatMessage) -> str:
     blocks = [block for block in message.blocks if not isinstance(block, _InsertedBlock)]
     text = message.model_copy(update={"blocks": blocks}).content or ""
     if message.role == MessageRole.USER:
-        return text
+        return "" if _is_result(message) else text
     if message.role not in (MessageRole.ASSISTANT, MessageRole.MODEL):
         return ""
+    if _CODE.search(text):
+        return _CODE.sub("", text).strip()
     # `ReActAgent` puts its thoughts, its tool calls and their results into the message with its answer.
     return text.rpartition("\nAnswer:")[2].strip() if text.startswith("Thought:") else text

@@ -8,18 +8,21 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+import uuid
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Unpack, cast
 
-from agents import FunctionTool, TResponseInputItem
+from agents import FunctionTool, TResponseInputItem, get_current_span, get_current_trace
 from agents.memory import SessionABC, SessionSettings
 from agents.run_config import CallModelData, ModelInputData
 from agents.tool_context import ToolContext
 
-from memql.client import User
-from memql.client.messages import read_messages
+from memql.client import Item, User
+from memql.client.messages import Message, read_messages
 from memql.client.tool_definitions import Tool, ToolOptions, select_tools
 
+from .compacted_history import is_compaction, read_history, to_compaction
 from .prompts import (
     ContextOptions,
     PendingRecalls,
@@ -30,13 +33,17 @@ from .prompts import (
     select_user,
     split_at_question,
 )
+from .turns import withdraw_event
 
 _RECALLS = PendingRecalls()
+_INPUT_PREFIX = "run-input/"
+"""An item of a run's input has the version ID `run-input/RUN/NUMBER`."""
 
 
 class MemQLSession(SessionABC):
     """The exact transcript of one conversation of `user`, recorded with `metadata`. What the user and the assistant
-    say becomes memories, which are forgotten with their items by `pop_item` and `clear_session`."""
+    say becomes memories, which are forgotten with their items by `pop_item` and `clear_session`. A compaction
+    changes only the transcript, and input that the model never answers gives no memories."""
 
     def __init__(
         self,
@@ -50,15 +57,21 @@ class MemQLSession(SessionABC):
         self._user = select_user(user, None)
         self._conversation = self._user.conversation(session_id)
         self._metadata, self._question = metadata, ""
+        self._remembers_replies = self._was_read = False
 
     async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
+        self._was_read = True
         if limit is None and self.session_settings:
             limit = self.session_settings.limit
         last = None if limit is None or limit < 0 else limit  # As in `SQLiteSession`, a negative limit is none.
-        return cast(list[TResponseInputItem], await asyncio.to_thread(self._conversation.messages, last))
+        return cast(list[TResponseInputItem], await asyncio.to_thread(self._read_items, last))
 
     async def add_items(self, items: list[TResponseInputItem]) -> None:
-        await asyncio.to_thread(self._conversation.append, items, metadata=self._metadata)
+        # What a program adds by itself passes no guardrail. A run has a trace and spans even if tracing is off. Its
+        # input may come before its first span, but then right after it has read the history.
+        is_run = get_current_span() is not None or (self._was_read and get_current_trace() is not None)
+        self._was_read = False
+        await asyncio.to_thread(self._append_from_run if is_run else self._append, items)
         messages = read_messages(items)
         self._question = next((each.text for each in reversed(messages) if each.role == "user"), self._question)
         # A text before a tool call is not the answer yet.
@@ -67,10 +80,74 @@ class MemQLSession(SessionABC):
             await asyncio.to_thread(recall.record_answer, messages[-1].text, self.session_id, self._metadata)
 
     async def pop_item(self) -> TResponseInputItem | None:
-        return cast(TResponseInputItem | None, await asyncio.to_thread(self._conversation.pop))
+        return cast(TResponseInputItem | None, await asyncio.to_thread(self._pop))
 
     async def clear_session(self) -> None:
+        self._was_read = False
         await asyncio.to_thread(self._conversation.clear)
+
+    async def replace_items(self, items: list[TResponseInputItem]) -> None:
+        """Make `items` the history, such as a summary and the last turns. No memory is added or forgotten."""
+        await asyncio.to_thread(self._replace, items)
+
+    async def _atomic_replace_items(self, items: list[TResponseInputItem]) -> bool:
+        """The SDK's compaction calls this instead of `clear_session` and `add_items`."""
+        await self.replace_items(items)
+        return True
+
+    def _read_items(self, last: int | None) -> list[Mapping[str, Any]]:
+        events = self._conversation.events(last)
+        if len(events) == last and any(map(is_compaction, events)):
+            events = self._conversation.events()
+        return [entry.item for entry in read_history(events)][-(last or 0) :]
+
+    def _append(self, items: Sequence[object]) -> None:
+        self._conversation.append(items, metadata=self._metadata)
+
+    def _append_from_run(self, items: Sequence[TResponseInputItem]) -> None:
+        """The SDK stores input before its guardrails have decided, and tells a session nothing of their verdict. So
+        input is kept out of memory at first. The first output replaces it by a version that isn't."""
+        messages = read_messages(items, self._user._connection.state.warn_once)
+        roles = [message.role for message in messages if message.role != "system"]
+        if roles[-1:] == ["user"]:
+            run = f"{_INPUT_PREFIX}{uuid.uuid4().hex}"
+            messages = [replace(each, consolidate=False, version_id=f"{run}/{n}") for n, each in enumerate(messages, 1)]
+        elif roles and "user" not in roles:
+            if accepted := self._read_unanswered_input():
+                self._remembers_replies = all(message.consolidate is not False for message in accepted)
+            # By default, a reply would stay out of memory with a blocked message before its question.
+            messages = [_allow_memory(each, self._remembers_replies) for each in (*accepted, *messages)]
+        self._append(messages)
+
+    def _read_unanswered_input(self) -> list[Message]:
+        """Return the input of the last run, if nothing but a compaction has followed it."""
+        last = [event for event in self._conversation.events(2) if not is_compaction(event)]
+        run, _, count = (_read_version_id(last[-1]) if last else "").rpartition("/")
+        if not run.startswith(_INPUT_PREFIX) or last[-1].properties.get("consolidate") is not False:
+            return []
+        events = last if count == "1" else self._conversation.events(int(count) + 1)
+        return [
+            replace(read_messages(event.message)[0], version_id=_read_version_id(event))
+            for event in events
+            if _read_version_id(event).startswith(run)
+        ]
+
+    def _replace(self, items: Sequence[Mapping[str, Any]]) -> None:
+        events = self._conversation.events()
+        self._append([to_compaction(items, events)])
+        for event in filter(is_compaction, events):
+            withdraw_event(self._user, event)
+
+    def _pop(self) -> Mapping[str, Any] | None:
+        if not any(map(is_compaction, self._conversation.events(1))):
+            return self._conversation.pop()
+        while history := read_history(self._conversation.events()):
+            item, event = history.pop()
+            if event is None:
+                self._replace([entry.item for entry in history])
+            if event is None or withdraw_event(self._user, event):
+                return item
+        return None
 
 
 class MemQLContext:
@@ -113,6 +190,15 @@ def create_tools(user: UserSelector[Any], **options: Unpack[ToolOptions]) -> lis
         return FunctionTool(tool.name, tool.description, tool.parameters, call, strict_json_schema=False)
 
     return list(map(create, select_tools(options)))
+
+
+def _read_version_id(event: Item) -> str:
+    return str(event.properties.get("message_id", ""))
+
+
+def _allow_memory(message: Message, includes_replies: bool) -> Message:
+    is_allowed = message.role == "user" or (includes_replies and message.role == "assistant")
+    return replace(message, consolidate=True) if is_allowed and message.consolidate is None else message
 
 
 def _prepend_context(message: Mapping[str, Any], context: str) -> TResponseInputItem:

@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Any, Literal, TypeAlias, TypedDict, TypeVar, get_args
+from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar, get_args
 
 from memql.client import ConflictError, Context, NotFoundError, User
 from memql.client.core.forks import ProcessLock
@@ -29,6 +29,7 @@ CITATION_REQUEST = (
 )
 
 _Run = TypeVar("_Run")
+_Value = TypeVar("_Value")
 _Part = TypeVar("_Part")
 UserSelector: TypeAlias = User | Callable[[_Run], User]
 """A user, or a function that returns the user of a run."""
@@ -70,29 +71,36 @@ class Recall:
             logging.getLogger("memql").warning("MemQL: an answer is not recorded: %s", error)
 
 
-class PendingRecalls:
-    """Recalls by user and question, for frameworks in which another object than that of the prompt gets the answer."""
+class PendingValues(Generic[_Value]):
+    """What one step of a run leaves for a later one, by user and question."""
 
     MAX_COUNT = 1_000
 
     def __init__(self) -> None:
-        self._recalls: dict[tuple[User, str], Recall] = {}
+        self._values: dict[tuple[User, str], _Value] = {}
         self._lock = ProcessLock()
 
-    def put(self, user: User, question: str, recall: Recall) -> None:
+    def put(self, user: User, question: str, value: _Value) -> None:
         with self._lock:
-            self._recalls.pop((user, question), None)
-            self._recalls[user, question] = recall
-            if len(self._recalls) > self.MAX_COUNT:  # Runs that fail leave theirs.
-                del self._recalls[next(iter(self._recalls))]
+            self._values.pop((user, question), None)
+            self._values[user, question] = value
+            if len(self._values) > self.MAX_COUNT:  # Runs that fail leave theirs.
+                del self._values[next(iter(self._values))]
 
-    def get(self, user: User, question: str) -> Recall | None:
+    def get(self, user: User, question: str) -> _Value | None:
         with self._lock:
-            return self._recalls.get((user, question))
+            return self._values.get((user, question))
+
+    def take(self, user: User, question: str) -> _Value | None:
+        with self._lock:
+            return self._values.pop((user, question), None)
+
+
+class PendingRecalls(PendingValues[Recall]):
+    """Recalls by user and question, for frameworks in which another object than that of the prompt gets the answer."""
 
     def pop(self, user: User, question: str) -> Recall:
-        with self._lock:
-            return self._recalls.pop((user, question), Recall())
+        return self.take(user, question) or Recall()
 
 
 class TurnRecalls:

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import asyncio
 import copy
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime
 from itertools import takewhile
 from typing import Any, Self, Unpack
 
@@ -28,6 +29,7 @@ from pydantic_ai.messages import (
 from pydantic_ai.models import ModelRequestContext
 
 from memql.client import tool_definitions
+from memql.client.messages import read_messages
 from memql.client.tool_definitions import ToolOptions, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
@@ -42,6 +44,9 @@ from .prompts import (
     select_user,
     split_at_question,
 )
+from .turns import record_turn
+
+_Prompt = str | Sequence[UserContent] | None
 
 
 class MemQLCapability(AbstractCapability[Any]):
@@ -63,6 +68,7 @@ class MemQLCapability(AbstractCapability[Any]):
         self._user, self._metadata, self._options = user, metadata, options
         self._placement = check_placement(placement)
         self._recall: Recall | None = None
+        self._turn = _Turn()
 
     @classmethod
     def get_serialization_name(cls) -> None:
@@ -70,17 +76,30 @@ class MemQLCapability(AbstractCapability[Any]):
 
     async def for_run(self, ctx: RunContext[Any]) -> Self:
         """Return a copy, so that concurrent runs of one agent don't share a context."""
-        return copy.copy(self)
+        capability = copy.copy(self)
+        capability._turn = _Turn()
+        return capability
 
     def get_instructions(self) -> Callable[[RunContext[Any]], Any] | None:
         return self._load_context if self._placement == "system" else None
 
+    async def wrap_model_request(
+        self,
+        ctx: RunContext[Any],
+        *,
+        request_context: ModelRequestContext,
+        handler: Callable[[ModelRequestContext], Awaitable[ModelResponse]],
+    ) -> ModelResponse:
+        self._turn.collect(ctx, request_context.messages)
+        return await handler(request_context)
+
     async def before_model_request(
         self, ctx: RunContext[Any], request_context: ModelRequestContext
     ) -> ModelRequestContext:
+        self._turn.apply_redactions(ctx)
         if self._placement == "user":  # A change of the request is not written to the history of the run.
             context = await self._load_context(ctx)
-            return _prepend_context(request_context, context) if context else request_context
+            return _prepend_context(request_context, context, ctx.prompt) if context else request_context
         settings = request_context.model_settings or {}
         # Instructions with a changing context in them would always miss the provider's prompt cache.
         is_cached = any(value and name.endswith(("cache", "cache_instructions")) for name, value in settings.items())
@@ -88,12 +107,32 @@ class MemQLCapability(AbstractCapability[Any]):
             return request_context
         return _merge_context(request_context, self._recall.text)
 
+    async def after_model_request(
+        self, ctx: RunContext[Any], *, request_context: ModelRequestContext, response: ModelResponse
+    ) -> ModelResponse:
+        self._turn.has_reached_model = True
+        return response
+
     async def after_run(self, ctx: RunContext[Any], *, result: AgentRunResult[Any]) -> AgentRunResult[Any]:
-        user, messages = select_user(self._user, ctx), list(_read_spoken(result.new_messages()))
+        user, turn = select_user(self._user, ctx), self._turn
+        turn.collect(ctx, result.all_messages())
+        # A realtime session has many turns, and no requests.
+        messages = read_messages(list(_read_spoken(result.new_messages())) if ctx.realtime else turn.messages)
+        is_blocked = not (ctx.realtime or turn.has_reached_model)
+        if is_blocked and result.output is None:  # The run has only compacted a history.
+            return result
         conversation = ctx.conversation_id or DEFAULT_CONVERSATION
-        await asyncio.to_thread(user.add, messages, conversation=conversation, metadata=self._metadata)
-        if self._recall and messages and messages[-1]["role"] == "assistant":
-            await asyncio.to_thread(self._recall.record_answer, messages[-1]["content"], conversation, self._metadata)
+        await asyncio.to_thread(
+            record_turn,
+            user,
+            conversation,
+            [replace(message, consolidate=False) for message in messages] if is_blocked else messages,
+            self._metadata,
+            previous_question=turn.previous_question,
+            is_resumed=turn.is_resumed,
+        )
+        if self._recall and not is_blocked and messages and messages[-1].role == "assistant":
+            await asyncio.to_thread(self._recall.record_answer, messages[-1].text, conversation, self._metadata)
         return result
 
     async def _load_context(self, ctx: RunContext[Any]) -> str:
@@ -109,6 +148,44 @@ class MemQLCapability(AbstractCapability[Any]):
         return self._recall.text
 
 
+class _Turn:
+    """What is said in a run. It is collected at each step, since the history may be shortened before the run ends."""
+
+    def __init__(self) -> None:
+        self.previous_question: str | None = None
+        self.is_resumed = self.has_reached_model = False
+        self._has_begun = False
+        self._messages: dict[tuple[str, datetime, str], dict[str, Any]] = {}
+        self._last_prompts: list[dict[str, Any]] = []
+
+    @property
+    def messages(self) -> list[dict[str, Any]]:
+        return list(self._messages.values())
+
+    def collect(self, ctx: RunContext[Any], history: Sequence[ModelMessage]) -> None:
+        """Add what is new in a history that no processor has changed since the last step."""
+        responses = [index for index, message in enumerate(history) if isinstance(message, ModelResponse)]
+        if self._has_begun:
+            spoken = list(_read_spoken(history[max(responses, default=0) :]))
+        else:
+            start = _find_turn_start(history, ctx.prompt)
+            spoken = list(_read_spoken(history[start:], ctx.prompt))
+            earlier = (each["content"] for each in _read_spoken(history[:start]) if each["role"] == "user")
+            self.previous_question = [None, *earlier][-1]
+            self.is_resumed = any(index > start and history[index].run_id != ctx.run_id for index in responses)
+            self._has_begun = True
+        # On a coarse clock, several messages have the same time.
+        stored = [self._messages.setdefault((each["role"], each["time"], each["content"]), each) for each in spoken]
+        count = len(list(_read_spoken(history[-1:], ctx.prompt)))
+        self._last_prompts = stored[-count:] if count else []
+
+    def apply_redactions(self, ctx: RunContext[Any]) -> None:
+        """Take the words of the last request as the processors of the history have left them."""
+        processed = list(_read_spoken(ctx.messages[-1:], ctx.prompt))
+        for message, version in zip(reversed(self._last_prompts), reversed(processed), strict=False):
+            message["content"] = version["content"]
+
+
 def create_tools(user: UserSelector[RunContext[Any]], **options: Unpack[ToolOptions]) -> list[Tool[Any]]:
     """Return the tools of `User.tools`, with its `options`. `user` may be a function of the `RunContext`."""
 
@@ -121,11 +198,11 @@ def create_tools(user: UserSelector[RunContext[Any]], **options: Unpack[ToolOpti
     return list(map(create, select_tools(options)))
 
 
-def _prepend_context(request: ModelRequestContext, context: str) -> ModelRequestContext:
+def _prepend_context(request: ModelRequestContext, context: str, prompt: _Prompt) -> ModelRequestContext:
     """Put the context into the user's last message, or into the first request if the user has said nothing."""
     messages = list(request.messages)
     for index, message in reversed(list(enumerate(messages))):
-        if isinstance(message, ModelRequest) and (prompts := _find_prompts(message)):
+        if isinstance(message, ModelRequest) and (prompts := _find_prompts(message, prompt)):
             last, text = prompts[-1], f"{context}\n\n"
             if isinstance(last.content, str):
                 extended = replace(last, content=text + last.content)
@@ -160,22 +237,37 @@ def _merge_context(request: ModelRequestContext, context: str) -> ModelRequestCo
     return replace(request, messages=messages, model_request_parameters=parameters)
 
 
-def _read_spoken(messages: Sequence[ModelMessage]) -> Iterator[dict[str, Any]]:
+def _find_turn_start(history: Sequence[ModelMessage], prompt: _Prompt) -> int:
+    """Return the index of the request with the prompt. A web chat has none, and passes its last messages as history."""
+    requests = {n for n, each in enumerate(history) if isinstance(each, ModelRequest) and _find_prompts(each, prompt)}
+    start = max(requests, default=max(len(history) - 1, 0))
+    while prompt is None and start - 1 in requests:
+        start -= 1
+    return start
+
+
+def _read_spoken(messages: Sequence[ModelMessage], prompt: _Prompt = None) -> Iterator[dict[str, Any]]:
     """Yield the texts of the user and the model. Requests also have the instructions, perhaps with the context."""
     for message in messages:
         if isinstance(message, ModelResponse):
             if message.text:
                 yield {"role": "assistant", "content": message.text, "time": message.timestamp}
             continue
-        for part in _find_prompts(message):
+        for part in _find_prompts(message, prompt):
             if text := _read_text(part.content):
                 yield {"role": "user", "content": text, "time": part.timestamp}
 
 
-def _find_prompts(request: ModelRequest) -> list[UserPromptPart]:
-    """Return what the user has said. What a tool returns as `content` is sent as a prompt too, after its result."""
-    before_results = takewhile(lambda part: part.part_kind != "tool-return", request.parts)
-    return [part for part in before_results if isinstance(part, UserPromptPart)]
+def _find_prompts(request: ModelRequest, prompt: _Prompt) -> list[UserPromptPart]:
+    """Return what the user has said. What a tool returns as `content` is sent as a prompt too, after its result. But
+    so is the run's `prompt`, if it comes with the results of deferred tools, and a web chat's message after these."""
+    before_results = len(list(takewhile(lambda part: part.part_kind != "tool-return", request.parts)))
+    is_from_web = "ui_message_id" in ((request.metadata or {}).get("__pydantic_ai__") or {})
+    return [
+        part
+        for index, part in enumerate(request.parts)
+        if isinstance(part, UserPromptPart) and (index < before_results or is_from_web or part.content == prompt)
+    ]
 
 
 def _read_text(content: str | Sequence[UserContent]) -> str:

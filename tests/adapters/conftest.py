@@ -10,6 +10,8 @@ import pytest
 
 import memql
 
+pytest.register_assert_rewrite("chat_cases")
+
 ROOT = Path(__file__).parents[2]
 
 

@@ -81,9 +81,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(
     assert len(model.last_call.input) == 1
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))
-    # Unless it is streamed, a message is recorded before its context is made, so the first turn has a profile too.
-    first = [] if is_streamed else [("I am allergic to peanuts.", "Noted.")]
-    assert read_answers(ann) == [*first, ("Can I eat peanuts?", "No.")]
+    assert read_answers(ann) == [("Can I eat peanuts?", "No.")]
 
     asyncio.run(MemQLSession(ann, "c1").clear_session())
     assert "allergic" not in asyncio.run(say(ann, "c3", "Are peanuts fine?"))

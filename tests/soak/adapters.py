@@ -46,16 +46,24 @@ class Suite:
 # The lower bounds are the tested versions. Without them, a resolver would answer a conflict with an old release.
 SUITES = {
     "client": Suite((), ("client_alone",)),
-    "langgraph": Suite(("langgraph>=1.3.6", "langchain>=1.7"), ("langgraph", "langchain"), ("langgraph", "langchain")),
+    "langgraph": Suite(
+        ("langgraph>=1.3.6", "langchain>=1.7"),
+        ("langgraph", "langchain", "langchain_chats"),
+        ("langgraph", "langchain"),
+    ),
     "langchain_graph": Suite(("langchain-neo4j>=0.11",), ("langchain_graph",), ("langchain_graph",)),
-    "openai_agents": Suite(("openai-agents>=0.28",), ("openai_agents",), ("openai_agents",)),
-    "pydantic_ai": Suite(("pydantic-ai-slim[openai]>=2.82",), ("pydantic_ai",), ("pydantic_ai",)),
-    "llama_index": Suite(("llama-index-core>=0.14.26",), ("llama_index",), ("llama_index",)),
+    "openai_agents": Suite(("openai-agents>=0.30",), ("openai_agents", "openai_agents_chats"), ("openai_agents",)),
+    "pydantic_ai": Suite(
+        ("pydantic-ai-slim[openai,ag-ui]>=2.85",), ("pydantic_ai", "pydantic_ai_chats"), ("pydantic_ai",)
+    ),
+    "llama_index": Suite(("llama-index-core>=0.14.26",), ("llama_index", "llama_index_chats"), ("llama_index",)),
     "sdk_messages": Suite(("langchain-core", "anthropic", "google-genai"), ("sdk_messages",)),
     "mem0": Suite(("mem0ai>=2.2.1",), ("mem0",)),
     "data_frames": Suite(("pandas", "pyarrow", "polars", "networkx"), ("data_frames", "graph_analysis")),
     # It conflicts with the server's packages, which is why the client can be installed alone.
-    "google_adk": Suite(("google-adk>=2.17",), ("google_adk", "client_alone"), ("google_adk",), "google_adk"),
+    "google_adk": Suite(
+        ("google-adk>=2.17",), ("google_adk", "google_adk_chats", "client_alone"), ("google_adk",), "google_adk"
+    ),
 }
 
 

@@ -33,6 +33,8 @@ const CITATION_REQUEST =
 const QUESTION_CHARACTERS = 2000;
 /** Turns whose contexts are kept for their later steps. Those that fail leave theirs. */
 const PENDING_TURNS = 1000;
+/** Events beyond the length of a prompt among which its first messages are looked for. */
+const SUMMARY_SLACK = 20;
 
 /**
  * Returns middleware that adds the context of `user` to each prompt, and records the conversation and the answers.
@@ -66,13 +68,31 @@ export function memoryMiddleware(
     return { turn, original: prompt, context };
   }
 
-  async function record(prompt: Prompt, content: readonly object[]): Promise<void> {
+  /** Leaves out what a program has put in place of the first turns: nobody has said that, and it may quote what was forgotten. */
+  async function withoutSummary(prompt: Prompt): Promise<Prompt> {
+    const end = prompt.findLastIndex(({ role }) => role === "user");
+    if (!prompt.slice(0, end).some(({ role }) => role === "assistant")) return prompt;
+    const events = await user.conversation(options.conversation).events(prompt.length + SUMMARY_SLACK);
+    const recorded = events.map(({ text }) => text).filter(Boolean);
+    const texts = prompt.map(({ content }) => readText(content));
+    // Of the last three messages, a history lacks the answer if that is generated again.
+    const isContinued = recorded.slice(-3).filter((text) => texts.includes(text)).length > 1;
+    const start = texts.findIndex((text) => recorded.includes(text));
+    return isContinued && start < end ? prompt.slice(start) : prompt;
+  }
+
+  async function record(prompt: Prompt, content: readonly object[], finishReason: string): Promise<void> {
     const step = steps.get(prompt);
-    await user.add([...(step?.original ?? prompt), { role: "assistant", content }], options);
+    const history = await withoutSummary(step?.original ?? prompt);
+    const isBlocked = finishReason === "content-filter";
+    const messages = history.map((message, index) =>
+      isBlocked && index === history.length - 1 ? { ...message, consolidate: false } : message,
+    );
+    await user.add([...messages, { role: "assistant", content }], options);
     const text = readText(content);
-    if (!step || content.some((part) => "type" in part && part.type === "tool-call")) return;
+    if (!step || content.some(awaitsResult)) return;
     turnContexts.delete(step.turn);
-    if (!text.trim() || !hasItems(step.context)) return;
+    if (isBlocked || !text.trim() || !hasItems(step.context)) return;
     try {
       const { conversation = "default", metadata } = options;
       await step.context.answered(text, { conversation, metadata });
@@ -90,7 +110,7 @@ export function memoryMiddleware(
       const { prompt } = params;
       const end = prompt.findLastIndex(({ role }) => role === "user");
       const question = toQuestion(readText(prompt[end]?.content).trim());
-      if (!question) return params;
+      if (end < 0) return params;
       const step = await recall(prompt, end, question);
       const { text } = step.context;
       const memory = text && quote(text, Boolean(cite) && hasItems(step.context));
@@ -102,7 +122,7 @@ export function memoryMiddleware(
 
     async wrapGenerate({ doGenerate, params }) {
       const result = await doGenerate();
-      await record(params.prompt, result.content.filter(isInNextPrompt));
+      await record(params.prompt, result.content.filter(isInNextPrompt), result.finishReason.unified);
       return result;
     },
 
@@ -119,7 +139,7 @@ export function memoryMiddleware(
               texts.set(part.id, Object.assign(text, { text: text.text + part.delta }));
             } else if (isInNextPrompt(part)) content.push(part);
             // Before the caller learns of the end, after which a serverless function may be frozen.
-            else if (part.type === "finish") await record(params.prompt, content);
+            else if (part.type === "finish") await record(params.prompt, content, part.finishReason.unified);
             controller.enqueue(part);
           },
         }),
@@ -144,6 +164,11 @@ export function memoryTools(user: User, options: ToolOptions = {}): ToolSet {
       tool({ description, inputSchema: jsonSchema(parameters), execute: (input) => tools.call(name, input) }),
     ]),
   );
+}
+
+/** A provider runs its own tools, such as a web search, within the reply. */
+function awaitsResult(part: { readonly type?: string; readonly providerExecuted?: boolean }): boolean {
+  return part.type === "tool-call" && !part.providerExecuted;
 }
 
 /** Without items, the text of a context may still say that the latest messages are missing. */

@@ -88,6 +88,13 @@ def test_attachments_and_groups(application):
 
 @needs_model
 @needs_parser
+def test_chat_cases(application):
+    shutil.copy(PACKAGE / "test" / "chat_cases.test.mjs", application)
+    run(application, "node", "--test", "chat_cases.test.mjs", **DEFAULTS)
+
+
+@needs_model
+@needs_parser
 def test_steering(application):
     shutil.copy(PACKAGE / "test" / "steering.test.mjs", application)
     run(application, "node", "--test", "steering.test.mjs", **DEFAULTS)
