@@ -1,6 +1,7 @@
 """Query results: columns and rows, and their conversion to JSON."""
 
-from collections.abc import Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -13,6 +14,7 @@ from memql.compiler import CompiledQuery
 from memql.explain.plan_tree import PlanNode
 from memql.explain.signature import describe_compiled, type_text
 from memql.types.graph_values import Datum, Node, Path, Relation
+from memql.types.temporal.python_conversion import TemporalValue, type_name
 from memql.types.values import to_plain_json
 
 
@@ -161,6 +163,33 @@ def ids_by_root(view: ReadView, roots: Sequence[int]) -> dict[int, str]:
 def plain_rows(rows: Sequence[Sequence[Any]], ids: Mapping[int, str]) -> list[list[Any]]:
     """Convert all rows to plain JSON. `ids` maps the identities of relation ends to public ids."""
     return [[_plain_value(value, ids) for value in row] for row in rows]
+
+
+def find_time_types(value: Any) -> Any:
+    """Return the type of a time, or the types of the times within a value, by the keys and indexes of its JSON.
+
+    For the rows `[[1, {"due": date}]]`, that is `{"0": {"1": {"due": "date"}}}`, as in the `$types` of parameters.
+    """
+    members: Iterable[tuple[object, Any]]
+    match value:
+        case ItemState() | RelationState():
+            if not (types := find_time_types(value.properties)):
+                return {}
+            plain = _plain_value(value, defaultdict(str))
+            values = _plain_value(dict(value.properties), {})
+            own = {name: type_ for name, type_ in types.items() if plain[name] == values[name]}
+            return own | ({"properties": types} if plain.get("properties") == values else {})
+        case PathState():
+            members = [("nodes", value.nodes), ("relations", value.relations)]
+        case _ if isinstance(value, TemporalValue):
+            return type_name(value)
+        case Mapping():
+            members = value.items()
+        case list() | tuple():
+            members = enumerate(value)
+        case _:
+            return {}
+    return {str(key): types for key, member in members if (types := find_time_types(member))}
 
 
 def _ends_in_value(value: Any) -> list[int]:

@@ -128,12 +128,15 @@ class AsyncConnection(Transport):
         if position is not None:
             try:
                 waiting = replace(document, awaits_own_events=True)
-                data = await self.execute(waiting, add_arguments(variables, waitForMemories=True))
+                # Such a wait is asked for again by the next read, so it must not extend to later events.
+                limit = {"atLeast": position} if document.may_skip_wait else {}
+                data = await self.execute(waiting, add_arguments(variables, waitForMemories=True, **limit))
             except OperationError as error:
                 if error.code not in _UNCONSOLIDATED_CODES:
                     raise
                 self.state.warn_once(f"not all messages are memories yet, so results may lack some ({error.code})")
-            self.state.note_read(self.principal, position)
+            if data is None or not document.may_skip_wait:
+                self.state.note_read(self.principal, position)
         result = (data or await self.execute(document, variables))["result"]
         reported = self.state.missing_models
         for notice in (result or {}).get("notices", ()):

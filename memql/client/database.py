@@ -39,6 +39,7 @@ class AsyncDatabase(AsyncQueries):
         settings: Mapping[str, object] | None = None,
         program: Sequence[str] | None = None,
         timeout: float = 60.0,
+        typed_times: bool = False,
     ) -> Self:
         """Use the data directory at `path`, or a temporary one. If it has no server, one is started, which ends with
         the last program that uses it. A warning is logged if it lacks a model that `memql setup` installs.
@@ -47,8 +48,8 @@ class AsyncDatabase(AsyncQueries):
         default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
 
         `language_model` is the setting of that name: "openai", "gemini" or "ollama", perhaps with a model, as in
-        "ollama:qwen3:8b". The server sends messages to it, for facts and summaries. `tenant` and `timeout` are those of
-        `connect`.
+        "ollama:qwen3:8b". The server sends messages to it, for facts and summaries. `tenant`, `timeout` and
+        `typed_times` are those of `connect`.
 
         `embedder` is a setting too. For other languages than English, pass "multilingual" each time. The first call
         downloads that model (480 MB), and the server embeds the existing texts in the background.
@@ -56,6 +57,7 @@ class AsyncDatabase(AsyncQueries):
         model = {name: value for name, value in (("language_model", language_model), ("embedder", embedder)) if value}
         server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {}), **model}), program=program)
         connection = AsyncConnection(server, tenant=tenant, timeout=timeout)
+        connection.state.has_typed_times = typed_times
         connection.after_start.append(connection.warn_of_missing_models)
         if language_model:
             connection.after_start.append(connection.warn_of_unread_messages)
@@ -72,6 +74,7 @@ class AsyncDatabase(AsyncQueries):
         timeout: float = 60.0,
         retries: Retries | None = None,
         http: httpx.AsyncClient | None = None,
+        typed_times: bool = False,
     ) -> Self:
         """Use the server at `url`, or the nodes of a cluster, separated by commas. Nothing is sent yet.
 
@@ -79,9 +82,14 @@ class AsyncDatabase(AsyncQueries):
         defaults to that of the key, or else of the server. `timeout` is the longest wait for a response, in seconds,
         and `retries` says how often and when a failed request is repeated. An `http` client of your own can have
         further headers, certificates or a proxy.
+
+        With `typed_times`, all dates, times and durations in the rows of statements have their types, also those of
+        plain nodes, which otherwise are strings.
         """
         key = os.environ.get("MEMQL_KEY", "").strip() or None if key is None else key
-        return cls(AsyncConnection(url, key, tenant, timeout, retries, http))
+        connection = AsyncConnection(url, key, tenant, timeout, retries, http)
+        connection.state.has_typed_times = typed_times
+        return cls(connection)
 
     def user(
         self, id: str | int | UUID, name: str | None = None, *, time_zone: str | ZoneInfo | None = None

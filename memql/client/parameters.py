@@ -6,8 +6,10 @@ import math
 from collections.abc import Mapping, Sequence, Set
 from datetime import date, datetime, time, timedelta
 from typing import Any
+from uuid import UUID
 
 from .core.runtime import to_json
+from .typed_times import TimeText
 
 _TYPES_KEY = "$types"
 """The types are beside the values, so that no map of a user can pass for a time. Servers before 0.4.0 ignore them."""
@@ -30,6 +32,10 @@ def to_parameters(
 
 def _convert(value: Any, place: str) -> tuple[Any, Any]:
     """Return a value as JSON, and the name of its type or the types of its members, as far as JSON lacks them."""
+    if isinstance(value, TimeText):
+        return str(value), value.type_name
+    if isinstance(value, UUID):
+        return str(value), None
     if value is None or isinstance(value, str | int):
         return value, None
     if isinstance(value, float):

@@ -6,6 +6,7 @@ import os
 import re
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing
+from dataclasses import replace
 from datetime import date, datetime, timedelta
 from typing import Any, Literal
 
@@ -119,13 +120,13 @@ class AsyncQueries:
         >>> db.query("MATCH (f:Fact {predicate: $name}) RETURN f.text", {"name": "works_at"})
         """
         variables = {"query": text, "params": to_parameters(values, parameters)}
-        return Table.parse(raise_problems(await self._connection.read(operations.QUERY, variables)))
+        return await self._run_statement(operations.QUERY, variables)
 
     async def execute(self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object) -> Table:
         """Run the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `values` and `parameters` as in
         `query`. It takes effect once."""
         variables = {"input": {"statement": text, "params": to_parameters(values, parameters)}}
-        return Table.parse(raise_problems(await self._connection.read(operations.WRITE, variables)))
+        return await self._run_statement(operations.WRITE, variables)
 
     async def live(
         self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object
@@ -141,7 +142,7 @@ class AsyncQueries:
             "params": to_parameters(values, parameters),
         }
         table = LiveTable({}, {}, {}, ())
-        async with aclosing(self._connection.subscribe(operations.LIVE, variables)) as messages:
+        async with aclosing(self._connection.subscribe(self._select_types(operations.LIVE), variables)) as messages:
             async for data in messages:
                 table = table.apply(raise_problems(data["result"]))
                 yield table
@@ -185,6 +186,13 @@ class AsyncQueries:
         """Yield the data of each message of the GraphQL subscription `text` with its `variables`. Raise
         `DisconnectedError` if the connection is lost; pass the last cursor as `after` to go on."""
         return self._connection.subscribe(Document(None, text), to_variable(variables or {}))
+
+    def _select_types(self, statement: Document) -> Document:
+        return operations.select_time_types(statement) if self._connection.state.has_typed_times else statement
+
+    async def _run_statement(self, statement: Document, variables: dict[str, Any]) -> Table:
+        document = replace(self._select_types(statement), may_skip_wait=True)
+        return Table.parse(raise_problems(await self._connection.read(document, variables)))
 
     async def _read_pages(self, document: Document, **arguments: object) -> list[Any]:
         nodes: list[Any] = []

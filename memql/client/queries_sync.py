@@ -7,6 +7,7 @@ import os
 import re
 from collections.abc import Generator, Mapping, Sequence
 from contextlib import closing
+from dataclasses import replace
 from datetime import date, datetime, timedelta
 from typing import Any, Literal
 
@@ -116,13 +117,13 @@ class Queries:
         >>> db.query("MATCH (f:Fact {predicate: $name}) RETURN f.text", {"name": "works_at"})
         """
         variables = {"query": text, "params": to_parameters(values, parameters)}
-        return Table.parse(raise_problems(self._connection.read(operations.QUERY, variables)))
+        return self._run_statement(operations.QUERY, variables)
 
     def execute(self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object) -> Table:
         """Run the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `values` and `parameters` as in
         `query`. It takes effect once."""
         variables = {"input": {"statement": text, "params": to_parameters(values, parameters)}}
-        return Table.parse(raise_problems(self._connection.read(operations.WRITE, variables)))
+        return self._run_statement(operations.WRITE, variables)
 
     def live(
         self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object
@@ -138,7 +139,7 @@ class Queries:
             "params": to_parameters(values, parameters),
         }
         table = LiveTable({}, {}, {}, ())
-        with closing(self._connection.subscribe(operations.LIVE, variables)) as messages:
+        with closing(self._connection.subscribe(self._select_types(operations.LIVE), variables)) as messages:
             for data in messages:
                 table = table.apply(raise_problems(data["result"]))
                 yield table
@@ -182,6 +183,13 @@ class Queries:
         """Yield the data of each message of the GraphQL subscription `text` with its `variables`. Raise
         `DisconnectedError` if the connection is lost; pass the last cursor as `after` to go on."""
         return self._connection.subscribe(Document(None, text), to_variable(variables or {}))
+
+    def _select_types(self, statement: Document) -> Document:
+        return operations.select_time_types(statement) if self._connection.state.has_typed_times else statement
+
+    def _run_statement(self, statement: Document, variables: dict[str, Any]) -> Table:
+        document = replace(self._select_types(statement), may_skip_wait=True)
+        return Table.parse(raise_problems(self._connection.read(document, variables)))
 
     def _read_pages(self, document: Document, **arguments: object) -> list[Any]:
         nodes: list[Any] = []

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from typing import Any, overload
 
 from .core.runtime import to_date, to_datetime, to_time
+from .typed_times import restore_times
 
 Row = dict[str, Any]
 
@@ -37,7 +38,9 @@ class Table(Sequence[Row]):
     @classmethod
     def parse(cls, result: Mapping[str, Any]) -> Table:
         types = _read_types(result)
-        return cls(types, (_parse_row(types, values) for values in result["rows"]), result["notices"])
+        times = result.get("timeTypes") or {}
+        rows = (_parse_row(types, values, times.get(str(index))) for index, values in enumerate(result["rows"]))
+        return cls(types, rows, result["notices"])
 
     @property
     def columns(self) -> list[str]:
@@ -126,11 +129,14 @@ class LiveTable(Table):
         """Return the table after a `LiveSnapshot` or a `LiveDelta`."""
         if "rows" in message:
             types = _read_types(message)
-            rows = {each["key"]: _parse_row(types, each["row"]) for each in message["rows"]}
+            rows = {each["key"]: _parse_row(types, each["row"], each.get("timeTypes")) for each in message["rows"]}
             return LiveTable(types, rows, self._by_key, message["notices"])
         entries = [*message["added"], *message["changed"]]
         placed = sorted((each["place"], each["key"]) for each in entries if each["place"] is not None)
-        rows = {**self._by_key, **{each["key"]: _parse_row(self.types, each["row"]) for each in entries}}
+        rows = {
+            **self._by_key,
+            **{each["key"]: _parse_row(self.types, each["row"], each.get("timeTypes")) for each in entries},
+        }
         left_out = {*message["removed"], *(key for _, key in placed)}
         keys = [key for key in rows if key not in left_out]
         for place, key in placed:
@@ -142,8 +148,9 @@ def _read_types(result: Mapping[str, Any]) -> dict[str, str]:
     return {column["name"]: column["type"] for column in result["columns"]}
 
 
-def _parse_row(types: Mapping[str, str], values: Sequence[Any]) -> Row:
-    return {name: _parse_value(types[name], value) for name, value in zip(types, values, strict=True)}
+def _parse_row(types: Mapping[str, str], values: Sequence[Any], times: Mapping[str, Any] | None) -> Row:
+    parsed = [_parse_value(type_name, value) for type_name, value in zip(types.values(), values, strict=True)]
+    return dict(zip(types, restore_times(parsed, times), strict=True))
 
 
 def _parse_value(type_name: str, value: Any) -> Any:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping
 from datetime import UTC, date, datetime, timedelta
 from typing import Any, TypeAlias
+from uuid import UUID
 
 Where: TypeAlias = Mapping[str, Any]
 """Conditions that must all hold, such as `{"metadata.project": "kiln", "importance": {"gte": 0.5}}`."""
@@ -61,6 +62,8 @@ def to_variable(value: Any) -> Any:
         raise ValueError(f"{value} has no time zone: use datetime.now(UTC), or value.astimezone() for local time")
     if isinstance(value, date):
         return value.isoformat()
+    if isinstance(value, UUID):
+        return str(value)
     if isinstance(value, Mapping):
         return {str(name): to_variable(each) for name, each in value.items()}
     if isinstance(value, list | tuple | set | frozenset):

@@ -158,6 +158,7 @@ class AdmissionControl(SchemaExtension):
                 return [GraphQLError(f"the extension `{SESSION_POSITION}` is invalid: {invalid_position.message}")]
         if isinstance(context.context, Context):
             context.context.awaits_own_events = (context.operation_extensions or {}).get("waitFor") == "own"
+            context.context.may_skip_wait = (context.operation_extensions or {}).get("maySkipWait") is True
             directives = [each.name.value for each in operation.directives or ()]
             context.context.is_for_prompt = FOR_PROMPT in directives
             if FOR_MODEL in directives:

@@ -78,6 +78,8 @@ class Context:
         self.is_for_prompt = False
         self.awaits_own_events = False
         """Whether the client wants `waitForMemories` to wait for nobody else's events."""
+        self.may_skip_wait = False
+        """Whether the client lets a statement that uses only its own graph ignore `waitForMemories`."""
         self.lacks_recent_memories = False
         """Whether the request has waited in vain for the memories of the caller's last events."""
         self.response_position = 0

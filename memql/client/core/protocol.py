@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from email.utils import parsedate_to_datetime
 from typing import Any
+from uuid import UUID
 
 import httpx
 
@@ -128,13 +129,16 @@ class Document:
     """The types of messages that the subscription selects; others are not yielded. Without any, all are."""
     awaits_own_events: bool = False
     """Whether `waitForMemories` waits for the caller's events alone."""
+    may_skip_wait: bool = False
+    """Whether a statement that reads nothing derived from events needn't wait for their memories."""
 
     def encode(self, variables: Mapping[str, Any], position: int) -> bytes:
         """Return the body of the request. Its reads show at least the state at `position`."""
         source = {"documentId": self.id} if self.text is None else {"query": self.text}
         extensions = {"atLeast": position, **({"waitFor": "own"} if self.awaits_own_events else {})}
+        extensions |= {"maySkipWait": True} if self.may_skip_wait else {}
         body = {"operationName": self.name, "variables": variables, "extensions": extensions}
-        return json.dumps({**source, **body}, ensure_ascii=False).encode()
+        return json.dumps({**source, **body}, ensure_ascii=False, default=_encode_uuid).encode()
 
     def selects(self, data: Mapping[str, Any]) -> bool:
         """Return whether the subscription selects this message."""
@@ -301,3 +305,9 @@ class EventParser:
                     return
                 if event == "next":
                     yield text
+
+
+def _encode_uuid(value: object) -> str:
+    if isinstance(value, UUID):
+        return str(value)
+    raise TypeError(f"can't convert {type(value).__name__} to JSON")

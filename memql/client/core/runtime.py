@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta
 from typing import Any, Generic, TypeAlias, TypeVar
+from uuid import UUID
 
 from .errors import ClientError, Problem, SchemaMismatchError
 
@@ -179,6 +180,8 @@ def to_json(value: object) -> Json:
         return value
     if isinstance(value, date | time):
         return value.isoformat()
+    if isinstance(value, UUID):
+        return str(value)
     if isinstance(value, timedelta):
         microseconds = (value.days * 86_400 + value.seconds) * 1_000_000 + value.microseconds
         sign = "-" if microseconds < 0 else ""

@@ -37,7 +37,7 @@ Path: TypeAlias = tuple[str, ...]
 
 _LOADED_LEAVES = frozenset({
     "awaitsAcceptance", "citesNothing", "eventCount", "firstEventAt", "lastEventAt", "outdated", "progress",
-    "refusedCount", "relationId", "sharedBy", "signedReceipt", "totalCount", "x", "y",
+    "refusedCount", "relationId", "sharedBy", "signedReceipt", "timeTypes", "totalCount", "x", "y",
 })  # fmt: skip
 """Fields without nested fields whose values must be loaded in advance."""
 

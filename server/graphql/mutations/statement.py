@@ -12,7 +12,7 @@ from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import requested_fields
 from server.graphql.mutations.field import create_mutation
 from server.graphql.queries.arguments import AT_LEAST, read_options
-from server.graphql.queries.memql import OUTCOME, MemqlResult, build_result, to_outcome
+from server.graphql.queries.memql import OUTCOME, MemqlResult, build_result, needs_memories, to_outcome
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.scalars import Position
 
@@ -39,7 +39,8 @@ async def _run_statement(info: ResolverInfo, input_: MemqlWriteInput) -> Any:
     if not isinstance(parameters, dict):
         return invalid("INVALID_TYPE", "a map of parameters is expected", "params", 'such as {"name": "Ada"}')
 
-    options = read_options(context, None, None, input_.at_least, input_.wait_for_memories)
+    waits = input_.wait_for_memories and await needs_memories(context, text)
+    options = read_options(context, None, None, input_.at_least, waits)
     current_options = await context.wait_for_memories(options, for_write=True)
     if isinstance(current_options, Refusal):
         return current_options

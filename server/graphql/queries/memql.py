@@ -7,15 +7,26 @@ from typing import Annotated, Any, Union
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.query.queries import Column, QueryRequest, QueryResult, collect_items, json_rows, open_result, refuse_writes
+from engine.query.queries import (
+    Column,
+    QueryRequest,
+    QueryResult,
+    collect_items,
+    compile_cached,
+    json_rows,
+    open_result,
+    refuse_writes,
+)
+from engine.query.result import find_time_types
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog
 from memql.compiler import compile_query
 from memql.errors import Reason, Refusal, invalid
+from memql.invalidation.own_graph import uses_only_own_graph
 from memql.text.cleaning import clean_value
 from server.graphql.connections.response_builder import ResponseBuilder
-from server.graphql.context import ResolverInfo
+from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
 from server.graphql.policy.cost import Cost
 from server.graphql.queries.arguments import AsOfArgument, AtLeast, ValidAt, WaitForMemories, read_options
@@ -56,6 +67,10 @@ class MemqlResult:
     rows: list[list[JSON | None]] = field(
         "The rows. A node is a map of its ID, kind and properties; a relation also has its weight and the IDs of its "
         "ends. Times are ISO 8601 text."
+    )
+    time_types: JSON = field(
+        "The types of the dates, times and durations in `rows`, by the indexes and keys that lead to them: "
+        '`{"0": {"1": {"due": "date"}}}`.'
     )
     truncated: bool = field("Whether the query found more rows than `first` allows.")
     nodes: list[Node] = strawberry.field(
@@ -129,7 +144,8 @@ async def run_query(
 
     if first is not None and first < 0:
         return error_of(invalid("INVALID_VALUE", f"`first` can't be {first}", "first", "0 or more"))
-    options = read_options(context, as_of, valid_at, at_least, wait_for_memories)
+    waits = wait_for_memories and await needs_memories(context, text)
+    options = read_options(context, as_of, valid_at, at_least, waits)
     current_options = await context.wait_for_memories(options)
 
     def work(tenant: Tenant) -> MemqlResult:
@@ -147,6 +163,18 @@ async def run_query(
         compiled = await asyncio.to_thread(compile_query, text, Catalog(open=True))
         result = result if isinstance(compiled, Refusal) else refuse_writes(compiled) or result
     return to_outcome(result, text)
+
+
+async def needs_memories(context: Context, text: str) -> bool:
+    """Return whether a statement with `waitForMemories` has to wait. Only a client that expects it is spared the wait:
+    others take it as done for their later reads too."""
+
+    def is_plain(tenant: Tenant) -> bool:
+        catalog = tenant.catalog_for(context.principal)
+        compiled = compile_cached(text, catalog)
+        return not isinstance(compiled, Refusal) and uses_only_own_graph(compiled.query, catalog)
+
+    return not context.may_skip_wait or await context.run_on_tenant(is_plain) is not True
 
 
 def to_outcome(result: object, text: str) -> Any:
@@ -167,6 +195,7 @@ def build_result(
     return MemqlResult(
         columns=columns_of(rows.columns),
         rows=json_rows(builder.view, returned_rows),
+        time_types=find_time_types(returned_rows if any(each.name == "timeTypes" for each in fields) else ()),
         truncated=len(returned_rows) < len(rows.rows),
         nodes=nodes,
         position=Position(rows.position),

@@ -121,4 +121,7 @@ async def _build_message(tenant: Tenant, stream: StreamContext, message: Snapsho
 
 def _rows(rows: Sequence[Row], ids: Any) -> list[LiveRow]:
     plain_values = plain_rows([row.values for row in rows], ids)
-    return [LiveRow(key=row.key, row=values, place=row.index) for row, values in zip(rows, plain_values, strict=True)]
+    return [
+        LiveRow(key=row.key, row=values, place=row.index, values=row.values)
+        for row, values in zip(rows, plain_values, strict=True)
+    ]

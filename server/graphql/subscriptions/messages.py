@@ -8,6 +8,7 @@ import strawberry
 from graphql import GraphQLError
 from strawberry.scalars import JSON
 
+from engine.query.result import find_time_types
 from server.graphql.execution.field_access import ReportedValue
 from server.graphql.queries.cluster import ClusterOverview
 from server.graphql.queries.memql import MemqlColumn, MemqlError
@@ -159,6 +160,11 @@ class LiveRow:
     key: str = field("The key of the row; it stays the same when the values change.")
     row: list[JSON | None] = field("The values in the order of the columns, in the same format as in `memql`.")
     place: int | None = field("The index of the row in the result, from 0; null if the query has no ORDER BY.")
+    values: strawberry.Private[object]
+
+    @strawberry.field(description="The types of the dates, times and durations in `row`, as in `memql`.")
+    def time_types(self) -> JSON:
+        return JSON(find_time_types(self.values))
 
 
 @strawberry.type(description="All rows of a live query.")

@@ -1,0 +1,73 @@
+"""The client in a program with a graph of its own: typed values, several event loops, and no needless waits."""
+
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from datetime import UTC, date, datetime, time, timedelta
+from uuid import UUID
+
+import pytest
+
+import memql
+from tests.harness.servers.rest_clients import create_key
+
+VALUES = {
+    "due": date(2026, 5, 4), "sent": datetime(2026, 5, 4, 9, tzinfo=UTC), "at": time(9, 30), "text": "2026-05-04",
+    "term": timedelta(days=2, seconds=1.5), "early": timedelta(minutes=-90), "days": [date(2026, 1, 2)],
+}  # fmt: skip
+
+
+@pytest.fixture
+def key(memql_db):
+    return create_key(memql_db, "app", "ADMIN")
+
+
+def test_times_have_their_types_on_request(memql_db, key):
+    with memql.connect(memql_db.url, key=key, typed_times=True) as db:
+        (row,) = db.execute("CREATE (n:Invoice) SET n = $v RETURN n, duration('P1M') AS month", v=VALUES)
+        assert {name: row["n"][name] for name in VALUES} == VALUES
+        text = "MATCH (n:Invoice) RETURN n.due AS due"
+        with closing(db.live(text)) as tables:
+            assert list(next(tables)) == list(db.query(text)) == [{"due": VALUES["due"]}]
+        assert db.query("RETURN $d + $m AS d", d=row["n"]["due"], m=row["month"])[0]["d"] == date(2026, 6, 4)
+    assert memql_db.query(text)[0]["due"] == "2026-05-04"
+
+
+def test_uuid_is_its_text(memql_db, ann):
+    id_ = UUID(int=7)
+    rows = memql_db.execute("UNWIND $rows AS row CREATE (p:Product) SET p = row RETURN p.id", rows=[{"id": id_}])
+    assert rows[0]["p.id"] == str(id_)
+    ann.add("I keep bees.", conversation=id_, metadata={"order": id_})
+    assert "bees" in ann.context("bees", where={"metadata.order": id_}, conversation=id_).text
+    assert ann.remember("Tea", key=id_).id == ann.get(key=id_).id
+
+
+@pytest.mark.parametrize("threads", [1, 3])
+def test_each_call_has_its_own_event_loop(memql_db, key, ann, threads):
+    db = memql.connect_async(memql_db.url, key=key)
+    with ThreadPoolExecutor(threads) as pool:
+        list(pool.map(lambda number: asyncio.run(db.user("ann").remember(f"Note {number}")), range(9)))
+    assert len(ann.memories()) == 9
+    asyncio.run(db.aclose())
+    with pytest.raises(RuntimeError, match="client has been closed"):
+        asyncio.run(db.query("RETURN 1"))
+
+
+@pytest.mark.slow
+def test_own_graph_does_not_wait_for_conversations(memql_db, key, ann):
+    memql_db.execute("CREATE (:Lamp)-[:IN]->(:Room)")
+    count = "MATCH (m:Memory) RETURN count(m) AS n"
+    with memql.connect(memql_db.url, key=key) as other:
+        ann.add([f"I visited house {number} in Porto, and I liked its garden very much." for number in range(400)])
+        assert memql_db.query("MATCH (l:Lamp) RETURN count(l) AS n")[0]["n"] == 1
+        memql_db.execute("MATCH (:Lamp)-[:IN]->(room) MERGE (:Desk)-[:IN]->(room)")
+        assert other.query(count)[0]["n"] < 400
+    assert memql_db.query(count)[0]["n"] == 400
+
+
+@pytest.mark.parametrize(
+    "pattern", ["(n)", "(n:Lamp|Fact)", "(n:!Lamp)", "(n)-[:DERIVED_FROM]->()", "(n)-[:IN*0..1]-()"]
+)
+def test_other_patterns_wait(ann, pattern):
+    ann.add("I live in Porto.")
+    assert "Ann lives in Porto" in [row["n.text"] for row in ann.query(f"MATCH {pattern} RETURN n.text")]
