@@ -1,22 +1,27 @@
 """The English MiniLM with the changes of a fine-tuning, which gives a vector for each token. It uses the embedder's
 files, and has a session of its own."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
 
+from engine.cache_files import read_cache_file, write_cache_file
 from engine.embedding import minilm
 from engine.embedding.minilm import Precision, Tokenize, Vectors
-from engine.embedding.minilm_models import ENGLISH, VOCABULARY
+from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY
 from engine.embedding.minilm_onnx import Adapter
+from engine.refusals import unwrap
 from engine.text.annotation.reader import WEIGHTS_FILE, Reader
 from memql.errors import Refusal, unavailable
 
 if TYPE_CHECKING:
     from onnxruntime import InferenceSession
+
+_MIN_TEST_COSINE = 0.97
+"""Least mean cosine between the vectors of a token in 8 bits and in floats. Rounding alone leaves more than 0.99."""
 
 
 def open_reader(directory: Path, precision: Precision = "auto", weights: Path = WEIGHTS_FILE) -> Reader:
@@ -37,13 +42,22 @@ class AdaptedMiniLM:
         """Return the model, or why the published files in this directory can't be used."""
         if refusal := minilm.check_installation(directory):
             return refusal
-        is_quantized = precision == "int8" or (precision == "auto" and minilm.has_fast_integer_products())
         try:
             tokenize = minilm.load_tokenizer(directory / VOCABULARY)
-            return cls(
-                minilm.open_session(directory, ENGLISH, tokenize, Adapter(arrays, digest), is_quantized=is_quantized),
-                tokenize,
-            )
+
+            def open_model(is_quantized: bool) -> "AdaptedMiniLM":
+                adapter = Adapter(arrays, digest)
+                return cls(
+                    minilm.open_session(directory, ENGLISH, tokenize, adapter, is_quantized=is_quantized), tokenize
+                )
+
+            if precision == "int8" or (precision == "auto" and minilm.has_fast_integer_products()):
+                try:
+                    return _open_tested(open_model, digest)
+                except Exception:
+                    if precision == "int8":
+                        raise
+            return open_model(False)
         except Exception as error:  # neither package has a class for what it raises
             return minilm.refuse_packages(error)
 
@@ -57,3 +71,24 @@ class AdaptedMiniLM:
         except Exception:  # ONNX Runtime's exceptions have no class of their own
             return unavailable("EMBEDDER_FAILED", "the model could not read a text", "check the free memory")
         return vectors
+
+
+def _open_tested(open_model: Callable[[bool], AdaptedMiniLM], digest: str) -> AdaptedMiniLM:
+    """Return the model in 8 bits. Raise `ArithmeticError` if it disagrees with floats: ONNX Runtime has other kernels
+    for each kind of processor, and some have had faults."""
+    name, version = "reader.test-vectors", repr((digest, TEST_SENTENCES))
+    if not (content := read_cache_file(name, version)):
+        content = _encode_test(open_model(False)).tobytes()
+        write_cache_file(name, version, content)
+    model = open_model(True)
+    vectors = _encode_test(model)
+    cosine = (vectors * np.frombuffer(content, np.float32).reshape(vectors.shape)).sum(axis=-1).mean()
+    if cosine >= _MIN_TEST_COSINE:  # Written this way, since it may be NaN.
+        return model
+    raise ArithmeticError("the reader gets other vectors in 8 bits than in floats")
+
+
+def _encode_test(model: AdaptedMiniLM) -> Vectors:
+    tokens = model.tokenize(" ".join(TEST_SENTENCES))
+    vectors = unwrap(model.encode(tokens, [0] * len(tokens)))
+    return np.asarray(vectors / np.linalg.norm(vectors, axis=-1, keepdims=True), np.float32)

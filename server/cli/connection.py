@@ -25,7 +25,7 @@ from server.config.embedder_choice import create_embedder, start_embedder
 from server.config.settings import LoadedSettings, Settings
 from server.config.trusted_certificates import create_system_tls_context
 from server.graphql_calls import build_mutation, parse_refusal, read_data
-from server.installation import find_missing_graph_engine
+from server.installation import find_graph_engine_problem
 from server.text_files import describe_read_error, read_text
 
 CONNECT_SECONDS = 5.0
@@ -167,7 +167,7 @@ async def connect(
             message = f"{settings.data} belongs to a node of a cluster, which is not running"
             yield unavailable("CLUSTER_MEMBER", message, "start it with `memql serve`")
         elif isinstance(lock, DirectoryLock):
-            problem = find_missing_graph_engine(settings.graph_engine)
+            problem = find_graph_engine_problem(settings.graph_engine)
             yield (
                 Refusal(Reason.UNAVAILABLE, (problem,))
                 if problem

@@ -62,7 +62,7 @@ def serve(
     from server.config.embedder_choice import start_embedder
     from server.config.fact_extractor_choice import find_model_problems
     from server.config.listener import local_url, open_listener
-    from server.installation import find_missing_graph_engine
+    from server.installation import find_graph_engine_problem
     from server.processes.budgets import find_process_problems
     from server.webhooks.destinations import find_destination_problems
 
@@ -71,7 +71,7 @@ def serve(
         exit_with_problems(problems)
     if problems := find_model_problems(settings) + find_destination_problems(settings.webhook_destinations):
         exit_with_problems(problems)
-    if problem := find_missing_graph_engine(settings.graph_engine):
+    if problem := find_graph_engine_problem(settings.graph_engine):
         exit_with_problems([problem])
     if until_unused is not None and settings.processes > 1:
         raise typer.BadParameter("it can't be used with several processes", param_hint="--until-unused")

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 import httpx
 
+from engine.projections.machine import find_index_problem
 from engine.tenant.tenant_source import check_tenant_name
 from server.auth.local_access import find_key_requirement
 from server.auth.public_providers import find_open_sign_ins
@@ -14,7 +15,7 @@ from server.config.settings import Settings
 from server.config.trace_export import find_propagator_problem, find_tracing_problem
 from server.config.trusted_certificates import create_system_tls_context
 from server.diagnosis.finding import Finding, describe_problem
-from server.installation import find_missing_graph_engine
+from server.installation import find_graph_engine_problem
 from server.processes.budgets import find_process_problems
 from server.webhooks.destinations import find_destination_problems
 
@@ -28,10 +29,12 @@ _WEBSOCKET_HEADERS = {
 def check_settings(settings: Settings) -> Iterator[Finding]:
     problems = [*startup_problems(settings), *find_process_problems(settings), *find_backup_problems(settings)]
     problems += find_destination_problems(settings.webhook_destinations)
-    problems += filter(None, [find_missing_graph_engine(settings.graph_engine), find_tracing_problem()])
+    problems += filter(None, [find_graph_engine_problem(settings.graph_engine), find_tracing_problem()])
     if refusal := check_tenant_name(settings.tenant):
         problems += refusal.problems
     yield from [describe_problem(each, "correct it") for each in problems] or [Finding("ok", "a server can start")]
+    if problem := find_index_problem():
+        yield Finding("warning", problem.message, problem.hint)
     if problem := find_propagator_problem():
         yield Finding("warning", f"{problem.message} (`{problem.place}`)", problem.hint)
 

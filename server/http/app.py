@@ -29,6 +29,7 @@ from engine.clock import Clock, create_ulid
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
+from engine.projections.machine import find_index_problem
 from engine.tenant.registry import TenantRegistry
 from server.auth.authenticator import Authenticator
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER
@@ -125,6 +126,8 @@ def make_app(
         asyncio.get_running_loop().set_default_executor(executor)
         if not (in_process or is_new_memory_cleared()):
             log.warning(UNCLEARED_MEMORY, hint=CLEARING_ADVICE)
+        if not in_process and (problem := find_index_problem()):
+            log.warning(problem.message, hint=problem.hint)
         if settings.webhook_destinations and not in_process:
             webhooks.start()
         try:

@@ -21,6 +21,7 @@ from engine.environment import GraphEngine
 from engine.limits import Limits
 from engine.projections.graph import cypher
 from engine.projections.graph.allocator import zero_new_memory
+from engine.projections.machine import find_page_size_problem
 
 T = TypeVar("T")
 
@@ -39,7 +40,7 @@ pattern takes as long as to run it."""
 
 
 class EngineUnavailableError(Exception):
-    """The graph engine is not installed, or this process already uses the other one."""
+    """The graph engine is not installed or can't run on this machine, or this process already uses the other one."""
 
 
 class GraphError(Exception):
@@ -65,6 +66,8 @@ def _import_engine(engine: GraphEngine) -> Any:
         raise EngineUnavailableError(
             f"this process already uses the graph engine {other_engine}, and cannot use {engine} beside it"
         )
+    if problem := find_page_size_problem(engine):
+        raise EngineUnavailableError(f"{problem.message}; {problem.hint}")
     return importlib.import_module(engine)
 
 

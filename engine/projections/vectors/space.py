@@ -18,6 +18,7 @@ from numpy.typing import NDArray
 from engine.model.events import ItemRecorded, VectorRecorded
 from engine.model.rounded_vectors import are_rounded
 from engine.projections.contract import ProjectionError
+from engine.projections.machine import find_index_problem
 from engine.projections.vectors.index_parts import IndexPart, find_due_ranges, open_parts
 from engine.projections.vectors.nearest import (
     DenseIds,
@@ -206,7 +207,7 @@ class Space:
     def find_unindexed(self, *, has_backlog: bool) -> list[range]:
         """Return the ranges of rows that need a new part of the index."""
         count = self.snapshot.disk_count
-        if not self.needs_index or count < self.min_indexed_rows:
+        if not self.needs_index or count < self.min_indexed_rows or find_index_problem():
             return []
         return find_due_ranges(self._parts, count, has_backlog=has_backlog)
 

@@ -13,6 +13,7 @@ from typing import Any
 
 import numpy as np
 
+from engine.projections.machine import find_index_problem
 from engine.projections.vectors.nearest import Offsets, Query, UnitVectors
 
 FORMAT = "lance 0.40, 3"
@@ -27,6 +28,8 @@ LANCE_ERRORS = (RuntimeError, OSError, ValueError)
 
 def import_libraries() -> tuple[Any, Any]:
     """Import LanceDB and Arrow on first use: they take a second and 80 MB."""
+    if problem := find_index_problem():  # The data directory may have an index from another machine.
+        raise RuntimeError(problem.message)
     _defer_package("lance_namespace_urllib3_client")
     import lancedb
     import pyarrow
