@@ -136,8 +136,8 @@ class LanguageModel:
         self._calls_in_flight = 0
         self._is_told_to_wait = False
         self._dialect = _DIALECTS[0]
-        self._repeats_schema = False
-        """Whether the instructions have the schema too, because the server seems to ignore the parameter for it."""
+        self.repeats_schema = False
+        """Whether the instructions have the schema too, because the model may not see the parameter for it."""
 
     @property
     def problem(self) -> Refusal | None:
@@ -199,7 +199,7 @@ class LanguageModel:
             is_too_long = prompt.can_be_split and completion.problem.code == "LLM_LATE"
             return replace(completion, can_retry=False) if is_too_long else completion
         reply = _parse_reply(completion, prompt.reply)
-        self._repeats_schema |= isinstance(reply, Failure) and reply.can_retry
+        self.repeats_schema |= isinstance(reply, Failure) and reply.can_retry
         self.reply_count += not isinstance(reply, Failure)
         return reply
 
@@ -229,7 +229,7 @@ class LanguageModel:
         if dialect.has_structured_output:
             json_schema = {"name": "reply", "strict": True, "schema": prompt.schema}
             parameters["response_format"] = {"type": "json_schema", "json_schema": json_schema}
-        if self._repeats_schema or not dialect.has_structured_output:
+        if self.repeats_schema or not dialect.has_structured_output:
             instructions += f"\n\nReply with JSON alone, of this JSON schema:\n{orjson.dumps(prompt.schema).decode()}"
         input_tokens = len((instructions + prompt.data).encode()) // BYTES_PER_TOKEN
         reserved_tokens = input_tokens + self.options.output_tokens

@@ -32,6 +32,8 @@ MIN_BACKOFF_SECONDS = 0.5
 """Wait before the second attempt, doubled before each further one."""
 MAX_PAUSE_SECONDS = 86_400.0
 """Longest wait that an API can ask for."""
+_DAILY_QUOTA_PAUSE_SECONDS = 900.0
+"""Gemini asks to wait less than a minute even if the quota of the day is spent."""
 _CLOSING_INTERVAL = 0.05
 """Seconds between two checks whether the client was closed during a request."""
 _ERROR_STATUSES = {
@@ -217,6 +219,12 @@ class ApiClient:
             retry_after = parse_retry_after(
                 error.response.headers.get("retry-after", ""), self._clock, MAX_PAUSE_SECONDS
             )
+            delay, is_day_spent = _read_quota_details(error.body)
+            retry_after = max(retry_after, delay)
+            if is_day_spent:
+                what = f"the daily quota of the {self._names.title} is used up"
+                problem = self._names.problem("QUOTA", what, "wait for the next day, or raise it with the provider")
+                return Failure(problem, retry_after=max(retry_after, _DAILY_QUOTA_PAUSE_SECONDS))
             message = _read_message(error.body) if error.status_code == 400 else ""
             status = 401 if _BAD_KEY.match(message) else error.status_code
             return self._explain_context_error(message) or self._explain_status(status, error.code, retry_after)
@@ -302,6 +310,23 @@ class ApiClient:
             return Failure(names.problem("BUSY", what, hint), can_retry=True, retry_after=retry_after)
         what = f"the {names.title} rejects the request with status {status}"
         return Failure(names.problem("REFUSED", what, names.rejection_hint), is_text_fault=True)
+
+
+def _read_quota_details(body: object) -> tuple[float, bool]:
+    """Return the seconds of an error's `RetryInfo`, and whether its `QuotaFailure` names a daily quota. Google's APIs
+    send these instead of `Retry-After`."""
+    match body:
+        case [inner] | {"error": inner}:
+            return _read_quota_details(inner)
+    details = body.get("details") if isinstance(body, dict) else None
+    seconds, is_daily = 0.0, False
+    for detail in details if isinstance(details, list) else ():
+        match detail:
+            case {"retryDelay": str(delay)} if re.fullmatch(r"[0-9]+(\.[0-9]+)?s", delay):
+                seconds = min(float(delay[:-1]), MAX_PAUSE_SECONDS)
+            case {"violations": list(violations)}:
+                is_daily |= any("PerDay" in str(each.get("quotaId")) for each in violations if isinstance(each, dict))
+    return seconds, is_daily
 
 
 def _read_message(body: object) -> str:

@@ -29,6 +29,9 @@ MISSING_PARSER_NOTICE = (
     "`memql consolidate` reads the earlier messages"
 )
 """A notice of searches. Clients recognize it by its first five words."""
+_APIS_THAT_SHOW_SCHEMAS = (
+    "https://api.openai.com/", "https://api.anthropic.com/", "https://generativelanguage.googleapis.com/",
+)  # fmt: skip
 _LOCAL_TIMEOUT_SECONDS = 300
 """A model of 1.7 billion parameters took 262 seconds for its first call on one thread."""
 
@@ -108,6 +111,8 @@ def create_language_model(
     model = LanguageModel(options, clock, find_key("MEMQL_LLM_KEY", config.base_url, environ))
     if is_local_model:  # Another attempt would wait behind the first, and be no faster.
         model.after_timeout = "probe"
+    # llama.cpp and Ollama only constrain the output by a schema. They may well run on another machine.
+    model.repeats_schema = not config.base_url.startswith(_APIS_THAT_SHOW_SCHEMAS)
     return model
 
 

@@ -19,6 +19,8 @@ from engine.llm.usage import UsageBudget
 from engine.openai_api.failure import Failure
 from engine.text.fact_extractor import ModelUsage
 from memql.errors import Reason
+from server.config.fact_extractor_choice import create_language_model
+from server.config.settings import Settings
 from tests.harness.chat_api import INPUT_TOKENS, OPTIONS, OUTPUT_TOKENS, chat_response, is_probe, serve_model
 from tests.harness.embedding_api import (
     Api,
@@ -377,3 +379,20 @@ def test_reply_may_be_a_list_of_parts(create_model: ModelFactory, api: Api) -> N
     thoughts = {"type": "thinking", "thinking": [{"type": "text", "text": '{"answer": 5}'}]}
     parts = [thoughts, {"type": "text", "text": '{"answer"'}, thoughts, {"type": "text", "text": ": 4}"}]
     assert complete_with(create_model(), api, {"content": parts, "refusal": None}) == Answer(answer=4)
+
+
+@pytest.mark.parametrize(("period", "words"), [("Minute", "wait 55 seconds"), ("Day", "daily quota")])
+def test_wait_and_quota_are_read_from_the_body(model: LanguageModel, api: Api, period: str, words: str) -> None:
+    """As Gemini sends them."""
+    details = [{"violations": [{"quotaId": f"GenerateRequestsPer{period}PerProjectPerModel"}]}, {"retryDelay": "55s"}]
+    api.default = raw_response(json.dumps([{"error": {"code": 429, "details": details}}]).encode(), 429)
+    assert words in str(expect_failure(complete(model)).problem)
+    expect_failure(complete(model))
+    assert len(api.requests) == 1
+
+
+def test_own_server_gets_the_schema_in_the_prompt(api: Api, clock: FakeClock) -> None:
+    model = create_language_model(Settings(llm={"base_url": api.url, "model": "m"}), clock, {})
+    complete(model)
+    model.close()
+    assert '"required":["answer"]' in api.requests[0].body["messages"][0]["content"]
