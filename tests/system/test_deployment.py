@@ -243,6 +243,18 @@ def test_ingress_passes_imports_and_gives_invitations_a_link(tmp_path: Path) -> 
 
 
 @requires_helm
+def test_chart_has_a_route_and_a_service_account(tmp_path: Path) -> None:
+    parents = [{"name": "public", "sectionName": "https"}]
+    values = {"hosts": ["a.example"], "httpRoute": {"enabled": True, "parentRefs": parents}, "serviceAccountName": "s3"}
+    objects = render_chart(values)
+    route = objects["HTTPRoute", "memql"]["spec"]
+    assert (route["parentRefs"], route["hostnames"]) == (parents, ["a.example"])
+    assert route["rules"][0]["backendRefs"][0]["port"] == objects["Service", "memql"]["spec"]["ports"][0]["port"]
+    assert objects["StatefulSet", "memql"]["spec"]["template"]["spec"]["serviceAccountName"] == "s3"
+    assert load_pod(objects, "memql-0", tmp_path).auth.public_url == "https://a.example"
+
+
+@requires_helm
 def test_chart_configures_three_nodes(tmp_path: Path) -> None:
     objects = render_chart(CLUSTER_VALUES)
     nodes = [load_pod(objects, f"memql-{number}", tmp_path / str(number)) for number in range(3)]

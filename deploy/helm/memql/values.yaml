@@ -47,6 +47,15 @@ ingress:
   # Required: an existing secret with the certificate.
   tlsSecretName: ""
 
+# The same with the Gateway API, in place of an ingress. The gateway must pass bodies of `requests.body_bytes`.
+httpRoute:
+  enabled: false
+  # Required: listeners with TLS, such as [{name: public, namespace: gateways, sectionName: https}].
+  parentRefs: []
+
+# An existing service account for the pods, such as one to which your cloud gives the role for a bucket.
+serviceAccountName: ""
+
 # Any other settings by their full names, such as `limits.read_rows: 500`. `memql settings` lists them.
 settings: {}
 

@@ -29,7 +29,7 @@
 {{- range $setting, $value := .Values.settings -}}
   {{- $_ := set $settings $setting $value -}}
 {{- end -}}
-{{- if and .Values.ingress.enabled .Values.hosts (not (hasKey $settings "auth.public_url")) -}}
+{{- if and (or .Values.ingress.enabled (.Values.httpRoute).enabled) .Values.hosts (not (hasKey $settings "auth.public_url")) -}}
   {{- $host := first .Values.hosts -}}
   {{- /* A server doesn't start with an address whose name it would refuse. */ -}}
   {{- if and (has $host (splitList "," $settings.hosts)) (not (contains "*" $host)) -}}

@@ -16,6 +16,9 @@ spec:
     spec:
       # Kubernetes would set variables such as MEMQL_PORT=tcp://… for a service `memql`, which are invalid settings.
       enableServiceLinks: false
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60
       securityContext:
