@@ -33,7 +33,13 @@ MEMORY = "/dev/shm"
 """Linux keeps the files of this directory in memory."""
 
 # Most tests write to the journal, which waits for the disk after each commit. This would take minutes.
-if "TMPDIR" not in os.environ and os.access(MEMORY, os.W_OK) and shutil.disk_usage(MEMORY).free > 8 * 2**30:
+# Some tests create programs, which can't run there in Docker by default.
+if (
+    "TMPDIR" not in os.environ
+    and os.access(MEMORY, os.W_OK)
+    and shutil.disk_usage(MEMORY).free > 8 * 2**30
+    and not os.statvfs(MEMORY).f_flag & os.ST_NOEXEC
+):
     os.environ["TMPDIR"] = tempfile.tempdir = MEMORY
 
 

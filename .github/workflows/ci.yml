@@ -17,7 +17,7 @@ jobs:
   checks:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    # .ci/run installs Debian's packages as root. Tests that kill servers need an init, and run faster in shared memory.
+    # .ci/run installs Debian's packages as root. Tests that kill servers need an init, and the browser shared memory.
     container:
       image: debian:12
       options: --init --shm-size 10g

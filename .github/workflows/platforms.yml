@@ -20,6 +20,8 @@ jobs:
       matrix:
         system: [ubuntu-latest, macos-15]
         python: ["3.11", "3.12", "3.13", "3.14"]
+        include:
+          - { system: ubuntu-24.04-arm, python: "3.12" }
         exclude:
           # Kùzu has no build for it.
           - { system: macos-15, python: "3.14" }

@@ -148,6 +148,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
+      # The trusted publisher must have "Allow npm publish". By default it may only stage, and this gets status 403.
       - run: npm publish ./dist/npm/*.tgz --access public
 
   publish-manual:

@@ -1,8 +1,11 @@
 """Writes while the disk fails: nothing acknowledged is lost, a retry with the same key writes once, and the tenant
 continues by itself as soon as the disk works."""
 
+import sys
 from collections.abc import Callable
 from pathlib import Path
+
+import pytest
 
 from engine.clock import SystemClock
 from engine.environment import Environment
@@ -14,6 +17,8 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.disk_faults import break_open_file, broken_file, repair_open_file
 from tests.harness.ledger import ME, Ledger
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the faults need /proc and /dev/full")
 
 
 def test_one_failed_write_of_the_witness_is_repeated(open_ledger: Callable[..., Ledger]) -> None:
