@@ -66,8 +66,10 @@ class AsyncConversation:
         last_keys = [event["externalKey"] for event in last_events[-len(spoken) :]]
         if may_have_earlier_keys(spoken, [first_key, *last_keys]):
             spoken = apply_earlier_keys(spoken, await self.events(len(spoken) + TURN_EVENTS))
-        keys = align_keys(spoken, assign_keys(spoken, first_key, last_keys), last_events, to_variable(metadata))
-        recorded = set(last_keys)
+        assigned = assign_keys(spoken, first_key, last_keys)
+        keys = align_keys(spoken, assigned, last_events, to_variable(metadata))
+        # What the alignment leaves over may be erased, which the server can tell only from the whole history.
+        recorded = set(last_keys if keys == assigned else ())
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
         events = [
             message.to_event(self._user_name) | common | without_none(externalKey=key, messageId=message_id)

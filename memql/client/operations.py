@@ -237,5 +237,7 @@ LIVE = Document(
 
 def select_time_types(statement: Document) -> Document:
     """Return `QUERY`, `WRITE` or `LIVE` with the types of the times in its rows, which servers have from 0.6.0."""
-    text = statement.text.replace(_TABLE, f"{_TABLE} timeTypes").replace("key row place", "key row place timeTypes")
+    text = (
+        str(statement.text).replace(_TABLE, f"{_TABLE} timeTypes").replace("key row place", "key row place timeTypes")
+    )
     return replace(statement, text=text)

@@ -60,6 +60,13 @@ def test_kept_out_message_stays_out_with_a_new_id(ann, chat):
     assert (knows(ann, "gout"), knows(ann, "lisbon")) == (False, True)
 
 
+@pytest.mark.parametrize("start", [[], LISBON], ids=["window", "other first turn"])
+def test_erased_message_stays_out_of_an_aligned_history(ann, start):
+    ann.erase(ann.add(BEES + GOUT + PORTO + PERU).ids[2:4])
+    ann.add([message | {"seen": True} for message in start + GOUT + PORTO + PERU])
+    assert not knows(ann, "gout")
+
+
 def test_kept_out_message_can_be_said_again(ann, chat):
     chat.add(turn("I have gout.", "I will remember that."))
     assert knows(ann, "gout")

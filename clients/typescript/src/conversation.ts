@@ -78,7 +78,9 @@ export class Conversation {
     const keptOut = keys.filter((_, index) => spoken[index]?.consolidate === false);
     if (lastEvents.some(({ consolidate, externalKey }) => consolidate && keptOut.includes(externalKey ?? "")))
       this.connection.warnOnce(ALREADY_CONSOLIDATED);
-    const ids = await this.record(events.filter(({ externalKey = "" }) => !lastKeys.includes(externalKey)));
+    // What the alignment leaves over may be erased, which the server can tell only from the whole history.
+    const recorded = keys.join() === assigned.join() ? lastKeys : [];
+    const ids = await this.record(events.filter(({ externalKey = "" }) => !recorded.includes(externalKey)));
     for (const id of await findDiscarded(spoken, keys, lastEvents)) await this.withdraw(id);
     return { ids, knownCount: spoken.length - ids.length, systemCount: given.length - spoken.length };
   }

@@ -155,16 +155,19 @@ class RemindersDue(Message):
 # Live queries
 
 
+def _read_time_types(root: "LiveRow") -> JSON:
+    return JSON(find_time_types(root.values))
+
+
 @strawberry.type(description="A row of a live query, with a key that identifies it in later messages.")
 class LiveRow:
     key: str = field("The key of the row; it stays the same when the values change.")
     row: list[JSON | None] = field("The values in the order of the columns, in the same format as in `memql`.")
     place: int | None = field("The index of the row in the result, from 0; null if the query has no ORDER BY.")
     values: strawberry.Private[object]
-
-    @strawberry.field(description="The types of the dates, times and durations in `row`, as in `memql`.")
-    def time_types(self) -> JSON:
-        return JSON(find_time_types(self.values))
+    time_types: JSON = strawberry.field(
+        resolver=_read_time_types, description="The types of the dates, times and durations in `row`, as in `memql`."
+    )
 
 
 @strawberry.type(description="All rows of a live query.")
