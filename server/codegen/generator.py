@@ -100,7 +100,7 @@ def _copy_templates(names: Collection[str], language: Language) -> dict[str, str
     for name in names:
         text = (folder / name).read_text("utf-8")
         copies[name] = header + remove_markers(text)
-        if name.endswith(".py") and "async def" in text:
+        if text.startswith('"""Asynchronous'):
             copies[f"{name.removesuffix('.py')}_sync.py"] = header + to_sync_module(text)
     return copies
 
