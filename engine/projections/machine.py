@@ -15,16 +15,20 @@ _AVX2_NAMES = frozenset({"AVX2", "X86_V3"})
 """From version 2.4, NumPy names only the level of x86-64 that includes it."""
 
 
-@cache
 def find_index_problem() -> Problem | None:
     """Return a problem if importing LanceDB would kill the process with an illegal instruction."""
     extensions = np.show_config(mode="dicts").get("SIMD Extensions", {})
     has_avx2 = not _AVX2_NAMES.isdisjoint([*extensions.get("baseline", ()), *extensions.get("found", ())])
-    if has_avx2 or platform.machine() != "x86_64" or list(metadata.distributions(name="lancedb-compat")):
+    if has_avx2 or platform.machine() != "x86_64" or _has_compatible_build():
         return None
     message = "this processor has no AVX2, so vectors get no index, and searches of large tenants are slower"
     hint = "give a virtual machine its host's processor type, or install `lancedb-compat` in place of `lancedb`"
     return Problem("MACHINE_UNSUPPORTED", message, "", hint)
+
+
+@cache
+def _has_compatible_build() -> bool:
+    return bool(list(metadata.distributions(name="lancedb-compat")))
 
 
 def find_page_size_problem(engine: str) -> Problem | None:

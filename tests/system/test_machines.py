@@ -31,18 +31,3 @@ def test_large_pages_are_reported_at_the_start(tmp_path, command):
 
 def test_doctor_reports_a_processor_without_avx2(tmp_path):
     assert "no AVX2" in run(tmp_path, MEMQL, "doctor", **NO_AVX2)[1]
-
-
-def test_without_avx2_vectors_are_searched_without_lancedb(tmp_path):
-    (tmp_path / "lancedb.py").write_text("open(__file__ + '.imported', 'w').close(); raise OSError")
-    program = """if True:
-        import memql, sys
-        for _ in range(2):  # So few vectors are indexed only once a shutdown has stored them.
-            with memql.open(sys.argv[1], settings={"limits.vector_index_rows": 20, "fact_extractor": "rules"}) as db:
-                ann = db.user("ann")
-                for n in range(40):
-                    ann.remember(f"Note {n}", embedding={"model": "own", "vector": [1, n, 0, 0]})
-                assert ann.search(embedding={"model": "own", "vector": [1, 0, 0, 0]})[0].text == "Note 0"
-    """
-    status, output = run(tmp_path, program, str(tmp_path / "data"), PYTHONPATH=str(tmp_path), **NO_AVX2)
-    assert (status, (tmp_path / "lancedb.py.imported").exists()) == (0, False), output

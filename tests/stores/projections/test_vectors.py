@@ -650,3 +650,18 @@ def test_searches_continue_while_files_are_replaced(tmp_path: Path) -> None:
         thread.join()
     assert failures == []
     assert not {100, 101, 102, 103, 104} & {row[0] for row in store.dump()}
+
+
+@pytest.mark.slow
+def test_without_avx2_no_index_is_built(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """There, importing LanceDB would kill the process."""
+    monkeypatch.setattr("platform.machine", lambda: "x86_64")
+    monkeypatch.setattr(np, "show_config", lambda mode: {"SIMD Extensions": {"baseline": ["X86_V2"]}})
+    monkeypatch.setattr(index_parts, "PART_ROWS", 1_000)
+    store = open_indexed(tmp_path)
+    store.apply(records_of(*items(1, random_vectors(3_100, 24))))
+    store.close()
+    assert not list(tmp_path.rglob("*.lance"))
+    store = open_indexed(tmp_path)
+    assert [len(plan.exact_offsets) for plan in store.plan_search("m", 24, None)] == [3_100]
+    store.close()
