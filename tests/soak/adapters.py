@@ -20,7 +20,8 @@ from pathlib import Path
 
 from tests.harness.repository import ROOT
 
-COMMAND_SECONDS = 900
+COMMAND_SECONDS = 2_400
+"""All suites of an environment are one command, which CI runs at a low priority. Each test has its own timeout too."""
 TOOLS = ("pytest", "pytest-timeout")
 NO_TELEMETRY = {
     "OPENAI_AGENTS_DISABLE_TRACING": "1",
