@@ -69,13 +69,10 @@ def select_annotation(view: ReadView, memory: ItemState, annotation: Annotation)
     """Return the annotation to store for an older message, and whether anything follows from it. Without spans, what
     was tracked from the message is recalled."""
     links, (message,) = list_item_links(view, memory), MessageReader(view).analyze([(memory, 0)])
-    recalled = {FIGURES if it.item.kind == "Insight" else CHORES for it in links if it.relation.kind == "DERIVED_FROM"}
-    kinds = {*CHORES, *FIGURES}.difference(*recalled)
-    is_news = any(span.kind in kinds for each in annotation.sentences for span in each.spans or ())
-    if recalled:
+    if any(each.relation.kind != POSSIBLY_OUTDATED_BY for each in links):
         annotation = replace(annotation, sentences=[replace(each, spans=None) for each in annotation.sentences])
     pairs = ((each.annotation, annotation.find(message.offset + each.start)) for each in message.sentences)
-    is_news |= any(new and _reads_otherwise(estimate, new) for estimate, new in pairs)
+    is_news = any(new and _reads_otherwise(estimate, new) for estimate, new in pairs)
     return annotation, bool(annotation.role_play or is_news or not all(it.is_supported(annotation) for it in links))
 
 
@@ -84,7 +81,7 @@ def _reads_otherwise(estimate: SentenceAnnotation, new: SentenceAnnotation) -> b
     minimum, pair = SELECTION_WEIGHTS["standing health"], (estimate, new)
     traits = {(it.is_asserted, it.is_lasting_instruction, it.is_personal and it[Act.HEALTH] >= minimum) for it in pair}
     told, tells = (it.is_personal and it.find_max((Act.ABOUT, Act.TASTE)) >= LIKELY for it in pair)
-    return len(traits) > 1 or told > tells
+    return len(traits) > 1 or told > tells or any(span.kind in (*CHORES, *FIGURES) for span in new.spans or ())
 
 
 def recall_reading(view: ReadView, memory: ItemState, annotation: Annotation | None, zone: tzinfo | None) -> Reading:
