@@ -6,10 +6,12 @@ A history is recorded anew if it has changed beyond recognition, or if an applic
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import timedelta, timezone
+from itertools import pairwise
 
 from engine.model.commands import EventInput
-from engine.model.events import ItemRecorded
+from engine.model.events import SAME_STATEMENT, ItemRecorded
 from engine.model.message_keys import is_client_key
+from engine.model.pleas import PLEA_REASON
 from engine.model.state import ItemState
 from engine.model.tombstones import CONTENT_STATE, digest_stream, take_fingerprint
 from engine.write.decide.decision import DecisionView, neighbours
@@ -28,8 +30,9 @@ def mark_copies(
     messages at their times. A single turn has no copies: the user may say the same again."""
     marked = list(entries)
     if isinstance(stream, ItemRecorded):
+        has_turns = sum(entry.role == "user" for entry in entries) > 1
         for index, original in _find_cleared(view, stream, entries).items():
-            marked[index] = _inherit(view, entries[index], original)
+            marked[index] = _inherit(view, entries[index], original, has_turns=has_turns)
     elif _is_history(entries) and any(is_client_key(entry.external_key) for entry in entries):
         for index in _find_kept_out(view, stream, entries):
             marked[index] = entries[index].model_copy(update={"consolidate": False})
@@ -72,19 +75,20 @@ def _find_cleared(view: DecisionView, stream: ItemRecorded, entries: Sequence[Ev
     return copies if is_summarized or (len(copies) > 1 and is_appended) or _is_history(entries) else {}
 
 
-def _inherit(view: DecisionView, entry: EventInput, original: ItemState) -> EventInput:
+def _inherit(view: DecisionView, entry: EventInput, original: ItemState, *, has_turns: bool) -> EventInput:
     changes: dict[str, object] = {}
     if entry.occurred_at is None and not original.erased:
         offset = original.properties.get("utc_offset")
         zone = timezone(timedelta(seconds=offset if isinstance(offset, int) else 0))
         changes["occurred_at"] = instant(original.valid_from).astimezone(zone)
-    if entry.consolidate is None and _was_out_of_memory(view, original):
+    if entry.consolidate is None and _was_out_of_memory(view, original, has_turns=has_turns):
         changes["consolidate"] = False
     return entry.model_copy(update=changes)
 
 
-def _was_out_of_memory(view: DecisionView, event: ItemState) -> bool:
-    """Return whether a message, or a part of it, was out of memory before its conversation was cleared."""
+def _was_out_of_memory(view: DecisionView, event: ItemState, *, has_turns: bool) -> bool:
+    """Return whether a message, or a part of it, was out of memory before its conversation was cleared. Among several
+    turns, consolidation hides a forgotten sentence again by itself, so the rest of its message can stay."""
     cleared = view.item_by_root(event.stream).died
     if event.erased or event.died < cleared or event.properties.get("consolidate") is False:
         return True
@@ -92,7 +96,13 @@ def _was_out_of_memory(view: DecisionView, event: ItemState) -> bool:
         if item.erased:
             return True
         if item.kind == "Memory":
-            texts = {str(version.properties.get("text")) for version in view.recorded_versions(item.root)}
-            if item.died < cleared or len(texts) > 1:
+            pairs = pairwise(view.recorded_versions(item.root))
+            changes = (new for old, new in pairs if old.properties.get("text") != new.properties.get("text"))
+            if item.died < cleared or not all(has_turns and _hides_sentence(view, each) for each in changes):
                 return True
     return False
+
+
+def _hides_sentence(view: DecisionView, memory: ItemState) -> bool:
+    versions = (each for each in view.record(memory.born).events if isinstance(each, ItemRecorded))
+    return any(each.dense == memory.dense and each.reason in (PLEA_REASON, SAME_STATEMENT) for each in versions)
