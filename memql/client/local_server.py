@@ -30,7 +30,7 @@ import httpx
 from memql.directory_users import has_users, join_users, mark_temporary, open_for_lock, try_lock
 
 from .core.errors import GraphqlError, UnavailableError
-from .core.forks import ProcessLock
+from .core.forks import ProcessLock, spawn_lock
 
 START_SECONDS = 120.0
 """Time for a server to start, the first time on a busy machine."""
@@ -147,13 +147,10 @@ class LocalServer:
         with (self.directory / LOG_FILE).open("a+", errors="replace") as log:
             log_start = log.tell()
             # In a session of its own, it doesn't get the signals for this program, such as that of Ctrl-C.
-            process = subprocess.Popen(
-                command,
-                stdin=subprocess.DEVNULL,
-                stdout=subprocess.DEVNULL,
-                stderr=log,
-                start_new_session=True,
-            )
+            with spawn_lock:
+                process = subprocess.Popen(
+                    command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=log, start_new_session=True
+                )
             threading.Thread(target=process.wait, name="memql server", daemon=True).start()
             if while_starting:
                 while_starting()

@@ -21,6 +21,14 @@ _inherited: list[object] = []
 """Clients and pools of a parent. To close or collect one could end a TLS session of the parent, or change its event
 loop."""
 
+spawn_lock = threading.RLock()
+"""Held while a program is started, and during a fork. `subprocess.Popen` waits until a pipe is closed, and a child that
+another thread forks just then would keep that pipe open."""
+if hasattr(os, "register_at_fork"):  # Windows has no fork.
+    os.register_at_fork(
+        before=spawn_lock.acquire, after_in_parent=spawn_lock.release, after_in_child=spawn_lock.release
+    )
+
 
 class ProcessLock:
     """A lock between the threads of one process. A child finds it free, even if a thread held it at the fork."""

@@ -10,6 +10,7 @@ import os
 import signal
 import sys
 import threading
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -118,6 +119,12 @@ def held_locks(path):
         with suppress(UnavailableError):
             server.find()
 
+    def pause_after_spawn(frame, event, function):
+        """As on a busy machine, let the fork come while `subprocess.Popen` still has the pipe to its child."""
+        if event == "c_return" and function.__name__ == "fork_exec":
+            time.sleep(0.5)
+
+    threading.setprofile(pause_after_spawn)
     threading.Thread(target=find).start()
     with Path("starting").open("wb") as pipe:  # The program ends when this is closed.
         Path("starting").unlink()
