@@ -74,7 +74,7 @@ def read_request_examples(view: ReadView, history: History) -> Iterator[Example]
     """Yield an example for each request, unless none of its evidence is a candidate."""
     texts = {each["id"]: each["content"] for messages in history.conversations for each in messages}
     for request in history.requests:
-        session = SearchSession(view)
+        session = SearchSession(view, rescores_sentences=False)
         keep = session.valid_items(request.text, ["Memory"])
         ranking = unwrap(session.search(question_signals(request.text), keep))
         corpus = Corpus(view, keep, ranking.passage_query)

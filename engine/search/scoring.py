@@ -351,7 +351,9 @@ class SearchScorer:
         relevances: Scores = np.minimum(scores / (query.full_score or 1), 1)
         return relevances
 
-    def rank_candidates(self, fusion: Fusion, min_relevance: float | None) -> Ranking | Refusal:
+    def rank_candidates(
+        self, fusion: Fusion, min_relevance: float | None, *, rescores_sentences: bool
+    ) -> Ranking | Refusal:
         """Rank the candidates by all signals and boosts, without those of lower relevance."""
         candidates, question = self._candidates(), self._question
         boosts, replies, stock_replies = [], None, _NO_IDS
@@ -370,7 +372,7 @@ class SearchScorer:
         own_relevances = self._match_own_words(question, candidates) if question and shared.owners else None
         ranking = rank_candidates(candidates, signals, boosts, fusion, replies, own_relevances)
         ranking = replace(ranking, passage_query=self._passage_query, embedder=self._model)
-        if self._text_vectors:
+        if self._text_vectors and rescores_sentences:
             ranking = rescore_long_texts(self._view, ranking, self._text_vectors)
         ranking = ranking.select_relevant(min_relevance)
         if question:

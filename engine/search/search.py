@@ -45,9 +45,18 @@ def search(
 class SearchSession:
     """Searches in one read view. They share their work: a text is parsed and embedded once, however often it is
     searched for. With `given_vector`, no text is embedded. "Yesterday" is the day before `now`, by default before the
-    valid time of the view, in the principal's time zone or at the offset of `now`."""
+    valid time of the view, in the principal's time zone or at the offset of `now`. A caller that scores sentences by
+    itself turns off `rescores_sentences`, so that no stored text is embedded."""
 
-    def __init__(self, view: ReadView, given_vector: GivenVector | None = None, now: datetime | None = None) -> None:
+    def __init__(
+        self,
+        view: ReadView,
+        given_vector: GivenVector | None = None,
+        now: datetime | None = None,
+        *,
+        rescores_sentences: bool = True,
+    ) -> None:
+        self._rescores_sentences = rescores_sentences
         self._now, self._given_now = view.scope.valid_at if now is None else micros(now), now
         self._view = view
         self._given_vector = given_vector
@@ -98,7 +107,7 @@ class SearchSession:
                 if refusal := scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None):
                     return refusal
         with tracing.trace("rank"):
-            return scorer.rank_candidates(fusion, min_relevance)
+            return scorer.rank_candidates(fusion, min_relevance, rescores_sentences=self._rescores_sentences)
 
     def describe(self, signals: Sequence[SearchSignal], keep: Mask, fusion: Fusion = ZSUM) -> list[StoreCall]:
         """Return what `search` asks of the stores. A signal's query is None if it isn't known yet."""

@@ -268,12 +268,17 @@ class FinishedSearch(NamedTuple):
 
 
 def run_search(
-    builder: ResponseBuilder, input_: SearchInput, now: datetime | None = None, excluded: Collection[int] = ()
+    builder: ResponseBuilder,
+    input_: SearchInput,
+    now: datetime | None = None,
+    excluded: Collection[int] = (),
+    *,
+    rescores_sentences: bool = True,
 ) -> FinishedSearch:
-    """Search the view of the builder, without the `excluded` versions."""
+    """Search the view of the builder, without the `excluded` versions. `SearchSession` has the other arguments."""
     view, kinds = builder.view, _check_search(builder, input_)
     given_vector = unwrap(read_query_embedding(view, input_.embedding)) if input_.embedding else None
-    session = SearchSession(view, given_vector, now)
+    session = SearchSession(view, given_vector, now, rescores_sentences=rescores_sentences)
     items = find_searched_items(view, input_, kinds, session)
     if not input_.kinds and view.scope.shared.owners:
         kinds = (*kinds, "Fact")

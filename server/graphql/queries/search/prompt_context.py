@@ -148,7 +148,7 @@ async def create_prompt_context(
         check_min_relevance(builder, input_)
         completed = replace(input_, text=complete_request(input_.text, options.recent_turns))
         # A sentence may be relevant although its message isn't.
-        search = run_search(builder, replace(completed, min_relevance=0.0), now, excluded)
+        search = run_search(builder, replace(completed, min_relevance=0.0), now, excluded, rescores_sentences=False)
         zone = search.session.zone
         remarks = [] if options.now is None else [f"Today is {to_zone(options.now, zone):%A, %Y-%m-%d}."]
         remarks += [_PENDING_REMARK] if context.lacks_recent_memories else []
