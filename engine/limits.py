@@ -70,7 +70,8 @@ class Limits(BaseModel):
 
     # Projections
     text_commit_ms: int = Field(250, ge=0)
-    """Longest time that the text index buffers documents before a commit: each commit takes about 7 ms."""
+    """Time for which a search by words may miss what others have written. While no search could see new private texts,
+    the index buffers them for 40 times as long: each commit takes about 7 ms."""
     text_commit_documents: int = Field(50_000, ge=1)
     """Buffered documents after which the text index commits at once: a commit costs as much as indexing a thousand."""
     graph_gather_ms: int = Field(60_000, ge=0)

@@ -34,3 +34,9 @@ def read_when_ready(tenant: TenantInterface, stores: Sequence[Store], read: Call
                 raise
         remaining_turns -= 1
         yield
+
+
+def wait_for_texts(tenant: TenantInterface, owner: str, position: int) -> None:
+    """Wait within `read_when_ready` until the text index has the documents of an owner up to a position. To wait for
+    all records would make the index commit for each batch."""
+    tenant.wait_for_store("texts", position, _MAX_STORE_WAIT_MS / 1000, {owner})

@@ -5,7 +5,7 @@ deleted and rebuilt with the same results. If it cannot apply a record, it raise
 and rebuilt, because the journal is correct.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Sequence, Set
 from typing import Protocol
 
 from engine.model.record_format import Record
@@ -30,17 +30,25 @@ class Projection(Protocol):
     name: str
     flush_delay_ms: int
     """How long applied records may be buffered before they are shown."""
-    unread_delay_ms: int
-    """The same while no read has asked for the store. Above `flush_delay_ms` where few large writes cost much less than
-    many small ones."""
     idle_delay_ms: int | None
     """How long after its last use the store releases memory. None if it holds none that it could get back."""
     load_delay_ms: int
     """How long `load` is put off unless the store is needed, so that it doesn't compete with the first reads."""
 
     @property
+    def unread_delay_ms(self) -> int:
+        """How long the applied records may be buffered while no read needs them. Above `flush_delay_ms` where few large
+        writes cost much less than many small ones."""
+        ...
+
+    @property
     def position(self) -> int:
         """Position up to which reads show the journal."""
+        ...
+
+    def position_for(self, owners: Set[str] | None) -> int:
+        """Return the same for a read that sees only the organization's items and those of `owners`; None for all. It is
+        higher if the buffered records are of others. Any thread may call this."""
         ...
 
     @property

@@ -7,7 +7,7 @@ Erased content leaves the reads of a projection when the erasure is applied, and
 runs in steps, between which new records are applied.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Set
 
 import structlog
 
@@ -56,10 +56,10 @@ class ProjectionWorker(Worker):
         self._limits = limits
         self._is_small = is_small
         self._flush_delay = self._min_flush_delay = projection.flush_delay_ms / 1000
-        self._unread_delay = projection.unread_delay_ms / 1000
+        self._buffered_since: float | None = None
         self._is_requested = False
         """Whether a query could have used the store since the last write."""
-        self._may_defer = self._unread_delay > self._flush_delay and not projection.has_files
+        self._may_defer = projection.unread_delay_ms > projection.flush_delay_ms and not projection.has_files
         """Whether the store may lag, and nobody has needed it yet."""
         self._idle_at: float | None = None
         """When the store releases memory, unless it is used before."""
@@ -69,7 +69,8 @@ class ProjectionWorker(Worker):
         self._ready_position = journal.position
         self._phase = WorkerPhase.OPENING
         self._problem = ""
-        self._requested_position = 0
+        self._awaited_position = self._requested_position = 0
+        """The highest positions that somebody needs to be applied, and to be written."""
         self._is_gathering = False
         self._must_rebuild = False
         self._purge_delay = self._min_purge_delay = limits.purge_delay_ms / 1000
@@ -95,15 +96,26 @@ class ProjectionWorker(Worker):
             self._phase = WorkerPhase.REBUILDING
             self.wake()
 
-    def wait(self, position: int, seconds: float) -> bool:
-        """Wait up to `seconds` until the projection shows `position`; return whether it does. After opening and after a
-        rebuild, it must first catch up with the journal. Buffered records are written early for this."""
+    def wait(self, position: int, seconds: float, owners: Set[str] | None = None) -> bool:
+        """Wait up to `seconds` until the projection shows `position`, to a read of the items of `owners` if there are
+        any; return whether it does. After opening and after a rebuild, it must first catch up with the journal.
+        Buffered records are written early for this, if the read would see them."""
+        deadline = self._clock.monotonic() + seconds
         with self._condition:
             self._may_defer = False
-            if self._is_ready(position):
+            if owners is not None and self._applied_position < position:
+                self._awaited_position = max(self._awaited_position, position)
+                self._wait_for(lambda: self._applied_position >= position, seconds)
+            if self._is_ready(position, owners):
                 return True
             self._requested_position = max(self._requested_position, position, self._ready_position)
-            return self._wait_for(lambda: self._is_ready(position), seconds)
+            return self._wait_for(lambda: self._is_ready(position, owners), deadline - self._clock.monotonic())
+
+    def wait_for_overdue(self, owners: Set[str] | None) -> None:
+        """Wait a moment for the records that were buffered beyond the usual delay because no read needed them."""
+        since = self._buffered_since
+        if since is not None and self._clock.monotonic() >= since + self._flush_delay:
+            self.wait(self._applied_position, self._min_flush_delay, owners)
 
     def wait_until_purged(self, position: int, seconds: float) -> bool:
         """Wait up to `seconds` until the files have no content that was erased up to `position`; return whether that is
@@ -146,7 +158,7 @@ class ProjectionWorker(Worker):
                 self._condition.notify_all()  # The thread waits without a deadline.
 
     def status(self) -> WorkerStatus:
-        position = self.projection.position
+        position = self.projection.position_for(frozenset())  # Private documents are written when a read needs them.
         target = position if self._is_deferred() else self._journal.position
         return WorkerStatus(self.projection.name, self._phase, position, target, self._problem)
 
@@ -171,11 +183,11 @@ class ProjectionWorker(Worker):
 
     # Called by the worker's own thread
 
-    def _is_ready(self, position: int) -> bool:
+    def _is_ready(self, position: int, owners: Set[str] | None = None) -> bool:
         return (
             self._phase is WorkerPhase.FOLLOWING
             and not self._must_rebuild
-            and self.projection.position >= max(position, self._ready_position)
+            and self.projection.position_for(owners) >= max(position, self._ready_position)
         )
 
     def _load(self) -> None:
@@ -197,18 +209,17 @@ class ProjectionWorker(Worker):
 
     def _run(self) -> None:
         self._load()
-        buffered_since: float | None = None
         while True:
             with self._condition:
                 while not (
                     self._is_closing
                     or self._must_rebuild
                     or self._has_new_records()
-                    or self._must_flush(buffered_since)
+                    or self._must_flush()
                     or self._must_purge()
                     or self._is_idle()
                 ):
-                    self._condition.wait(self._seconds_to_next_step(buffered_since))
+                    self._condition.wait(self._seconds_to_next_step())
                 woken_at = self._clock.monotonic()
                 self._gather_records()
                 if self._is_closing:
@@ -216,11 +227,11 @@ class ProjectionWorker(Worker):
             try:
                 if self._must_rebuild:
                     self._start_rebuild()
-                    buffered_since = None
+                    self._buffered_since = None
                 elif self._has_new_records():
                     self._apply_records()
-                    buffered_since = buffered_since or woken_at
-                if self._must_flush(buffered_since):
+                    self._buffered_since = self._buffered_since or woken_at
+                if self._must_flush():
                     self._flush()
                 if self._must_purge():
                     self._purge()
@@ -231,21 +242,21 @@ class ProjectionWorker(Worker):
                     self.projection.release_memory()
                     self._idle_at = None
                 if self.projection.position >= self._applied_position:
-                    buffered_since = None
+                    self._buffered_since = None
             except JournalError as error:
                 self._fail(str(error))
             except Exception as error:
                 self._handle_error(error)
-                buffered_since = None
+                self._buffered_since = None
             with self._condition:
                 self._condition.notify_all()
 
     def _is_idle(self) -> bool:
         return self._idle_at is not None and self._clock.monotonic() >= self._idle_at
 
-    def _seconds_to_next_step(self, buffered_since: float | None) -> float | None:
+    def _seconds_to_next_step(self) -> float | None:
         """Return how long there is nothing to do unless the thread is woken; None for ever."""
-        times = [] if buffered_since is None else [buffered_since + self._delay()]
+        times = [] if self._buffered_since is None else [self._buffered_since + self._delay()]
         times += filter(None, (self._idle_at, self._purge_at if self._phase is WorkerPhase.FOLLOWING else None))
         return min(times) - self._clock.monotonic() if times else None
 
@@ -259,28 +270,28 @@ class ProjectionWorker(Worker):
 
     def _must_apply_now(self) -> bool:
         """Return whether a reader waits for new records, or something else is due."""
-        is_awaited = self._requested_position > self._applied_position
+        is_awaited = max(self._awaited_position, self._requested_position) > self._applied_position
         return is_awaited or self._must_purge() or self._is_requested or self._must_rebuild or self._is_closing
 
     def _has_new_records(self) -> bool:
         is_behind = self._applied_position < self._journal.position
         return is_behind and self._phase is not WorkerPhase.FAILED and not self._is_deferred()
 
-    def _must_flush(self, buffered_since: float | None) -> bool:
+    def _must_flush(self) -> bool:
         """Return whether buffered records must be written now: a reader waits for them, a rebuild is complete, or the
         delay is over."""
         position = self.projection.position
         if self._phase is WorkerPhase.REBUILDING:
             return not self._must_rebuild and not self._has_new_records()
-        if self._phase is WorkerPhase.FAILED or position >= self._applied_position or buffered_since is None:
+        if self._phase is WorkerPhase.FAILED or position >= self._applied_position or self._buffered_since is None:
             return False
         if position < self._requested_position <= self._applied_position:
             return True
-        return not self._has_new_records() and self._clock.monotonic() >= buffered_since + self._delay()
+        return not self._has_new_records() and self._clock.monotonic() >= self._buffered_since + self._delay()
 
     def _delay(self) -> float:
         """Return how many seconds records are buffered at present."""
-        return self._flush_delay if self._is_requested else max(self._flush_delay, self._unread_delay)
+        return max(self._flush_delay, 0 if self._is_requested else self.projection.unread_delay_ms / 1000)
 
     def _apply_records(self) -> None:
         is_following = self._phase is WorkerPhase.FOLLOWING
@@ -346,6 +357,7 @@ class ProjectionWorker(Worker):
         return (
             self._is_closing
             or self._must_rebuild
+            or self._awaited_position > self._applied_position
             or self._requested_position > self.projection.position
             or self._awaited_purge_position > self._purged_position
         )

@@ -7,7 +7,7 @@ repeated.
 import asyncio
 import threading
 from collections import OrderedDict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 
 from cachetools import LRUCache
@@ -27,6 +27,7 @@ from engine.projections.worker import ProjectionWorker
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError
 from engine.worker import WorkerPhase, WorkerStatus
+from memql.compiler import Store
 from memql.errors import Refusal, unavailable
 
 MAX_WRITERS = 10_000
@@ -117,9 +118,12 @@ class Readiness:
         with self._commit_condition:
             self._commit_condition.notify_all()
 
-    def wait(self, options: ReadOptions, as_of: int | None, principal: Principal) -> list[int]:
-        """Wait for the position, the memories and the stores that a read needs. Return the positions of its stores.
-        Raise `RefusedError` if it would take too long. Blocks the calling thread."""
+    def wait(
+        self, options: ReadOptions, as_of: int | None, principal: Principal, owners: Set[str] | None = None
+    ) -> list[int]:
+        """Wait for the position, the memories and the stores that a read needs, which sees the private items of
+        `owners` or else of all. Return the positions of its stores. Raise `RefusedError` if it would take too long.
+        Blocks the calling thread."""
         max_seconds = (self._limits.wait_ms if options.wait_ms is None else options.wait_ms) / 1000
         position = max(
             options.at_least, self.min_position if as_of is None else as_of, self.session_position(options, principal)
@@ -132,11 +136,15 @@ class Readiness:
             self.last_writes.add_awaited(principal, progress.memory_position)
             position = max(position, progress.memory_position)
         deadline = self._clock.monotonic() + max_seconds
-        workers = [self._workers[store] for store in options.stores]
-        for worker in workers:
-            if not worker.wait(position, max(deadline - self._clock.monotonic(), 0)):
-                raise RefusedError(_store_unavailable(worker.status(), position))
-        return [worker.projection.position for worker in workers]
+        for store in options.stores:
+            self.wait_for_store(store, position, max(deadline - self._clock.monotonic(), 0), owners)
+            if as_of is None:
+                self._workers[store].wait_for_overdue(owners)
+        return [self._workers[store].projection.position_for(owners) for store in options.stores]
+
+    def wait_for_store(self, store: Store, position: int, seconds: float, owners: Set[str] | None) -> None:
+        if not self._workers[store].wait(position, seconds, owners):
+            raise RefusedError(_store_unavailable(self._workers[store].status(), position))
 
     def session_position(self, options: ReadOptions, principal: Principal) -> int:
         """Return the position that a read which begins now must show: what the client has seen and the last write of

@@ -39,7 +39,7 @@ from engine.projections.columns.column_writer import ColumnWriter
 from engine.projections.columns.plain_names import PlainNameCollector
 from engine.projections.columns.property_cache import PropertyColumns
 from engine.projections.columns.statistics import StatisticsCollector
-from engine.projections.columns.visibility import Scope
+from engine.projections.columns.visibility import Scope, visible_owners
 from engine.projections.contract import Projection, StoreDamagedError
 from engine.projections.stores import STORES, Stores
 from engine.projections.texts.property_text import PropertyTextIndex
@@ -389,8 +389,9 @@ class Tenant:
         the journal is damaged, or if another process may have written meanwhile."""
         try:
             as_of = options.as_of if options.as_of_time is None else self.position_at(options.as_of_time)
+            owners = None if self.grants.concerns(principal) else visible_owners(principal)
             with tracing.trace("wait for stores") if options.stores else nullcontext():
-                store_positions = self.readiness.wait(options, as_of, principal)
+                store_positions = self.readiness.wait(options, as_of, principal, owners)
             position = min([self.columns.position, *store_positions]) if as_of is None else as_of
             now = self.clock.now() if options.now is None else options.now
             valid_at = now if options.valid_at == "now" else options.valid_at
@@ -514,6 +515,10 @@ class Tenant:
     def request_flush(self, store: Store) -> None:
         """Let a store write its buffered records soon, because a query could use it. Does not wait for it."""
         self._workers[store].request_flush()
+
+    def wait_for_store(self, store: Store, position: int, seconds: float, owners: Set[str]) -> None:
+        """Wait until a store shows the items of these owners up to a position. Raise `RefusedError` after `seconds`."""
+        self.readiness.wait_for_store(store, position, seconds, owners)
 
     def wait_for_stores(self, seconds: float) -> bool:
         """Wait, up to `seconds` for each store, until all records written so far are shown, and what they erased is

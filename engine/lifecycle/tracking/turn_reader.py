@@ -1,6 +1,6 @@
 """Read the memories of one owner and domain as the turns that the trackers take."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from datetime import datetime
@@ -59,8 +59,12 @@ class TurnReader:
         self.model = PhraseModel(self._embed, classifier, bool(classifier and embedder and embedder.reads_all_scripts))
 
     @contextmanager
-    def use(self, view: ReadView, key: GroupKey) -> Iterator[None]:
-        """Read the memories of a group through this view, during the block."""
+    def use(
+        self, view: ReadView, key: GroupKey, wait_for_texts: Callable[[str, int], None] | None = None
+    ) -> Iterator[None]:
+        """Read the memories of a group through this view, during the block. `search` needs `wait_for_texts`, which it
+        calls with the owner and a position."""
+        self._wait_for_texts = wait_for_texts
         self._view, self._messages, self._memories = view, MessageReader(view), list_lasting_memories(view, key)
         self._memories = self._memories[~tell_fiction(view, self._memories)]
         self._zone = read_time_zone(view, key.owner)
@@ -104,6 +108,8 @@ class TurnReader:
         mask = np.zeros(self._view.scope.count, np.bool_)
         mask[versions[times < memory.valid_from]] = True
         mask[simultaneous[np.cumsum(simultaneous == memory.dense) == 0]] = True
+        assert self._wait_for_texts
+        self._wait_for_texts(memory.owner, int(column("born")[versions[mask[versions]]].max(initial=0)))
         # Without names, the columns don't tell the person's messages from the assistant's.
         hits, _ = self._view.stores.texts.query(words, frozenset([memory.owner])).search(mask=mask, limit=3 * limit)
         return self.read(hits)[:limit]

@@ -11,7 +11,7 @@ import structlog
 
 from engine.lifecycle.batch import WORKER, StepContext, is_temporary
 from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.store_reads import read_when_ready
+from engine.lifecycle.store_reads import read_when_ready, wait_for_texts
 from engine.lifecycle.tracking.derived_item import DerivedItem
 from engine.lifecycle.tracking.progress import Window, find_window, list_lasting_memories, select_unreplaced
 from engine.lifecycle.tracking.reconciliation import Reconciler
@@ -114,19 +114,17 @@ class GroupUpdater:
             concerned.setdefault("task", [])
         if not (concerned or window.has_changes):
             return []
-        # Only threads search. To wait for the text index would make it commit.
-        stores: list[Store] = [*vectors, "texts"] if "thread" in concerned else vectors
-        return (yield from read_when_ready(self.context.tenant, stores, partial(self._derive, window, concerned)))
+        return (yield from read_when_ready(self.context.tenant, vectors, partial(self._derive, window, concerned)))
 
     def _sort_turns(self, versions: Numbers, concerned: _Concerned, view: ReadView) -> None:
-        with self.reader.use(view, self.key):
+        with self.reader.use(view, self.key, partial(wait_for_texts, self.context.tenant)):
             for turn in self.reader.read(versions):
                 for tracker in self.trackers:
                     if tracker.concerns(turn, self.reader.model):
                         concerned[tracker.sort].append(self.reader.read_memory(turn).dense)
 
     def _derive(self, window: Window, concerned: _Concerned, view: ReadView) -> list[Command]:
-        with self.reader.use(view, self.key):
+        with self.reader.use(view, self.key, partial(wait_for_texts, self.context.tenant)):
             return list(self._plan_commands(view, window, concerned))
 
     def _plan_commands(self, view: ReadView, window: Window, concerned: _Concerned) -> Iterator[Command]:

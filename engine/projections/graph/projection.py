@@ -8,7 +8,7 @@ store that failed to apply a record is invalid until it is cleared.
 """
 
 import shutil
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence, Set
 from contextlib import suppress
 from pathlib import Path
 from threading import RLock, Timer
@@ -163,6 +163,9 @@ class GraphStore:
 
     @property
     def position(self) -> int:
+        return self._position
+
+    def position_for(self, owners: Set[str] | None) -> int:
         return self._position
 
     @property

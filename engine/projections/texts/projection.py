@@ -4,6 +4,9 @@ Each version with searchable text is one document: the text property of its kind
 people often search. A long text is several documents, one for each passage: as a single one it would match almost no
 question, since BM25 divides by the length.
 
+Documents are committed in batches. A read needs a commit only if it could see one of the pending documents, so the turns
+of many users share one.
+
 Only an erasure deletes documents. No search finds them from then on, but Tantivy keeps them in the files of their
 segments until it happens to merge these. A purge therefore rewrites those segments.
 
@@ -58,6 +61,10 @@ from memql.types.plain_nodes import PLAIN_KIND
 FORMAT = "tantivy 0.27, 10"
 MAX_PENDING_CHARACTERS = 16_000_000
 """Characters committed at once: a thousand documents of maximum length would be six times as much."""
+UNREAD_DELAY_FACTOR = 40
+"""Private documents that no read needs stay pending for this many times `limits.text_commit_ms`."""
+MAX_UNREAD_DOCUMENTS = 200
+"""Pending documents beyond which they don't, since the next read of any of their owners waits for all of them."""
 PURGE_STEP_SECONDS = 0.02
 """Time for which a step of a purge waits for the rewrite of a segment, and new texts wait for the step."""
 
@@ -111,7 +118,7 @@ class TextIndex:
         self._folder = folder / "text"
         self._kinds_path = self._folder / "kinds.json"
         self._limits = limits
-        self.flush_delay_ms = self.unread_delay_ms = limits.text_commit_ms
+        self.flush_delay_ms = limits.text_commit_ms
         self._seal = StoreSeal(
             folder / "text.seal",
             tenant=tenant,
@@ -143,6 +150,8 @@ class TextIndex:
         self._is_consistent = True
         self._pending_documents: list[Passage] = []
         self._pending_characters = 0
+        self._pending_since: dict[int, int] = {}
+        """For each audience, the position of its first pending document. An erasure concerns all audiences."""
         self._erased_roots: set[int] = set()
         self._erased_versions: set[int] = set()
 
@@ -169,6 +178,19 @@ class TextIndex:
     @property
     def position(self) -> int:
         return self._position
+
+    def position_for(self, owners: Set[str] | None) -> int:
+        if owners is None:
+            return self._position
+        # In this order: a record is noted as pending before it counts as applied.
+        applied_position, pending_since = self._applied_position, self._pending_since
+        audiences = SHARED, *map(audience_of, owners)
+        return min(applied_position, *(pending_since.get(each, applied_position + 1) - 1 for each in audiences))
+
+    @property
+    def unread_delay_ms(self) -> int:
+        is_due = SHARED in self._pending_since or len(self._pending_documents) > MAX_UNREAD_DOCUMENTS
+        return self.flush_delay_ms * (1 if is_due else UNREAD_DELAY_FACTOR)
 
     @property
     def needs_seal(self) -> bool:
@@ -197,7 +219,8 @@ class TextIndex:
             if record.position <= self._applied_position:
                 continue
             for event in record.events:
-                self._add_event(event)
+                if (audience := self._add_event(event)) is not None:
+                    self._pending_since.setdefault(audience, record.position)
             # Commit only between records: after a seal within a record, the rest of it would be applied twice.
             self._applied_position = record.position
             if (
@@ -205,10 +228,11 @@ class TextIndex:
                 or self._pending_characters >= MAX_PENDING_CHARACTERS
             ):
                 self.seal()
-        if not (self._pending_documents or self._erased_roots or self._erased_versions):
+        if not self._pending_since:
             self._position = self._applied_position
 
-    def _add_event(self, event: Event) -> None:
+    def _add_event(self, event: Event) -> int | None:
+        """Buffer what an event changes. Return the audience that sees the change, if there is one."""
         if isinstance(event, ItemRecorded):
             if text := searchable_text(self._catalog, event):
                 audience = SHARED if event.domain == "organization" else audience_of(event.owner)
@@ -217,15 +241,19 @@ class TextIndex:
                     for start, end in _passages(event, text)
                 ]
                 self._pending_characters += len(text)
+                return audience
         elif isinstance(event, ItemErased):
             self._erased_roots.add(event.root)
+            return SHARED
         elif isinstance(event, VersionsErased):
             self._erased_versions.update(event.versions)
+            return SHARED
         elif isinstance(event, KindDeclared):
             self._catalog = apply_declaration(self._catalog, event)
+        return None
 
     def settle(self) -> None:
-        if self._pending_documents or self._erased_roots or self._erased_versions:
+        if self._pending_since:
             self._commit()
         self._position = self._applied_position
 
@@ -243,7 +271,7 @@ class TextIndex:
             self._traits.add(added)
             count_documents(sizes, added)
         has_erased = bool(self._erased_roots or self._erased_versions)
-        self._pending_documents, self._pending_characters = [], 0
+        self._pending_documents, self._pending_characters, self._pending_since = [], 0, {}
         self._erased_roots, self._erased_versions = set(), set()
         self._position = self._applied_position
         if has_erased:

@@ -13,7 +13,7 @@ only decides which rows are scored.
 
 import shutil
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from itertools import compress
 from pathlib import Path
@@ -145,6 +145,9 @@ class VectorIndex:
 
     @property
     def position(self) -> int:
+        return self._position
+
+    def position_for(self, owners: Set[str] | None) -> int:
         return self._position
 
     @property
