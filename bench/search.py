@@ -32,7 +32,7 @@ from tantivy import Occur, Query
 
 from bench.harness.measure import CLOCK, ME, print_line, random_text, report_ratio, temporary_directory
 from engine.embedding.contract import Embedder
-from engine.embedding.recent_vectors import RecentVectors
+from engine.embedding.recent_results import RecentResults
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, Embedding, EventInput, Link, RecordEvents, Remember
@@ -132,7 +132,7 @@ def benchmark_search(count: int, question_count: int, embedder: Embedder | None)
             return view.sources([item.root for item in items])
 
         def run_search(question_text: str) -> None:
-            RecentVectors(tenant.columns).clear()  # Each question is repeated, and is to be embedded each time.
+            RecentResults(tenant.columns).clear()  # Each question is repeated, and is to be embedded each time.
             result = tenant.read_sync(
                 lambda view: search_items(view, question_text), ME, ReadOptions(stores=("vectors", "texts"))
             )

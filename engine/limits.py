@@ -108,7 +108,7 @@ class Limits(BaseModel):
     least recently used property read the items instead."""
     item_memory: int = Field(33_554_432, ge=0)
     """Bytes of items that a tenant keeps in memory after a read: some thirty thousand. To read an item again then takes
-    a tenth of the time."""
+    a tenth of the time. What contexts have computed from them takes up to two and a half times as much."""
     relation_memory: int = Field(16_777_216, ge=0)
     """Bytes of relations that a tenant keeps in memory after a read: some twenty thousand."""
     graph_buffer: int = Field(268_435_456, ge=67_108_864)

@@ -1,17 +1,18 @@
 """A request for a context, and what its words ask for."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from functools import cached_property
 
 from engine.context.messages import find_terms
+from engine.embedding.recent_results import RecentResults
 from engine.model.instruction_scope import RequestedScope
 from engine.projections.columns.visibility import Mask
+from engine.read.read_view import ReadView
 from engine.search.passages import PassageQuery
 from engine.search.question_parser import Question
 from engine.text.annotation import Annotation, Surroundings
-from engine.text.annotation.reader import Reader
 from engine.text.english import cues
 from engine.text.labels.classifier import find_classifier, load_word_classifier
 from engine.text.labels.features import MAX_CHARACTERS
@@ -45,7 +46,8 @@ class Request:
     scope: RequestedScope = field(default_factory=dict)
     unscoped_mask: Mask | None = None
     """With a `scope`, the items that pass the rest of the filter."""
-    reader: Reader | None = None
+    read_alone: Callable[[str], Annotation | None] = lambda text: None
+    """Returns what the reader makes of a text without its conversation."""
 
     @cached_property
     def terms(self) -> frozenset[str]:
@@ -69,7 +71,7 @@ class Request:
     def annotation(self) -> Annotation | None:
         """The reader's labels for the excerpt; None without a reader, or if it isn't English. The reader knows more
         wordings than the classifier of `labels`, but takes 5 to 15 ms."""
-        return self.reader.read(self.excerpt, Surroundings()) if self.reader and self.text.strip() else None
+        return self.read_alone(self.excerpt) if self.text.strip() else None
 
     def read_probability(self, *labels: str) -> float:
         """Return the highest probability that the reader gives one of these labels in any sentence."""
@@ -88,6 +90,15 @@ class Request:
     def asks_for_several(self) -> bool:
         kinds = Ask.LIST, Ask.AMOUNT, Ask.TASKS, Ask.PROFILE
         return self.question.asks_for_several or bool(self.labels.select(kinds))
+
+
+def read_request(view: ReadView, text: str) -> Annotation | None:
+    """Return the annotation of a text without its conversation. Consolidation reuses it if the text opens one."""
+    recent, owner = RecentResults(view.scope.columns), view.scope.principal.id
+    annotation = recent.find_annotation(owner, text)
+    if annotation is None and view.reader and (annotation := view.reader.read(text, Surroundings())):
+        recent.add(owner, text, annotation)
+    return annotation
 
 
 def complete_request(text: str, recent_turns: Sequence[str]) -> str:

@@ -87,7 +87,9 @@ def annotate_events(context: StepContext, batch: Batch) -> InTurns[None]:
                 yield
             characters += len(text := read_memory_text(event))
             surroundings = places.get(event.id) or conversation.surround(event)
-            if annotation := (yield from reader.read_in_turns(text, surroundings)):
+            recent = batch.recent_results if surroundings == Surroundings() else None
+            annotation = recent.find_annotation(event.owner, text) if recent else None
+            if annotation := annotation or (yield from reader.read_in_turns(text, surroundings)):
                 batch.annotations[event.id] = annotation
         conversations[event.stream] = conversation.add(event, batch.annotations.get(event.id))
 

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 
 from engine.embedding.contract import Embedder
-from engine.embedding.recent_vectors import RecentVectors
+from engine.embedding.recent_results import RecentResults
 from engine.lifecycle.state import ConsolidationState
 from engine.llm.findings import Findings
 from engine.model.commands import (
@@ -108,7 +108,7 @@ class Batch:
     """Why an event gets no memory, by its id."""
     texts: Sequence[CleanText] = ()
     """The texts of the events, held so that each is cleaned only once."""
-    recent_vectors: RecentVectors | None = None
+    recent_results: RecentResults | None = None
     annotations: dict[str, Annotation] = field(default_factory=dict)
     """Those of people's messages that the reader has read, by the ids of the events."""
     unannotated: Set[str] = frozenset()

@@ -13,7 +13,7 @@ from dataclasses import replace
 import structlog
 
 from engine.embedding.passage_embedding import embed_in_turns
-from engine.embedding.recent_vectors import MAX_TEXTS, RecentVectors
+from engine.embedding.recent_results import MAX_TEXTS, RecentResults
 from engine.lifecycle.annotation_step import annotate_events
 from engine.lifecycle.batch import (
     GONE_SOURCE_CODES,
@@ -68,7 +68,7 @@ _EXISTS_CODE = "EXTERNAL_KEY_TAKEN"
 
 def read_batch(context: StepContext, max_events: int, only: Set[str] | None, excluded: Set[str]) -> Batch:
     """Return the next unprocessed events of the owners in `only`, or else of all, except for the `excluded`."""
-    state, recent_vectors = context.state, RecentVectors(context.tenant.columns)
+    state, recent_results = context.state, RecentResults(context.tenant.columns)
     with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
         state.update_entities(view)
         state.update_run(view)
@@ -85,7 +85,7 @@ def read_batch(context: StepContext, max_events: int, only: Set[str] | None, exc
         for event in events
         if event.id not in remembered_ids
     ]
-    return Batch(events, pending, remembered_ids, committed_ids, recent_vectors=recent_vectors)
+    return Batch(events, pending, remembered_ids, committed_ids, recent_results=recent_results)
 
 
 def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTurns[None]:
@@ -141,8 +141,8 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
         return
     texts = [read_memory_text(pending.event) for pending in batch.pending]
     spoken = [(each.event.owner, read_content(each.event)) for each in batch.pending if is_from_person(each.event)]
-    recent = batch.recent_vectors if context.embedder.is_symmetric and len(spoken) <= MAX_TEXTS else None
-    vectors = {text: vector for owner, text in spoken if recent and (vector := recent.find(owner, text))}
+    recent = batch.recent_results if context.embedder.is_symmetric and len(spoken) <= MAX_TEXTS else None
+    vectors = {text: vector for owner, text in spoken if recent and (vector := recent.find_vector(owner, text))}
     outlined = {text for each, text in zip(batch.pending, texts, strict=True) if is_outlined(each.event, text)}
     work = embed_in_turns(context.embedder, texts, {text for _, text in spoken}, outlined, vectors)
     results = unwrap((yield from work))

@@ -8,6 +8,7 @@ needs no lock.
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from operator import itemgetter
 from typing import Any, Generic, TypeVar
 
 from cachetools import LRUCache
@@ -36,8 +37,12 @@ class VersionCache(Generic[V]):
         self._recent: dict[int, V] = {}
         self._older: dict[int, V] = {}
         self._recent_bytes = 0
-        self._analyses: LRUCache[int | str, tuple[object, int]] = LRUCache(max_bytes // 2, lambda entry: entry[1])
-        """What readers have computed from the texts of a version or an owner, with its size."""
+        self._analyses: Mapping[type, LRUCache[int | str, tuple[object, int]]] = {
+            int: LRUCache(max_bytes // 2, itemgetter(1)),
+            str: LRUCache(max_bytes * 2, itemgetter(1)),
+        }
+        """What readers have computed from the texts of a version, and of an owner, each with its size. The many large
+        results for versions must not evict those for owners, which take far longer to compute."""
         self._erasure_count = columns.erasure_count
         self._lock = threading.Lock()
         self.hit_count = self.miss_count = 0
@@ -96,13 +101,14 @@ class VersionCache(Generic[V]):
 
     def find_analysis(self, key: int | str) -> object:
         with self._lock:
-            return self._analyses.get(key, (None, 0))[0]
+            return self._analyses[type(key)].get(key, (None, 0))[0]
 
     def add_analysis(self, key: int | str, analysis: object, size: int, erasure_count: int) -> None:
         """Add what was computed from versions, like `add`."""
         with self._lock:
-            if erasure_count == self._columns.erasure_count and _STATE_BYTES + size <= self._analyses.maxsize:
-                self._analyses[key] = analysis, _STATE_BYTES + size
+            analyses = self._analyses[type(key)]
+            if erasure_count == self._columns.erasure_count and _STATE_BYTES + size <= analyses.maxsize:
+                analyses[key] = analysis, _STATE_BYTES + size
 
     def discard_erased(self) -> None:
         """Discard what may have erased content, so that it does not stay in memory: all relations, and the items of
@@ -117,9 +123,10 @@ class VersionCache(Generic[V]):
                 {key: each for key, each in versions.items() if _is_item_of_others(each, owners)}
                 for versions in (self._recent, self._older)
             )
-            for key in list(self._analyses):
-                if (key if isinstance(key, str) else columns.names[columns.column("owner")[key]]) in owners:
-                    del self._analyses[key]
+            for analyses in self._analyses.values():
+                for key in list(analyses):
+                    if (key if isinstance(key, str) else columns.names[columns.column("owner")[key]]) in owners:
+                        del analyses[key]
             self._erasure_count = erasure_count
 
 

@@ -9,7 +9,7 @@ from typing import NamedTuple
 import numpy as np
 
 from engine.embedding.calibration import REFERENCE, Calibration
-from engine.embedding.recent_vectors import MAX_TEXTS, RecentVectors
+from engine.embedding.recent_results import MAX_TEXTS, RecentResults
 from engine.projections.texts.terms import tokenize_query
 from engine.read.read_view import ReadView
 from engine.search.signals import Vector
@@ -38,7 +38,7 @@ class QueryVectors:
             view = replace(view, embedder=None)  # Its vectors and its calibration don't fit the given one.
         self._view, self._given = view, given
         self._vectors: dict[str, Vector | None] = {}
-        self._recent = RecentVectors(view.scope.columns)
+        self._recent = RecentResults(view.scope.columns)
         spaces, embedder = view.stores.vectors.spaces(), view.embedder
         self.model = embedder.model if embedder else next((model for model, _ in spaces), "none")
         widths = [width for model, width in spaces if model == self.model]
@@ -78,7 +78,7 @@ class QueryVectors:
             return Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))
         owner, uses_cache = self._view.scope.principal.id, embedder.is_symmetric and len(new_texts) <= MAX_TEXTS
         for text in new_texts if uses_cache else ():
-            if cached := self._recent.find(owner, text):
+            if cached := self._recent.find_vector(owner, text):
                 self._vectors[text] = np.frombuffer(cached, "<f4")
         new_texts = [text for text in new_texts if text not in self._vectors]
         for start in range(0, len(new_texts), BATCH_TEXTS):

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias
 
-from engine.embedding.recent_vectors import RecentVectors
+from engine.embedding.recent_results import RecentResults
 from engine.journal.record_log import NOT_OWNER
 from engine.lifecycle.insights.worker import InsightWorker
 from engine.lifecycle.retention.usage import UsageWorker
@@ -32,7 +32,7 @@ class LifecycleWorkers:
     """The workers of a tenant; none without `consolidate`."""
 
     def __init__(self, tenant: TenantInterface, *, consolidate: bool, readers: Sequence[AttachmentReader] = ()) -> None:
-        self._recent_vectors = RecentVectors(tenant.columns)
+        self._recent_results = RecentResults(tenant.columns)
         self.consolidation = ConsolidationWorker(tenant) if consolidate else None
         self._vectors = VectorWorker(tenant, tenant.embedder) if consolidate and tenant.embedder else None
         self._rereading = RereadingWorker(tenant, tenant.reader) if consolidate and tenant.reader else None
@@ -65,7 +65,7 @@ class LifecycleWorkers:
     def notify(self, records: Sequence[Record]) -> None:
         """Process committed records."""
         if any(record.erases_content for record in records):
-            self._recent_vectors.clear()
+            self._recent_results.clear()
         for worker in self._workers:
             worker.notify(records)
 

@@ -4,8 +4,8 @@ Each version with searchable text is one document: the text property of its kind
 people often search. A long text is several documents, one for each passage: as a single one it would match almost no
 question, since BM25 divides by the length.
 
-Documents are committed in batches. A read needs a commit only if it could see one of the pending documents, so the turns
-of many users share one.
+Documents are committed in batches. A read needs a commit only if it could see one of the pending documents, so the
+turns of many users share one.
 
 Only an erasure deletes documents. No search finds them from then on, but Tantivy keeps them in the files of their
 segments until it happens to merge these. A purge therefore rewrites those segments.

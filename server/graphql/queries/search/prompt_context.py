@@ -11,7 +11,7 @@ import strawberry
 from engine.context.context import Line, WrittenContext, write_context
 from engine.context.draft import Reason
 from engine.context.omissions import Omission
-from engine.context.request import Request, complete_request
+from engine.context.request import Request, complete_request, read_request
 from engine.context.tokens import estimate_prompt_tokens
 from engine.model.instruction_scope import RequestedScope
 from engine.model.local_time import to_local
@@ -157,7 +157,7 @@ async def create_prompt_context(
         query = search.ranking.passage_query
         request = Request(
             completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview,
-            options.now, zone, reader=view.reader,
+            options.now, zone, read_alone=partial(read_request, view),
         )  # fmt: skip
         request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
         profile = (
