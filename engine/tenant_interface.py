@@ -19,6 +19,7 @@ from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.grants import Grants
 from engine.projections.columns.statistics import StatisticsCollector
 from engine.projections.columns.visibility import Columns
+from engine.read.analysis_file import AnalysisFile
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.search_counts import SearchCounts
@@ -51,6 +52,7 @@ class TenantInterface(Protocol):
     statistics: StatisticsCollector
     slow_queries: SlowQueryLog
     search_counts: SearchCounts
+    analysis_file: AnalysisFile
     retry_lock: threading.Lock
     """Held by a statement that runs again after a conflict. New statements wait for it, so that it succeeds."""
     model_locks: KeyLocks

@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 
 from engine.context.corpus import Corpus
 from engine.context.messages import Sentence
-from engine.context.sentence_table import read_table
+from engine.context.sentence_table import hash_term, read_table
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.projections.vectors.nearest import UnitVectors
 from engine.projections.vectors.projection import SENTENCES
@@ -112,7 +112,7 @@ class History:
 
     def find_terms(self, terms: Sequence[str]) -> Iterator[tuple[str, Numbers, NDArray[np.bool_]]]:
         """Yield those of the terms that some sentence has, each with these rows, and whether it is a name there."""
-        table, hashes = self._table, np.array([hash(term) for term in terms], np.int64)
+        table, hashes = self._table, np.array([hash_term(term) for term in terms], np.int64)
         firsts, ends = table.hashes.searchsorted(hashes).tolist(), table.hashes.searchsorted(hashes, "right").tolist()
         for term, first, end in zip(terms, firsts, ends, strict=True):
             rows = table.term_rows[first:end]

@@ -7,7 +7,9 @@ from dataclasses import dataclass
 from functools import cached_property
 
 import numpy as np
+import orjson
 
+from engine.context.stored_analyses import StoredAnalyses
 from engine.model.documents import (
     format_header,
     is_section,
@@ -20,6 +22,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.projections.texts.terms import ANALYZER, normalize_words
 from engine.projections.vectors.nearest import UnitVectors
 from engine.projections.vectors.projection import SENTENCES
+from engine.read.analysis_file import AnalysisKind
 from engine.read.edited_messages import rank_memories
 from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
@@ -29,7 +32,7 @@ from engine.text.annotation.annotation import LIKELY, SURELY_MATERIAL
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.labels.classifier import Vector, find_classifier
-from engine.text.labels.labels import MIN_SMALL_TALK, Act, Ask, Label, Subject
+from engine.text.labels.labels import LABELS, MIN_SMALL_TALK, Act, Ask, Label, Labels, Subject
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
@@ -43,6 +46,11 @@ _HEAD_CHARACTERS = 1_000
 _BEFORE_ALL = -(2**62)
 _BYTES_PER_CHARACTER = 50
 """Memory of a message with all that is known about its sentences."""
+_MAX_STORED_CHARACTERS = 8_000
+"""Of a longer message, a read analyses only what it needs."""
+_STORED_FLAGS = ("is_noise", "is_prose", "is_in_own_words", "has_pasted_words", "is_sincere", "is_meant")
+_FLAGS_OF_REPLIES = 2
+"""The others are asked only of what people say."""
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
 _READING_LABELS = {
     TRANSCRIPTION: "{} (a recording, transcribed by a model)",
@@ -83,6 +91,34 @@ class Message(AnnotatedText):
     @cached_property
     def sentences(self) -> "list[Sentence]":
         return [Sentence(self, number, *part) for number, part in enumerate(self._split())]
+
+    @property
+    def is_storable(self) -> bool:
+        is_whole = not self.is_cut and len(self.text) <= _MAX_STORED_CHARACTERS
+        return is_whole and self.item.kind == "Memory" and not self.is_section
+
+    def dump_analysis(self) -> bytes:
+        """Return what takes time to compute about the sentences: a line of JSON, and the probabilities of labels."""
+        flags = _STORED_FLAGS if self.is_by_person else _STORED_FLAGS[:_FLAGS_OF_REPLIES]
+        rows = [
+            (
+                each.start, each.end, each.text == self.text[each.start : each.end], " ".join(each.terms),
+                " ".join(each.names), [int(getattr(each, flag)) for flag in flags],
+            )
+            for each in self.sentences
+        ]  # fmt: skip
+        return b"".join([orjson.dumps(rows), b"\n", *(each.labels.probabilities.tobytes() for each in self.sentences)])
+
+    def load_analysis(self, content: bytes) -> None:
+        """Take the sentences from a result of `dump_analysis`."""
+        rows, _, numbers = content.partition(b"\n")
+        self.sentences, probabilities = [], np.frombuffer(numbers, np.float32).reshape(-1, len(LABELS))
+        for number, (start, end, is_clean, terms, names, flags) in enumerate(orjson.loads(rows)):
+            each = Sentence(self, number, start, end, self.text[start:end] if is_clean else self.excerpt(start, end))
+            each.labels = Labels(probabilities[number])
+            each.terms, each.names = frozenset(terms.split()), frozenset(names.split())
+            vars(each).update(zip(_STORED_FLAGS, map(bool, flags), strict=False))
+            self.sentences.append(each)
 
     def select(self, span: Span) -> "list[Sentence]":
         """Return the sentences that overlap a span of the item's text."""
@@ -211,6 +247,7 @@ class MessageReader:
         """It changes when older items get vectors, and with what is withheld. Cached labels hold while it stays."""
         if view.redact:
             self.vector_state = hash((self.vector_state, view.redaction_state))
+        self.stored = StoredAnalyses(view, f"{self.model} {self.vector_state}" if self.classifier else "")
 
     def read(self, dense_ids: Sequence[int]) -> list[Message]:
         """Return the messages of these visible versions."""
@@ -229,7 +266,7 @@ class MessageReader:
         return [self._messages[item.dense] for item, _ in places]
 
     def analyze(self, places: Sequence[tuple[ItemState, int]]) -> list[Message]:
-        """Return messages like `read_around`, without keeping them."""
+        """Return messages like `read_around`, without keeping them in memory."""
         messages, new = [], []
         for item, character in places:
             message = self._view.item_cache.find_analysis(item.dense)
@@ -241,9 +278,14 @@ class MessageReader:
             ranks = rank_memories(self._view, np.array([message.item.root for message in unranked]))
             for message, rank in zip(unranked, ranks.tolist(), strict=True):
                 message.order = message.item.valid_from, rank, message.item.root
-        if self.classifier and (whole := [message for message in new if not message.is_cut]):
+        storable = {message.item.dense: message for message in new if message.is_storable}
+        loaded = self.stored.read(AnalysisKind.MESSAGE, [*storable])
+        for dense, content in loaded.items():
+            storable.pop(dense).load_analysis(content)
+        if self.classifier and (whole := [each for each in new if not (each.is_cut or each.item.dense in loaded)]):
             for message, vectors in self._read_vectors(whole).items():
                 message.label_with_vectors(self.classifier, vectors)
+        self.stored.write(AnalysisKind.MESSAGE, ((dense, each.dump_analysis()) for dense, each in storable.items()))
         return messages
 
     def _read_vectors(self, messages: Sequence[Message]) -> Mapping[Message, Mapping[int, Vector]]:

@@ -14,6 +14,7 @@ import structlog
 
 from engine.embedding.passage_embedding import embed_in_turns
 from engine.embedding.recent_results import MAX_TEXTS, RecentResults
+from engine.lifecycle.analysis_step import store_analyses
 from engine.lifecycle.annotation_step import annotate_events
 from engine.lifecycle.batch import (
     GONE_SOURCE_CODES,
@@ -104,6 +105,7 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
             yield
         step(context, batch)
     yield from honour_pleas(context, reader.model, batch)
+    yield from store_analyses(context, batch)
     yield from track_batch(context, reader, batch)
     record_progress(context, batch)
 

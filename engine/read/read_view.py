@@ -27,6 +27,7 @@ from engine.projections.columns.visibility import Mask, Numbers, Scope, visible_
 from engine.projections.stores import Stores
 from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.texts.word_query import WordQuery
+from engine.read.analysis_file import AnalysisFile
 from engine.read.screening_cache import ScreeningCache
 from engine.read.version_cache import VersionCache
 from engine.refusals import RefusedError
@@ -68,6 +69,7 @@ class ReadView:
     item_cache: VersionCache[ItemState]
     relation_cache: VersionCache[RelationState]
     screening_cache: ScreeningCache
+    analysis_file: AnalysisFile
     embedder: Embedder | None = None
     reader: Reader | None = None
     missing_vector_count: int = 0

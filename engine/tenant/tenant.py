@@ -44,6 +44,7 @@ from engine.projections.contract import Projection, StoreDamagedError
 from engine.projections.stores import STORES, Stores
 from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.worker import ProjectionWorker
+from engine.read.analysis_file import AnalysisFile
 from engine.read.model_view import withhold_hidden
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
@@ -104,6 +105,7 @@ class Tenant:
         column_file = ColumnFile(directory, journal.uid.hex(), self.columns)
         self.properties = PropertyColumns(self.columns, column_file, self.limits)
         self.relation_cache: VersionCache[RelationState] = VersionCache(self.columns, self.limits.relation_memory)
+        self.analysis_file = AnalysisFile(directory, journal, self.columns, self._is_small)
         self.statistics = StatisticsCollector(self.columns, self.adjacency)
         self._plain_names = PlainNameCollector(journal, self.columns, self.adjacency, self.limits)
         self.retry_lock = threading.Lock()
@@ -191,6 +193,7 @@ class Tenant:
         """Pass on the records of a group commit to the projection workers, subscribers and waiting readers."""
         self.item_cache.discard_erased()
         self.relation_cache.discard_erased()
+        self.analysis_file.discard_erased()
         cache_new_items(self.item_cache, records, self.columns.erasure_count)
         has_erased = self.properties.discard_erased()
         if has_erased:
@@ -319,6 +322,7 @@ class Tenant:
         is_purged = is_purged and self.committer.truncate_log()
         try:
             self.checkpoint_writer.purge()
+            self.analysis_file.purge()
             discard_erased_rollback_copy(self.directory, self.journal)
             sync_directories(self.directory)  # The stores don't sync the deletion of their files.
         except OSError:
@@ -459,7 +463,7 @@ class Tenant:
             self.property_text_index, self.catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
-            self.embedder, self.reader, self.missing_vector_count, self.clock.now(),
+            self.analysis_file, self.embedder, self.reader, self.missing_vector_count, self.clock.now(),
         )  # fmt: skip
 
     async def read(
@@ -544,4 +548,5 @@ class Tenant:
             marker.unlink()
         for worker in self._workers.values():
             worker.close()
+        self.analysis_file.close()
         self.log.close()

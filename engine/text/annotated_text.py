@@ -163,7 +163,7 @@ class AnnotatedSentence:
         """Whether any of it is neither pasted nor reported."""
         return not self.message.own_words[self.start : self.end].isspace()
 
-    @property
+    @cached_property
     def has_pasted_words(self) -> bool:
         """Whether any of it is pasted, reported, or a text to work on."""
         return self.message.own_words[self.start : self.end] != self.message.text[self.start : self.end]
@@ -188,7 +188,7 @@ class AnnotatedSentence:
                 return cast(Self, self.message.sentences[number])
         return None
 
-    @property
+    @cached_property
     def is_sincere(self) -> bool:
         """Whether any of it is the author's own, and neither quoted, made up nor taken back."""
         return any(map(str.isalnum, self.sincere_words))

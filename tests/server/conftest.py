@@ -32,7 +32,9 @@ from engine.environment import Environment
 from engine.model.commands import Principal
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant_source import LocalTenants
+from engine.text.annotation import Reader
 from engine.text.fact_extractor import FactExtractor
+from engine.text.parsing.parser import Parser
 from server.auth.api_keys import KeyStore
 from server.auth.identity import AuthenticationFunction, Identity, Scope
 from server.config.request_limits import RequestLimits
@@ -199,6 +201,8 @@ async def run_server(
     clock: Clock | None = None,
     schema: Schema | None = None,
     extractor: FactExtractor | None = None,
+    reader: Reader | None = None,
+    parser: Parser | None = None,
     **settings: Any,
 ) -> AsyncIterator[Caller]:
     """Run a server on a data directory with these settings, and yield a client of it. Servers with the same `schema`
@@ -206,7 +210,7 @@ async def run_server(
     server_clock = clock or SystemClock()
     server_settings = Settings(data=data, **{"console": None, "processes": PROCESSES, **settings})
     environment = Environment(server_clock, server_settings.limits, embedder=model, consolidate=consolidate)
-    environment = replace(environment, extractor=extractor or environment.extractor)
+    environment = replace(environment, extractor=extractor or environment.extractor, reader=reader, parser=parser)
     if server_settings.processes > 1:
         async with (
             run_process_pair(server_settings, environment) as pair,
