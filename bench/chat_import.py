@@ -2,9 +2,9 @@
 
     python -m bench.chat_import FILE [--all] [--messages N] [--set NAME=VALUE]
 
-FILE is as for `bench/chat_turn.py`; its longest history is imported, with one `add` for each conversation. The
-processor time is that of the client and of all threads of the server. The disk space is that of the tenant's files
-after the server has stopped. Linux only.
+`bench/harness/histories.py` names the data sets. The longest history is imported, with one `add` for each conversation.
+The processor time is that of the client and of all threads of the server. The disk space is that of the tenant's
+files after the server has stopped. Linux only.
 """
 
 import argparse
@@ -14,9 +14,9 @@ from collections import Counter
 from pathlib import Path
 
 import memql
-from bench.chat_turn import read_server_cpu_seconds
 from bench.harness.histories import History, read_histories
 from bench.harness.measure import print_line
+from bench.harness.turns import read_server_cpu_seconds
 from memql.client import User
 
 CONVERSATIONS_PER_SEARCH = 3

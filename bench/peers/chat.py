@@ -13,8 +13,8 @@ from pathlib import Path
 import numpy as np
 
 import memql
-from bench.chat_turn import Turn, list_turns
 from bench.harness.histories import History, read_histories
+from bench.harness.turns import Turn, list_turns
 from bench.peers.database import UserMemoryDatabase, count_bytes, cpu_seconds
 from bench.peers.sample_memories import SINGLE_USER, Memory
 from engine.limits import Limits

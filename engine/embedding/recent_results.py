@@ -47,7 +47,8 @@ class RecentResults:
     def _find(self, kind: type, owner: str, text: str) -> object:
         key = kind, owner, _digest(text)
         with _lock:
-            return _caches.get(self._columns, {}).get(key)
+            cache = _caches.get(self._columns)
+            return cache.get(key) if cache else None
 
     def add(self, owner: str, text: str, result: bytes | Annotation) -> None:
         key = type(result), owner, _digest(text)
