@@ -14,7 +14,7 @@ from engine.tracking.threads.wording import MATTER_TERMS, find_words, read_wordi
 from engine.tracking.turns import Turn
 
 _BIAS = -8.6
-_WEIGHTS = {
+THREAD_WEIGHTS = {
     "own_words": 2.5,
     "edit_of_own_words": 2.4,
     "name_in_front": 1.9,
@@ -65,7 +65,7 @@ def score_return(turn: Turn, matter: Matter, archive: Archive) -> float:
 
 
 def _add_up(signs: Mapping[str, float]) -> float:
-    return _BIAS + sum(_WEIGHTS[name] * value for name, value in signs.items())
+    return _BIAS + sum(THREAD_WEIGHTS[name] * value for name, value in signs.items())
 
 
 def _read_message(turn: Turn) -> dict[str, float]:

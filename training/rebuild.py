@@ -1,0 +1,65 @@
+"""Rebuild all weights for which the repository has the data, and name the others.
+
+    ./run train [--skip NAME]…
+
+Each step uses what the earlier ones have written. The results may differ slightly on another kind of processor.
+"""
+
+import argparse
+import shlex
+import subprocess
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from engine.embedding.minilm_models import MULTILINGUAL
+
+_RUN = Path(__file__).parents[1] / "run"
+
+
+class Step(NamedTuple):
+    """`commands` are arguments of `./run`. `weights` are the tables and files that they write."""
+
+    commands: Sequence[str]
+    weights: Sequence[str]
+
+
+STEPS: Mapping[str, Step] = {
+    "classifier": Step(
+        ["train classifier --embedder none --embedder minilm"],
+        ["words.npz", "estimates.npz", "figures.npz", "all-minilm-l6-v2@53aa51172d14.npz"],
+    ),
+    "reader": Step(["train reader"], ["reader.npz"]),
+    "pleas": Step(["train pleas --write"], ["PLEA_WEIGHTS", "MATTER_WEIGHTS", "RELATED_WEIGHTS"]),
+    "replacements": Step(["train replacements --write"], ["replacement.json"]),
+    "languages": Step(
+        [MULTILINGUAL.install_command, "train classifier --embedder multilingual", "train pleas --languages --write"],
+        ["paraphrase-multilingual-minilm-l12-v2@eaa086f0ffee.npz", "LOCAL_MATTER_WEIGHTS", "LOCAL_RELATED_WEIGHTS"],
+    ),
+}
+OTHER_WEIGHTS: Mapping[tuple[str, ...], str] = {
+    ("SENTENCE_WEIGHTS", "LATER_WEIGHTS"): "fitted by `./run train weights`, mostly on data sets of others",
+    ("SECTION_WEIGHTS", "NEED_WEIGHTS"): "fitted on data sets of others, by programs that are not in the repository",
+    ("SEARCH_WEIGHTS", "SELECTION_WEIGHTS", "FACT_WEIGHTS", "THREAD_WEIGHTS"): "chosen by the benchmarks",
+    ("UNREAD_PLEA_WEIGHTS",): "chosen so that the common wordings are certain",
+}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser("./run train", description=__doc__.splitlines()[0])
+    parser.add_argument("--skip", choices=STEPS, action="append", default=[], help="the reader takes most of the time")
+    steps = {name: step for name, step in STEPS.items() if name not in parser.parse_args().skip}
+    for name, step in steps.items():
+        for command in step.commands:
+            print(f"$ ./run {command}", flush=True)
+            if subprocess.run([_RUN, *shlex.split(command)], check=False).returncode:
+                sys.exit(f"That has failed, and the later steps haven't run. `--skip {name}` leaves it out.")
+    print("Rebuilt:", ", ".join(each for step in steps.values() for each in step.weights) or "nothing")
+    print("These can't be rebuilt from the repository:")
+    for names, origin in OTHER_WEIGHTS.items():
+        print(f"  {', '.join(names)}: {origin}")
+
+
+if __name__ == "__main__":
+    main()
