@@ -319,3 +319,9 @@ class MessageReader:
             is_cut=start > header_size or end < len(text),
             head=text[:start][:_HEAD_CHARACTERS],
         )
+
+
+def label_sentences(view: ReadView, item: ItemState) -> list[tuple[str, dict[str, float]]]:
+    """Return the text of each sentence of an item, with the probabilities of its labels."""
+    (message,) = MessageReader(view).analyze([(item, 0)])
+    return [(each.text, name_labels([each])) for each in message.sentences]

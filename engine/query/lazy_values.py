@@ -10,7 +10,6 @@ from typing import TypeAlias, TypeVar
 
 import numpy as np
 
-from engine.context.messages import MessageReader, name_labels
 from engine.journal import provenance
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.visibility import Numbers
@@ -167,8 +166,8 @@ class LazyGraph:
 
     def labelled_sentences(self, node: Node) -> Sequence[tuple[str, Mapping[str, float]]]:
         self.check()
-        (message,) = MessageReader(self.views[node.time]).analyze([(node.state, 0)])
-        return [(each.text, name_labels([each])) for each in message.sentences]
+        view = self.views[node.time]
+        return view.label_sentences(view, node.state)
 
     def state_value(self, node: Node, name: str) -> int | float | datetime | None:
         if self._is_past[node.time]:

@@ -70,6 +70,8 @@ class ReadView:
     relation_cache: VersionCache[RelationState]
     screening_cache: ScreeningCache
     analysis_file: AnalysisFile
+    label_sentences: "Callable[[ReadView, ItemState], Sequence[tuple[str, Mapping[str, float]]]]"
+    """Returns the sentences of an item with their labels. The memory provides it, for a function of MemQL."""
     embedder: Embedder | None = None
     reader: Reader | None = None
     missing_vector_count: int = 0

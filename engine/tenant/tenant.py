@@ -12,6 +12,7 @@ import structlog
 from engine import tracing
 from engine.cancellation import current_cancellation, run_in_thread
 from engine.clock import Clock
+from engine.context.messages import label_sentences
 from engine.durable_files import create_directory, sync_directories, sync_directory
 from engine.environment import Environment
 from engine.graph_view.layout_cache import LayoutCache
@@ -463,7 +464,8 @@ class Tenant:
             self.property_text_index, self.catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
-            self.analysis_file, self.embedder, self.reader, self.missing_vector_count, self.clock.now(),
+            self.analysis_file, label_sentences, self.embedder, self.reader, self.missing_vector_count,
+            self.clock.now(),
         )  # fmt: skip
 
     async def read(
