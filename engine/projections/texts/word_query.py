@@ -293,17 +293,6 @@ class WordQuery:
             # A repetition spends at least as much on hits as on matching, so five of them fetch every document.
             fetch_limit = max(4 * fetch_limit, cost // _HIT_COST)
 
-    def find_newest(self, terms: Set[str], limit: int) -> DenseIds:
-        """Return the versions of the newest `limit` documents with any of these terms, whatever the words of the query,
-        in ascending order. Some may be invisible to the caller."""
-        visible, frequent = self._visible, set()
-        if visible.should_skip(self._searcher.num_docs):
-            frequent = {term for term in terms if visible.should_skip(self._searcher.doc_freq("words", term))}
-        parts = [Query.term_set_query(SCHEMA, "words", sorted(terms - frequent)), *map(select_term, frequent)]
-        query = unite(intersect(self._visibility_filter, part) for part in parts)
-        hits = self._searcher.search(query, limit, count=False, order_by_field="dense").hits
-        return np.unique(np.array([dense for dense, _ in hits], np.int64))
-
     def describe(self, mask: Mask | None) -> str:
         """Return the query of `search` in Tantivy's syntax; empty if it needs none.
 

@@ -336,7 +336,6 @@ def test_shortcuts_of_a_search_change_no_hit(tmp_path: Path, monkeypatch: pytest
                 query = store.query(text, owners)
                 yield [each[:10].tolist() for each in query.search(mask=mask, limit=fetched_count)]
                 yield query.full_score, query.scores(dense_ids[7::400]).tolist(), query.passages(47)[1].tolist()
-                yield query.find_newest(set(text.split()), 5).tolist()
 
     results = list(search_all(10))
     monkeypatch.setattr(selection, "CLAUSE_COST", 10**9)
