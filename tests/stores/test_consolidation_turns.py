@@ -95,8 +95,8 @@ def test_batch_outlasts_a_slow_step_of_the_vector_store(world, monkeypatch):
         has_timed_out.wait(MAX_SECONDS)
         apply(store, records)
 
-    def note_timeout(worker, position, seconds):
-        if not (is_ready := wait(worker, position, seconds)):
+    def note_timeout(worker, *arguments):
+        if not (is_ready := wait(worker, *arguments)):
             has_timed_out.set()
         return is_ready
 
