@@ -7,6 +7,7 @@ from engine.clock import Clock
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
 from engine.openai_api.attachment_reader import AttachmentReader
+from engine.priorities import Priorities
 from engine.text.annotation import Reader
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser
@@ -31,3 +32,7 @@ class Environment:
     """Annotates people's messages. Without it, their sentences are labelled one by one."""
     mask_stored_secrets: bool = False
     attachment_readers: tuple[AttachmentReader, ...] = ()
+    priorities: Priorities = field(init=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "priorities", Priorities(self.clock))

@@ -15,6 +15,7 @@ from engine.model.commands import Command, EraseItem, Principal
 from engine.model.record_format import Receipt, Record
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
+from engine.priorities import Priorities
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.grants import Grants
 from engine.projections.columns.statistics import StatisticsCollector
@@ -44,6 +45,7 @@ class TenantInterface(Protocol):
     extractor: FactExtractor
     parser: Parser | None
     reader: Reader | None
+    priorities: Priorities
     journal: Journal
     columns: Columns
     adjacency: Adjacency

@@ -73,6 +73,12 @@ class Backlog:
         waiting = np.flatnonzero(counts)
         return columns.names[int(waiting[np.argmin(counts[waiting])])] if len(waiting) else None
 
+    def find_short_queues(self, columns: Columns, among: Set[str], max_count: int) -> set[str]:
+        """Return those of the owners that have events, but at most `max_count`."""
+        counts = np.bincount(columns.column("owner")[self.events])
+        codes = (code for code in _to_codes(columns, among) if code < len(counts))
+        return {columns.names[code] for code in codes if 0 < counts[code] <= max_count}
+
     def _scan(self) -> Iterator[Numbers]:
         start, size = 0, _EVENTS_PER_SCAN
         while start < len(self.events):

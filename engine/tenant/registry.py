@@ -69,6 +69,7 @@ class TenantRegistry:
         self.parser = environment.parser
         self.reader = environment.reader
         self.attachment_readers = environment.attachment_readers
+        self.priorities = environment.priorities
         self._environment = environment
         self.limits = environment.limits
         self._entries: dict[str, _TenantEntry] = {}

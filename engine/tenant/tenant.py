@@ -96,6 +96,7 @@ class Tenant:
         self.extractor = environment.extractor
         self.parser = environment.parser
         self.reader = environment.reader
+        self.priorities = environment.priorities
         self._masks_secrets = environment.mask_stored_secrets
         self.log = log
         self.journal = journal = log.journal
@@ -348,6 +349,7 @@ class Tenant:
     ) -> list[Receipt | Refusal]:
         """Write several commands with their idempotency keys, decided in this order and committed together. Embeddings
         are not added. Blocks the calling thread."""
+        self.priorities.give_way()
         requests = self._add_removals([CommandRequest(self._mask(it), principal, key, budget) for it, key in commands])
         try:
             return [requests] * len(commands) if isinstance(requests, Refusal) else self.committer.write_batch(requests)
@@ -387,6 +389,7 @@ class Tenant:
     def read_view(self, principal: Principal, options: ReadOptions = LATEST) -> Iterator[ReadView]:
         """Provide a read view for the block. Raise `RefusedError` if the wait for its position or stores times out, if
         the journal is damaged, or if another process may have written meanwhile."""
+        self.priorities.give_way()
         try:
             as_of = options.as_of if options.as_of_time is None else self.position_at(options.as_of_time)
             with tracing.trace("wait for stores") if options.stores else nullcontext():

@@ -6,11 +6,12 @@ import pytest
 from structlog.testing import capture_logs
 
 from engine.lifecycle.backlog import AwaitedEvents
-from engine.model.commands import EraseItem
+from engine.model.commands import EraseItem, Principal
+from engine.priorities import Priority
 from engine.projections.vectors.projection import VectorIndex
 from engine.projections.worker import ProjectionWorker
 from tests.harness.hash_embedder import HashEmbedder
-from tests.harness.waiting import MAX_SECONDS
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, BO, World
 
 LONG_TEXT = " ".join(f"Plank number {number} is dry." for number in range(600))
@@ -120,3 +121,37 @@ def test_waiting_read_is_woken_by_the_end_of_its_batch(world):
         while worker.find_memory_position(position) is None:
             assert is_woken.wait(MAX_SECONDS)
             is_woken.clear()
+
+
+def test_a_chat_goes_before_older_events(world):
+    others = [Principal(f"usr_{number}") for number in range(3)]
+
+    def record_more():
+        for other in others:
+            world.record("Plank " * 700, principal=other)
+        world.tenant.priorities.note_chat(world.tenant.name, [BO.id])
+        world.record("I live in Porto.", principal=BO)
+
+    world.embedder.actions = [record_more]
+    world.record("Here is the timber.")
+    world.memory_texts()
+    texts = world.memory_texts()
+    assert (texts[:2], len(texts)) == (["Here is the timber.", "I live in Porto."], 5)
+    wait_until(lambda: world.tenant.priorities.consolidated_chats == 1)
+    wait_until(lambda: not world.tenant.priorities.count(Priority.CHAT))
+
+
+def test_consolidation_gives_way_to_contexts_but_does_not_starve(world, monkeypatch):
+    priorities, outcomes = world.tenant.priorities, []
+    begin_turn = priorities.begin_turn
+
+    def note_turn(priority):
+        outcomes.append((priority, has_waited := begin_turn(priority)))
+        return has_waited
+
+    monkeypatch.setattr(priorities, "begin_turn", note_turn)
+    priorities.note_chat(world.tenant.name, [ADA.id])
+    priorities.report("contexts", Priority.CONTEXT, 1)
+    world.record("I live in Porto.")
+    assert world.memory_texts() == ["I live in Porto."]
+    assert (Priority.CHAT, True) in outcomes

@@ -11,6 +11,7 @@ from engine.lifecycle.insights.derivations import DERIVATIONS
 from engine.lifecycle.insights.group_data import GroupData
 from engine.lifecycle.insights.reconciliation import InsightChange, Reconciler
 from engine.lifecycle.insights.updater import InsightUpdater
+from engine.lifecycle.insights.worker import InsightWorker
 from engine.model.catalog_commands import DeclarePredicate
 from engine.model.commands import (
     EraseItem,
@@ -253,3 +254,29 @@ def test_the_worker_derives_insights_from_a_few_memories(tmp_path: Path) -> None
     talk.say("Ada: I moved to Lisbon!", day=40)
     wait_until(lambda: len(talk.texts()) == 1)
     talk.world.tenant.close()
+
+
+def test_turns_of_a_chat_update_insights_only_if_they_tell_a_fact(tmp_path: Path, monkeypatch) -> None:
+    """The test takes the part of the worker's thread, which would wait for an hour."""
+    talk, updates = Talk(tmp_path, theme_quiet_ms=3_600_000), []
+    tenant, update_quickly = talk.world.tenant, InsightUpdater.update_quickly
+    monkeypatch.setattr(InsightUpdater, "update_quickly", lambda *it: updates.append(it[1]) or update_quickly(*it))
+    worker = InsightWorker(tenant, None)
+
+    def take_turn(line: str, day: int) -> int:
+        position = tenant.position
+        talk.say(line, day=day)
+        items = [*talk.world.items_of_kind("Memory"), *talk.world.items_of_kind("Fact")]
+        worker._update([each.root for each in items if each.born > position], ())
+        return len(updates)
+
+    tenant.priorities.note_chat(tenant.name, [ADMIN.id])
+    lines = ["Ada: I live in Porto.", "Bot: The quay is old.", "Ada: I moved to Lisbon!", "Bot: Trams are yellow."]
+    assert [take_turn(line, 40 * number) for number, line in enumerate(lines)] == [1, 1, 2, 2]
+    assert len(talk.texts()) == 1
+    (key,) = set(updates)
+    assert worker._visits == worker._resting_until
+    worker._resting_until[key] = 0  # The time has come.
+    worker._update((), ())
+    assert len(updates) == 3
+    tenant.close()

@@ -2,7 +2,8 @@
 
 It starts once no memory or fact has been written for a while, and updates the insights of their owners and domains. All
 memories of one of these are only read after enough new ones, or after one was corrected, forgotten or erased. A
-group is visited again when one of its conversations has gone quiet, or if texts remained to be written.
+group is visited again when one of its conversations has gone quiet, or if texts remained to be written. While
+its owner is chatting, messages that tell no fact are collected for some minutes. All other work goes first.
 """
 
 import math
@@ -24,6 +25,8 @@ from engine.lifecycle.insights.reconciliation import InsightChange
 from engine.lifecycle.insights.updater import InsightUpdater
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.record_format import Record
+from engine.priorities import Priority
+from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_bug, describe_for_log
 from engine.tenant_interface import TenantInterface
 from engine.text.time_expressions import DAY
@@ -34,6 +37,8 @@ log = structlog.get_logger(__name__)
 
 _MAX_QUIET_PERIODS = 20
 """Periods of `limits.theme_quiet_ms` after which insights are updated although memories are still being written."""
+_CHAT_QUIET_PERIODS = 10
+"""Such periods between two updates of a chatting user's group that has only new memories."""
 _RETRY_SECONDS = 30.0
 """Wait after a failure, such as a store that is being rebuilt."""
 _MAX_STORE_WAIT_MS = 500
@@ -64,6 +69,10 @@ class InsightWorker(Worker):
         """When the texts of a group are to be written even without a change. Only the thread uses it."""
         self._outdated_groups: set[GroupKey] = set()
         """Groups of which all memories are to be read. Only the thread uses it."""
+        self._resting_until: dict[GroupKey, float] = {}
+        """When the groups that were updated lately may be updated again for a chat. Only the thread uses it."""
+        self._postponed_groups: list[GroupKey] = []
+        """Those of them that have new memories. Only the thread uses it."""
         self._has_caught_up = False
 
     def notify(self, records: Sequence[Record]) -> None:
@@ -147,7 +156,7 @@ class InsightWorker(Worker):
 
     def _update(self, written_roots: Collection[int], changed_memories: Collection[int]) -> None:
         with self._tenant.read_view(WORKER) as view:
-            written_groups = find_groups_of(view, written_roots)
+            written_groups = self._postpone_chats(view, written_roots, changed_memories)
             self._outdated_groups.update(find_outdated_groups(view, written_groups, changed_memories))
             self._outdated_groups.update(() if self._has_caught_up else find_unranked_groups(view))
             groups = dict.fromkeys([*sorted(self._outdated_groups), *written_groups])
@@ -155,13 +164,30 @@ class InsightWorker(Worker):
         self._has_caught_up, now = True, self._clock.monotonic()
         self._visits |= dict.fromkeys([*groups, *recent], now)
         for key in dict.fromkeys([*groups, *(key for key, due_at in self._visits.items() if due_at <= now)]):
+            self._tenant.priorities.begin_turn(Priority.INSIGHTS)
             if self._is_closing:
                 return
+            if key in groups:
+                self._resting_until[key] = self._clock.monotonic() + _CHAT_QUIET_PERIODS * self._quiet_seconds
             self._visits[key] = self._clock.monotonic() + _MODEL_RETRY_SECONDS  # In case it fails.
             update = self._updater.update if key in self._outdated_groups else self._updater.update_quickly
             if changes := (update(key) if key in groups else []) + self._write_texts(key):
                 log.info("insights updated", owner=key.owner, domain=key.domain, changes=len(changes))
             self._outdated_groups.discard(key)
+
+    def _postpone_chats(
+        self, view: ReadView, written_roots: Collection[int], changed_memories: Collection[int]
+    ) -> list[GroupKey]:
+        """Return the groups to update now, and plan a visit to the others that were written."""
+        now, chatting = self._clock.monotonic(), self._tenant.priorities.find_chatting(self._tenant.name)
+        self._resting_until = {key: end for key, end in self._resting_until.items() if end > now}
+        kinds, memory = view.scope.columns.column("kind"), view.scope.columns.codes.get("Memory")
+        urgent = find_groups_of(view, {*changed_memories, *(root for root in written_roots if kinds[root] != memory)})
+        groups = sorted({*find_groups_of(view, written_roots), *self._postponed_groups})
+        resting = {key for key in self._resting_until if key.owner in chatting}.difference(urgent)
+        self._postponed_groups = [key for key in groups if key in resting]
+        self._visits |= {key: self._resting_until[key] for key in self._postponed_groups}
+        return [key for key in groups if key not in resting]
 
     def _write_texts(self, key: GroupKey) -> list[InsightChange]:
         """Write the summaries, procedures and titles of a group, and plan its next visit."""

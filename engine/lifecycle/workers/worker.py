@@ -2,6 +2,7 @@
 
 It reads the next events, and takes them through the steps of `engine.lifecycle.pipeline`. Owners take turns: a batch
 with much text is interrupted for those of other owners, and a short queue or an awaited one passes a long one.
+The messages of people who are chatting go before all others, and contexts before these (`engine.priorities`).
 """
 
 from collections import deque
@@ -25,6 +26,7 @@ from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
+from engine.priorities import Priority
 from engine.refusals import RefusedError, describe_bug
 from engine.tenant_interface import TenantInterface
 from engine.text.noise_filter import Noise
@@ -39,6 +41,15 @@ _MAX_OPEN_BATCHES = 16
 """Batches that take turns with each other. Each keeps its texts and vectors in memory."""
 _LONG_BACKLOG = 128
 """Events from which the owner with the fewest passes the others, even if no read waits."""
+_CHAT_EVENTS = 32
+"""Waiting events of a chatting user beyond which they count as an import."""
+_URGENT_CHATS = 4
+"""Waiting chats from which consolidation no longer gives way to contexts: their users' next ones wait for it."""
+_MAX_CHAT_SECONDS = 2.0
+"""Time after which other events get a turn, although chats are waiting."""
+_POLITE_EVENTS, _POLITE_SECONDS = 8, 60.0
+"""Events of a batch while several users are chatting, and for some time after the worker had to give way: nobody can
+pass a step that has begun."""
 
 
 class _OpenBatch(NamedTuple):
@@ -73,6 +84,10 @@ class ConsolidationWorker(Worker):
         super().__init__(self.name)
         self._clock = tenant.clock
         self._limits = tenant.limits
+        self._priorities = tenant.priorities
+        self._chats: set[str] = set()
+        """The chatting users whose messages wait."""
+        self._chats_first_until = self._polite_until = 0.0
         self._context = StepContext(tenant, tenant.embedder, tenant.extractor, ConsolidationState())
         self._last_position = self._last_event_position = tenant.position
         """The last committed position, and the last one with events."""
@@ -182,6 +197,7 @@ class ConsolidationWorker(Worker):
                 while not self._is_closing and (timeout := self._seconds_to_wait()) != 0:
                     self._condition.wait(timeout)
                 if self._is_closing:
+                    self._priorities.report(self, Priority.IMPORT, 0)
                     return
                 self._first_event_at = None
             try:
@@ -193,6 +209,8 @@ class ConsolidationWorker(Worker):
             except Exception as error:
                 log.error("consolidation failed", **describe_bug(error))
                 self._finish_batch(self._isolate_failure(error))
+            if self._problem or not self._has_more:
+                self._priorities.report(self, Priority.IMPORT, 0)
 
     def _seconds_to_wait(self) -> float | None:
         """Return the seconds until there is something to do, or None to wait until another thread wakes the worker."""
@@ -235,8 +253,7 @@ class ConsolidationWorker(Worker):
         return f"internal error: {type(error).__name__}"
 
     def _take_turns(self) -> bool:
-        """Give a turn to the oldest events, to an owner who shouldn't wait for those, and to an open batch. Return
-        whether events are left."""
+        """Give a turn to the chats, or else to all events. Return whether events are left."""
         state, columns = self._context.state, self._context.tenant.columns
         if self._erasure_count != columns.erasure_count:
             self._erasure_count = columns.erasure_count
@@ -244,7 +261,46 @@ class ConsolidationWorker(Worker):
         if self._listed_position < (position := self._settings_position):
             self._outdated.add_streams(find_outdated_streams(self._context.tenant), position)
             self._listed_position = position
+        self._find_chats()
         self._start_repair(self._changes)
+        if self._chats:
+            self._take_chat_turn()
+        if not self._chats or self._clock.monotonic() > self._chats_first_until:
+            self._take_general_turn()
+            self._chats_first_until = self._clock.monotonic() + _MAX_CHAT_SECONDS
+        if not len(state.backlog.events):
+            self._max_events = self._limits.consolidation_events
+        return len(state.backlog.events) > 0 or bool(self._changes or self._outdated)
+
+    def _find_chats(self) -> None:
+        state, tenant = self._context.state, self._context.tenant
+        chats = self._priorities.find_chatting(tenant.name)
+        if len(chats) > 1:
+            self._polite_until = self._clock.monotonic() + _POLITE_SECONDS
+        if chats:
+            state.update_backlog(tenant.columns.scope(tenant.columns.position, WORKER, None))
+            chats = state.backlog.find_short_queues(tenant.columns, chats, _CHAT_EVENTS)
+        self._chats = chats
+        self._priorities.report(self, Priority.CHAT if chats else Priority.IMPORT, len(chats) or 1)
+        self._begin_turn()  # With the priority of its last turn, the worker might give way to its own report.
+
+    def _take_chat_turn(self) -> None:
+        """Give a turn to the next chats, first those for which a read waits, and to an open batch of others."""
+        with self._condition:
+            awaited = (self._awaited_owners & self._chats) - self._busy_owners
+            self._awaited_owners -= self._chats
+        if owners := awaited or self._chats - self._busy_owners:
+            self._start_batch(owners)
+        if batch := next(filter(self._is_urgent, self._open_batches), None):
+            self._open_batches = deque(each for each in self._open_batches if each is not batch)
+            self._continue_batch(batch)
+
+    def _is_urgent(self, batch: _OpenBatch) -> bool:
+        owners = {batch.repaired.owner} if batch.repaired else {event.owner for event in batch.events}
+        return batch.queue is self._changes or not owners.isdisjoint(self._chats)
+
+    def _take_general_turn(self) -> None:
+        """Give a turn to the oldest events, to an owner who shouldn't wait for those, and to an open batch."""
         if all(batch.queue is not self._outdated for batch in self._open_batches):
             self._start_repair(self._outdated)
         self._start_batch(None)
@@ -252,9 +308,11 @@ class ConsolidationWorker(Worker):
             self._start_batch({owner})
         if self._open_batches:
             self._continue_batch(self._open_batches.popleft())
-        if not len(state.backlog.events):
-            self._max_events = self._limits.consolidation_events
-        return len(state.backlog.events) > 0 or bool(self._changes or self._outdated)
+
+    def _begin_turn(self) -> None:
+        priority = Priority.CHAT if self._chats else Priority.IMPORT
+        if self._priorities.begin_turn(priority if len(self._chats) < _URGENT_CHATS else Priority.CONTEXT):
+            self._polite_until = self._clock.monotonic() + _POLITE_SECONDS
 
     @property
     def _busy_owners(self) -> set[str]:
@@ -282,13 +340,16 @@ class ConsolidationWorker(Worker):
     def _start_batch(self, owners: Set[str] | None) -> None:
         # The oldest events leave room for preferred owners.
         has_room = len(self._open_batches) < (_MAX_OPEN_BATCHES if owners else _MAX_OPEN_BATCHES // 2)
-        batch = read_batch(self._context, self._max_events if has_room else 0, owners, self._busy_owners)
+        is_polite = self._clock.monotonic() < self._polite_until and not (owners and owners <= self._chats)
+        max_events = min(self._max_events, _POLITE_EVENTS) if is_polite else self._max_events
+        batch = read_batch(self._context, max_events if has_room else 0, owners, self._busy_owners)
         self._publish_progress()
         if batch.events:
             self._continue_batch(_OpenBatch(batch.events, consolidate(self._context, self._reader, batch)))
 
     def _continue_batch(self, batch: _OpenBatch) -> None:
         """Do one turn of a batch. One that fails, or has lost an event, is dropped: the backlog still has the rest."""
+        self._begin_turn()
         columns = self._context.tenant.columns
         if (columns.column("died")[[event.dense for event in batch.events]] <= columns.position).any():
             return
@@ -300,6 +361,7 @@ class ConsolidationWorker(Worker):
             if batch.repaired and batch.queue is not None:
                 batch.queue.remove(batch.repaired, batch.position)
             self._publish_progress(has_finished_batch=True)
+            self._priorities.count_consolidated(len(self._chats & {event.owner for event in batch.events}))
         self._current_events = ()
 
     def _publish_progress(self, *, has_finished_batch: bool = False) -> None:
