@@ -85,6 +85,12 @@ class RequestLimits(BaseModel):
     kB."""
     threads: int = Field(64, ge=2)
     """Threads for reads, including reads that wait for a position. Further reads are queued."""
+    context_queue_ms: int = Field(1_000, ge=0)
+    """Time that contexts may wait for their turn in a growing queue. Beyond it the server is overloaded, and refuses
+    new ones. Raise it if no person waits for them; 0 disables it."""
+    waiting_contexts: int = Field(2_000, ge=1)
+    """Maximum number of contexts that wait for their turn, even if they were requested at once: more than a process
+    writes within `deadline_ms`."""
     frame_bytes: int = Field(1_048_576, ge=1_024)
     """Maximum size of a WebSocket message from a client. Send longer operations as an HTTP body."""
     connections: int = Field(5_000, ge=1)

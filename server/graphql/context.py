@@ -14,10 +14,11 @@ from typing import Any, TypeAlias, TypeVar
 
 from strawberry import Info
 
+from engine import tracing
 from engine.cancellation import Cancellation, current_cancellation, start_in_thread
 from engine.journal.record_log import NOT_OWNER
 from engine.lifecycle.backlog import AwaitedEvents
-from engine.model.commands import Command, Principal
+from engine.model.commands import Command, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
@@ -35,6 +36,7 @@ from server.config.request_limits import RequestLimits
 from server.graphql.connections.field_loaders import FIELD_LOADERS
 from server.graphql.connections.ranking_cache import RankingCache
 from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.context_queue import Ticket
 from server.graphql.policy.deadline import Deadline
 from server.graphql.tenant_access import MaintenanceWork, TenantAccess
 from server.graphql.types.errors import RefusalError
@@ -44,6 +46,8 @@ T = TypeVar("T")
 SESSION_POSITION = "atLeast"
 """Extension of a request with the highest position that the client has seen: its reads show at least that one. The
 response then has the extension `position`, to be sent with the next request."""
+_TURN_EVENTS = 8
+"""Events of one write beyond which it counts as a part of an import, and lets contexts go first."""
 
 
 class Context:
@@ -112,6 +116,8 @@ class Context:
 
     async def write(self, command: Command, idempotency_key: str | None) -> Receipt | Refusal:
         """Write one command."""
+        if isinstance(command, RecordEvents) and len(command.events) > _TURN_EVENTS:
+            await self.tenants.contexts.give_way()
         tenant = await self._get_tenant(for_write=True)
         if isinstance(tenant, Refusal):
             return tenant
@@ -151,8 +157,23 @@ class Context:
         """Note that the response shows the state at this position."""
         self.response_position = max(self.response_position, position)
 
-    async def read(self, build: Callable[[ResponseBuilder], T], options: ReadOptions, needs: Iterable[Store] = ()) -> T:
-        """Return what `build` makes of one read of the tenant. Raise `RefusalError` if the read is refused."""
+    def admit_context(self, text: str) -> Ticket:
+        """Admit a request for a context, and note that the caller is chatting. Raise `RefusalError` if the server is
+        overloaded."""
+        ticket = self.tenants.contexts.admit((self.tenant_name, self.principal.id, text))
+        self.tenants.registry.priorities.note_chat(self.tenant_name, (self.principal.id, *self.principal.owners))
+        return ticket
+
+    async def read(
+        self,
+        build: Callable[[ResponseBuilder], T],
+        options: ReadOptions,
+        needs: Iterable[Store] = (),
+        *,
+        ticket: Ticket | None = None,
+    ) -> T:
+        """Return what `build` makes of one read of the tenant. Raise `RefusalError` if the read is refused. With a
+        `ticket`, it waits for its turn among the contexts."""
         tenant = await self._get_tenant()
         if isinstance(tenant, Refusal):
             raise RefusalError(tenant)
@@ -163,19 +184,33 @@ class Context:
             raise RefusalError(current_options)
         at_least = max(current_options.at_least, session_position)
         options = replace(current_options, stores=tuple(needs), at_least=at_least, session_position=None)
-        with Cancellation().activate() as cancellation:
-            read = start_in_thread(
-                partial(tenant.read_sync, lambda view: build(self.response_builder(view)), self.principal, options)
-            )
-        try:
-            result = await self._run_to_end(read)
-        except asyncio.CancelledError:
-            cancellation.cancel()
-            raise
+
+        def read() -> T | Refusal:
+            if cancellation.is_cancelled:  # It may have waited for a thread.
+                return cancellation.refusal
+            return tenant.read_sync(lambda view: build(self.response_builder(view)), self.principal, options)
+
+        if ticket:
+            await self._wait_for_stores(options)
+        async with self.tenants.contexts.take_turn(ticket) if ticket else nullcontext():
+            with Cancellation().activate() as cancellation:
+                running_read = start_in_thread(read)
+            try:
+                result = await self._run_to_end(running_read)
+            except asyncio.CancelledError:
+                cancellation.cancel()
+                raise
         if isinstance(result, Refusal):
             self._notice_move(result)
             raise RefusalError(result)
         return result
+
+    async def _wait_for_stores(self, options: ReadOptions) -> None:
+        """Wait without a turn among the contexts, so that one tenant's late store holds up no other tenant."""
+        with tracing.trace("wait for stores"):
+            result = await self.run_on_tenant(lambda it: it.readiness.wait(options, options.as_of, self.principal))
+        if isinstance(result, Refusal):
+            raise RefusalError(result)
 
     async def read_position(self, options: ReadOptions) -> int:
         """Return the position that a read with these options shows. If it waits for nothing, this needs no thread."""

@@ -15,7 +15,9 @@ from server.auth.api_keys import KeyStore
 from server.auth.identity import Identity
 from server.cluster.contract import Cluster
 from server.config.import_limits import ImportLimits
+from server.config.request_limits import RequestLimits
 from server.config.settings import LoadedSettings, Settings
+from server.graphql.context_queue import LOCAL_CONCURRENCY, ContextQueue
 from server.processes.server_process import ProcessEndedError, ServerProcess
 from server.webhooks.dispatcher import WebhookDispatcher
 
@@ -58,6 +60,7 @@ class TenantAccess:
         """This process, if the server has several."""
         self.count_subscriptions: Callable[[str], Counter[tuple[str, str | None]]] = lambda tenant: Counter()
         """Returns the number of running subscriptions of a tenant by principal and name."""
+        self.contexts = ContextQueue(registry.priorities, registry.clock, RequestLimits(), LOCAL_CONCURRENCY)
         self._default = default
         self._create_tenants = create_tenants
 

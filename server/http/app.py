@@ -43,6 +43,7 @@ from server.config.embedder_choice import create_reader, end_requests
 from server.config.fact_extractor_choice import MISSING_PARSER_NOTICE, choose_fact_extractor, create_parser
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
+from server.graphql.context_queue import LOCAL_CONCURRENCY, REMOTE_CONCURRENCY, ContextQueue
 from server.graphql.schema import INTERNAL_ERROR, Schema
 from server.graphql.subscriptions.webhook_batches import read_webhook_batch
 from server.graphql.tenant_access import TenantAccess
@@ -97,6 +98,8 @@ def make_app(
     )
     tenants.cluster, tenants.process = cluster, process
     tenants.settings = LoadedSettings(settings, {})
+    concurrency = REMOTE_CONCURRENCY if settings.embedder == "openai" else LOCAL_CONCURRENCY
+    tenants.contexts = ContextQueue(registry.priorities, clock, settings.requests, concurrency)
     webhook_store = cluster.webhooks if cluster else WebhookFiles()
     outbox = Outbox(webhook_store, keys.database, settings.webhook_destinations, read_webhook_batch)
     tenants.webhooks = webhooks = WebhookDispatcher(outbox, registry)

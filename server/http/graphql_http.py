@@ -39,6 +39,7 @@ from server.config.request_limits import RequestLimits
 from server.graphql.admission import is_rate_limited, is_subscription
 from server.graphql.connections.ranking_cache import RankingCache
 from server.graphql.context import Context
+from server.graphql.context_queue import OVERLOADED
 from server.graphql.execution.documents import resolve_document_id
 from server.graphql.policy.cost_rates import WINDOW_SECONDS
 from server.graphql.schema import NO_SUCH_OPERATION, Schema, format_errors, make_schema
@@ -380,7 +381,9 @@ class Endpoint(GraphQL[Context, None]):
         status, headers = 200, {}
         if result.errors:
             errors = body["errors"] = list(format_errors(result.errors, self._limits, request.state.request_id))
-            if result.data is None and not any(error.path for error in result.errors):
+            # A field that is overloaded takes all data with it, since it can't be null.
+            is_overloaded = all(error["extensions"]["code"] == OVERLOADED for error in errors)
+            if result.data is None and (is_overloaded or not any(error.path for error in result.errors)):
                 del body["data"]
                 if wait := max((error["extensions"].get("retryAfterMs", 0) for error in errors), default=0):
                     status, headers = 429, {"retry-after": str(-(-wait // 1_000))}

@@ -27,9 +27,12 @@ class InnerResponse(NamedTuple):
     body: bytes
 
 
-async def post_for_caller(graphql: ASGIApp, scope: Scope, operation: object) -> tuple[int, dict[str, Any]]:
-    """Send an operation for the caller of the request `scope`. Return the status and the body of the response."""
-    response = await send_for_caller(graphql, scope, orjson.dumps(operation), {}, asyncio.Future)
+async def post_for_caller(
+    graphql: ASGIApp, scope: Scope, operation: object, receive: Receive = asyncio.Future
+) -> tuple[int, dict[str, Any]]:
+    """Send an operation for the caller of the request `scope`. Return the status and the body of the response.
+    `receive` tells when the caller disconnects."""
+    response = await send_for_caller(graphql, scope, orjson.dumps(operation), {}, receive)
     return response.status, orjson.loads(response.body)
 
 

@@ -28,7 +28,7 @@ from server.installation import find_missing_extra
 if TYPE_CHECKING:
     from mcp.server.mcpserver import MCPServer
 
-_caller: ContextVar[tuple[Endpoint, Scope]] = ContextVar("caller")
+_caller: ContextVar[tuple[Endpoint, Scope, Receive]] = ContextVar("caller")
 """The request whose tool is running."""
 
 
@@ -83,7 +83,7 @@ class McpEndpoint:
         )
         # This has made a manager for this request alone, whose tasks therefore inherit the caller.
         manager = server.session_manager
-        token = _caller.set((self._graphql, scope))
+        token = _caller.set((self._graphql, scope, receive))
         try:
             async with manager.run():
                 await manager.handle_request(scope, receive, send)
@@ -102,7 +102,8 @@ def _create_server() -> "MCPServer[Any]":
 
 async def _execute(document: str, **variables: Any) -> dict[str, Any] | Refusal:
     """Run a GraphQL operation for the caller."""
-    _, response = await post_for_caller(*_caller.get(), {"query": document, "variables": variables})
+    graphql, scope, receive = _caller.get()
+    _, response = await post_for_caller(graphql, scope, {"query": document, "variables": variables}, receive)
     data = read_data(response)
     assert data is not None, "the endpoint responds with data or with errors"
     return data

@@ -37,6 +37,7 @@ from server.auth.api_keys import KeyStore
 from server.auth.identity import AuthenticationFunction, Identity, Scope
 from server.config.request_limits import RequestLimits
 from server.config.settings import Settings
+from server.graphql.context_queue import ContextQueue
 from server.graphql.schema import Schema
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.graphql.tenant_access import TenantAccess
@@ -131,6 +132,12 @@ class Caller:
         assert self._app is not None
         streams: OperationStreams = self._app.state.streams
         return streams
+
+    @property
+    def contexts(self) -> ContextQueue:
+        assert self._app is not None
+        tenants: TenantAccess = self._app.state.tenants
+        return tenants.contexts
 
     @property
     def keys(self) -> KeyStore:

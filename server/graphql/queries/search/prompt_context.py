@@ -170,8 +170,9 @@ async def create_prompt_context(
         result.notices += [NO_PROFILE_NOTICE] if options.profile and not profile else []
         return result, written
 
+    ticket = context.admit_context(input_.text)
     read_options, notices = await prepare_read(context, input_, refers_to_events=bool(options.expected))
-    result, written = await context.read(read, read_options, needs=("texts", "vectors"))
+    result, written = await context.read(read, read_options, needs=("texts", "vectors"), ticket=ticket)
     if input_.arbitrate:
         hits = [Hit(line.item, line.text, line.cause.reason is Reason.ALWAYS) for line in written.lines]
         arbitration = await arbitrate_hits(context, input_.text, hits)
