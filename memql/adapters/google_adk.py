@@ -32,7 +32,17 @@ from memql.client.tool_definitions import DEFAULT_NAMES, Tool, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 from memql.text.cleaning import clean_message, clean_text
 
-from .prompts import CITATION_REQUEST, PendingRecalls, PendingValues, Recall, escape_tag, to_question
+from .prompts import (
+    CITATION_REQUEST,
+    MISSING_CONTEXT,
+    PendingRecalls,
+    PendingValues,
+    Recall,
+    escape_tag,
+    quote,
+    read_in_time,
+    to_question,
+)
 
 _TURN_AGE = timedelta(minutes=30)
 """ADK doesn't say which session searches, so the user's latest messages in the app stand for its last turns."""
@@ -48,7 +58,7 @@ class MemQLMemoryService(BaseMemoryService):
     `get_name` returns the name for a user's ID, by which facts call them, and `get_time_zone` their IANA zone. A search
     returns the lines of a context of `max_tokens`, or of a shorter one with at most `limit` lines. With `profile`, what
     always holds for the user comes first, from all of their apps. With `cite`, a last entry asks the model to cite the
-    lines.
+    lines. `context_timeout` is the seconds after which a turn goes on without a context.
     """
 
     def __init__(
@@ -61,7 +71,9 @@ class MemQLMemoryService(BaseMemoryService):
         profile: bool = False,
         max_tokens: int = 1_000,
         cite: bool = False,
+        context_timeout: float | None = None,
     ) -> None:
+        self._context_timeout = context_timeout
         self._db, self._get_name, self._limit, self._has_profile = db, get_name, limit, profile
         self._max_tokens, self._asks_to_cite, self._get_time_zone = max_tokens, cite, get_time_zone
         self._recalls, self._invocation_recalls = PendingRecalls(), PendingRecalls()
@@ -123,8 +135,12 @@ class MemQLMemoryService(BaseMemoryService):
         user, question = self._select_user(user_id), to_question(query)
         if not question and not self._has_profile:
             return SearchMemoryResponse(memories=[])
-        turns = await asyncio.to_thread(_read_latest_turns, user, app_name)
-        context = await asyncio.to_thread(self._read_context, user, app_name, question, turns)
+
+        def read() -> Context:
+            return self._read_context(user, app_name, question, _read_latest_turns(user, app_name))
+
+        if (context := await asyncio.to_thread(read_in_time, user, read, self._context_timeout)) is None:
+            return SearchMemoryResponse(memories=[MemoryEntry(content=_to_content(MISSING_CONTEXT, "user"))])
         entries = [MemoryEntry(content=_to_content(context.profile.text, "user"))] if context.profile else []
         entries += [MemoryEntry(content=_to_content(context.state_text, "user"))] if context.state_text else []
         lines = {line.id: line for line in context.lines if line.query is None}
@@ -155,8 +171,11 @@ class MemQLMemoryService(BaseMemoryService):
             if question or self._has_profile:
                 earlier = (e for e in session.events if e.invocation_id != run.invocation_id and e.id not in rewound)
                 turns = [text for event in earlier if (text := _read_words(event))][-RECENT_TURNS:]
-                context = self._read_context(user, session.app_name, question, list(map(to_question, turns)))
-                recall = Recall.from_context(context, cite=self._asks_to_cite)
+                read = partial(self._read_context, user, session.app_name, question, list(map(to_question, turns)))
+                if (context := read_in_time(user, read, self._context_timeout)) is None:
+                    recall = Recall(quote(MISSING_CONTEXT))
+                else:
+                    recall = Recall.from_context(context, cite=self._asks_to_cite)
             self._invocation_recalls.put(user, run.invocation_id, recall)
             self._recalls.put(user, f"{session.app_name}/{question}", recall)
         return recall

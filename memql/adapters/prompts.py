@@ -4,20 +4,28 @@ the answer is recorded."""
 from __future__ import annotations
 
 import logging
+import math
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any, Generic, Literal, TypeAlias, TypedDict, TypeVar, get_args
 
-from memql.client import ConflictError, Context, NotFoundError, User
+from memql.client import ConflictError, Context, NotFoundError, ResponseTimeoutError, ServerBusyError, User
 from memql.client.core.forks import ProcessLock
+from memql.client.deadlines import OVERLOADED, limit_time
 from memql.client.messages import RECENT_TURNS, hash_values, replace_surrogates
 from memql.client.variables import Where
 from memql.text.cleaning import clean_message, clean_text
 
 QUESTION_CHARACTERS = 2_000
 """Of a longer message, such as a pasted document, the start and the end are searched for."""
+
+CONTEXT_SECONDS = 10.0
+"""The default of `context_timeout` for a server at a URL."""
+MISSING_CONTEXT = "The memory could not be read in time. What the user has said in earlier conversations is missing."
+"""What a prompt gets in place of a late context, so that the model doesn't take the user for a stranger."""
 
 _TAG = "recalled_memory"
 _PREFACE = (
@@ -39,13 +47,15 @@ provider can cache only what precedes it."""
 
 
 class ContextOptions(TypedDict, total=False):
-    """Arguments of `User.context`, and `cite`: whether the model is asked to cite the lines that it uses."""
+    """Arguments of `User.context`; `cite`: whether the model is asked to cite the lines that it uses; and
+    `context_timeout`: the seconds after which the turn goes on without a context."""
 
     max_tokens: int
     where: Where
     profile: bool
     weights: Mapping[str, float]
     cite: bool
+    context_timeout: float | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,6 +158,30 @@ def recall_context(
     conversation: str | None = None,
 ) -> Recall:
     """Return the context for a user's message, for a prompt. `recent_turns` are the texts before it."""
+    read = partial(_read_recall, user, question, options, recent_turns, conversation)
+    return read_in_time(user, read, options.get("context_timeout")) or Recall(quote(MISSING_CONTEXT))
+
+
+def read_in_time(user: User, read: Callable[[], _Value], seconds: float | None) -> _Value | None:
+    """Return what `read` returns. Log a warning and return None if that takes more than `seconds`, or if the server is
+    overloaded. By default, there is no limit for the server of a directory, whose first requests load the models."""
+    if seconds is None:
+        seconds = math.inf if user._connection.local_server else CONTEXT_SECONDS
+    if not seconds > 0:
+        raise ValueError(f"`context_timeout` is a number of seconds above 0, not {seconds!r}")
+    try:
+        with limit_time(seconds):
+            return read()
+    except (ResponseTimeoutError, ServerBusyError) as error:
+        if seconds == math.inf or (isinstance(error, ServerBusyError) and error.code != OVERLOADED):
+            raise
+        logging.getLogger("memql").warning("MemQL: the turn goes on without a context: %s", error)
+        return None
+
+
+def _read_recall(
+    user: User, question: str, options: ContextOptions, recent_turns: Sequence[str], conversation: str | None
+) -> Recall:
     if not (question := to_question(question)):
         return Recall(quote(str(user.profile())) if options.get("profile", True) else "")
     # Some frameworks record a message before they answer it, and it would be its own best hit.
@@ -156,6 +190,7 @@ def recall_context(
     turns = [to_question(turn) for turn in [turn for turn in recent_turns if turn][-RECENT_TURNS:]]
     arguments: dict[str, Any] = {"now": datetime.now(UTC), "recent_turns": turns, **options, "where": where}
     cite = arguments.pop("cite", False)
+    arguments.pop("context_timeout", None)
     return Recall.from_context(user.context(question, conversation=conversation, **arguments), cite=cite)
 
 

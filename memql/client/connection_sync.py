@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import math
 import ssl
 from collections.abc import Callable, Generator
 from contextlib import closing, suppress
@@ -13,9 +14,10 @@ from typing import Any, Self
 import httpx
 
 from . import operations
-from .core.errors import ClientError, ConnectError, ForbiddenError, NotFoundError, OperationError
+from .core.errors import ClientError, ConnectError, ForbiddenError, NotFoundError, OperationError, ResponseTimeoutError
 from .core.protocol import Document, Retries, RetryState
 from .core.transport_sync import SyncTransport
+from .deadlines import OVERLOADED, remaining_seconds
 from .local_server import Address, LocalServer, fetch_missing_models
 from .shared_state import SharedState
 from .variables import add_arguments
@@ -25,6 +27,7 @@ _DATED_OPERATIONS = (
     "RecordEvents", "Search", "Context", "FullContext", "ExplainedContext", "ContextForModel", "Agenda", "Ask",
 )  # fmt: skip
 """Those that depend on the user's time zone. Other reads don't store it, so that an erased user stays empty."""
+_MIN_TIMEOUT = 0.001
 
 
 class Connection(SyncTransport):
@@ -72,6 +75,15 @@ class Connection(SyncTransport):
     @_urls.setter
     def _urls(self, urls: list[str]) -> None:
         self.state.urls = urls
+
+    @property
+    def _timeout(self) -> float:
+        remaining = remaining_seconds()
+        return self._own_timeout if remaining == math.inf else max(remaining, _MIN_TIMEOUT)
+
+    @_timeout.setter
+    def _timeout(self, seconds: float) -> None:
+        self._own_timeout = seconds
 
     @property
     def url(self) -> str:
@@ -171,6 +183,11 @@ class Connection(SyncTransport):
     def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:
         # A read that has waited for memories in vain would wait as long again with each retry.
         is_waiting = isinstance(error, OperationError) and error.code in _UNCONSOLIDATED_CODES
+        if is_repeatable and not is_waiting and (remaining := remaining_seconds()) < math.inf:
+            if isinstance(error, OperationError) and error.code == OVERLOADED:
+                raise error
+            if replace(state).delay_after(error, is_repeatable) >= remaining:
+                raise ResponseTimeoutError(f"no response from {url} in time: {error}")
         super()._wait_before_retry(state, error, is_repeatable and not is_waiting, url)
         if isinstance(error, ConnectError):
             self._find_local_server()

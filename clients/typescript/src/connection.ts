@@ -1,6 +1,12 @@
 /** The requests of a database and its users, whose reads see what any of them has written. */
 
-import { ClientError, ForbiddenError, NotFoundError, OperationError } from "./core/errors.js";
+import {
+  ClientError,
+  ForbiddenError,
+  NotFoundError,
+  OperationError,
+  ResponseTimeoutError,
+} from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
 import { Transport } from "./core/transport.js";
 import type { ClientOptions, RequestOptions } from "./core/transport.js";
@@ -10,7 +16,11 @@ import { addArguments } from "./variables.js";
 
 /** Users whose last events may not be memories yet. Those of earlier ones have long been consolidated. */
 const REMEMBERED_WRITERS = 10_000;
+/** The longest delay of `setTimeout`, which takes a longer one for none. */
+const MAX_TIMER = 2 ** 31 - 1;
 const UNCONSOLIDATED_CODES = ["NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF"];
+/** The code with which an overloaded server refuses a context. */
+const OVERLOADED = "OVERLOADED";
 /** Those that depend on the user's time zone. Other reads don't store it, so that an erased user stays empty. */
 const DATED_OPERATIONS = /^(RecordEvents|Search|\w*Context\w*|Agenda|Ask)$/;
 
@@ -19,10 +29,18 @@ export interface ConnectionOptions extends ClientOptions {
   readonly onWarning?: ((message: string) => void) | undefined;
 }
 
+export function isOverload(error: unknown): error is OperationError {
+  return error instanceof OperationError && error.code === OVERLOADED;
+}
+
 export class Connection {
   principal: string | null = null;
   /** The principal's time zone, until the server has it. */
   unsentTimeZone: string | undefined;
+  /** Whether this program has opened a directory, whose server it may have started just now. */
+  isLocal = false;
+  /** Ends the requests of a caller who would rather go on without their result. */
+  private deadline: AbortController | undefined;
   private transport: Transport;
   private readonly userTransport: Transport;
   /** What all users of a database have in common. */
@@ -49,6 +67,21 @@ export class Connection {
     return Object.assign(Object.create(Connection.prototype) as Connection, this, { principal, transport });
   }
 
+  /**
+   * Calls `read` with a connection whose requests throw `ResponseTimeoutError` after some milliseconds, and aren't
+   * repeated if the server is overloaded. The limit ends with that call.
+   */
+  async limitTime<T>(milliseconds: number, read: (connection: Connection) => Promise<T>): Promise<T> {
+    const deadline = new AbortController();
+    const abort = () => deadline.abort(new ResponseTimeoutError(`no response from ${this.url} in time`));
+    const timer = setTimeout(abort, Math.min(milliseconds, MAX_TIMER));
+    try {
+      return await read(Object.assign(Object.create(Connection.prototype) as Connection, this, { deadline }));
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
   /** Runs an operation, and returns its data. */
   async query<T>(operation: Operation, variables: object): Promise<T> {
     if (this.unsentTimeZone !== undefined && DATED_OPERATIONS.test(operation.name ?? "")) {
@@ -56,7 +89,7 @@ export class Connection {
     }
     this.sharePosition();
     try {
-      return await this.transport.query<T, object>(operation, variables);
+      return await this.send<T>(operation, variables);
     } finally {
       this.sharePosition();
     }
@@ -120,6 +153,20 @@ export class Connection {
     }
   }
 
+  private async send<T>(operation: Operation, variables: object): Promise<T> {
+    const { deadline, transport } = this;
+    if (!deadline || operation.keyPaths)
+      return transport.query<T, object>(operation, variables, { signal: deadline?.signal });
+    const options = { signal: deadline.signal };
+    try {
+      return await transport.query<T, object>({ ...operation, isRepeatable: false }, variables, options);
+    } catch (error) {
+      if (isOverload(error) || !(operation.isRepeatable && error instanceof ClientError && error.isTemporary))
+        throw error;
+      return transport.query<T, object>(operation, variables, options);
+    }
+  }
+
   private async sendTimeZone(timeZone: string): Promise<void> {
     try {
       await this.execute(operations.setTimeZone, { input: { timeZone } });
@@ -143,6 +190,10 @@ export class Connection {
         this.warnOnce(`not all messages are memories yet, so results may lack some (${error.code})`);
         return this.execute(operation, variables);
       }
+      if (isOverload(error)) {
+        if (this.deadline) throw error;
+        await new Promise((resolve) => setTimeout(resolve, error.retryAfter));
+      }
       // A write may have taken effect, and would get another idempotency key.
       if (error instanceof ClientError && error.isTemporary && !error.isUnsent && !operation.keyPaths) {
         return this.execute({ ...operation, waitFor: "own" }, waiting);
@@ -160,8 +211,12 @@ export class Connection {
     for (const problem of findUnknownOptions(call, options, names)) this.warnOnce(problem);
   }
 
+  warn(message: string): void {
+    (this.options.onWarning ?? console.warn)(`MemQL: ${message}`);
+  }
+
   warnOnce(message: string): void {
-    if (!this.shared.warnings.has(message)) (this.options.onWarning ?? console.warn)(`MemQL: ${message}`);
+    if (!this.shared.warnings.has(message)) this.warn(message);
     this.shared.warnings.add(message);
   }
 }

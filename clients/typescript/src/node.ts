@@ -49,6 +49,7 @@ export async function open(path?: string, options: OpenOptions = {}): Promise<Da
         throw error;
       }),
   });
+  connection.isLocal = true;
   connection.checkOptions("open", options, ["settings", "program", ...CONNECTION_OPTIONS]);
   return new Database(connection, {
     path: address.path,

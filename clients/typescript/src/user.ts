@@ -2,10 +2,11 @@
 
 import { parseAnswer, recordAnswer } from "./answers.js";
 import type { Answer, AnswerJson, AnswerOptions, Feedback } from "./answers.js";
+import { isOverload } from "./connection.js";
 import type { Connection } from "./connection.js";
 import { Conversation, PAGE_SIZE } from "./conversation.js";
 import type { AddOptions } from "./conversation.js";
-import { OperationError } from "./core/errors.js";
+import { OperationError, ResponseTimeoutError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
 import { parseGrant } from "./grants.js";
 import type { Grant, GrantJson, ShareOptions } from "./grants.js";
@@ -124,6 +125,7 @@ const ANSWER_PAGE_SIZE = 20;
 
 /** Each task, goal, amount or thread comes with its sentences. */
 const TRACKED_PAGE_SIZE = 50;
+const CONTEXT_TIMEOUT = 10_000;
 const SOONEST_FIRST = [{ field: "DUE_AT" }, { field: "VALID_FROM" }];
 const NEWEST_FIRST = [{ field: "RECORDED_AT", direction: "DESC" }];
 const LATEST_DAY_FIRST = [
@@ -278,6 +280,33 @@ export class User extends Queries {
         answerOptions,
       );
     });
+  }
+
+  /**
+   * Returns the `context` for a `question`, or null with a warning if that takes more than `timeout` milliseconds or
+   * the server is overloaded. By default, the server of a directory has no limit: its first requests load the models.
+   *
+   * @internal
+   */
+  async contextInTime(
+    question: Question,
+    options: ContextOptions,
+    timeout?: number,
+  ): Promise<Context | null> {
+    timeout ??= this.connection.isLocal ? Infinity : CONTEXT_TIMEOUT;
+    if (timeout === Infinity) return this.context(question, options);
+    try {
+      return await this.connection.limitTime(timeout, async (connection) => {
+        const user = Object.assign(Object.create(User.prototype) as User, this, { connection });
+        const context = await user.context(question, options);
+        this.connection.unsentTimeZone = connection.unsentTimeZone;
+        return context;
+      });
+    } catch (error) {
+      if (!(error instanceof ResponseTimeoutError || isOverload(error))) throw error;
+      this.connection.warn(`the turn goes on without a context: ${error.message}`);
+      return null;
+    }
   }
 
   /**

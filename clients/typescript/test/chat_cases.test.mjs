@@ -5,7 +5,7 @@ import { after, test } from "node:test";
 
 import { generateText, stepCountIs, tool, wrapLanguageModel } from "ai";
 import { MockLanguageModelV3 } from "ai/test";
-import { open } from "memql-client";
+import { connect, open } from "memql-client";
 import { memoryMiddleware } from "memql-client/vercel";
 import { z } from "zod";
 
@@ -16,7 +16,7 @@ const ALLERGY = "I am allergic to peanuts.";
 const tools = { pantry: tool({ inputSchema: z.object({}), execute: () => "I live in the pantry." }) };
 const call = (id) => ({ type: "tool-call", toolCallId: `call-${id}`, toolName: "pantry", input: "{}" });
 
-function createChat({ name }) {
+function createChat({ name }, options) {
   const [user, history] = [db.user(name), []];
   return {
     user,
@@ -32,7 +32,7 @@ function createChat({ name }) {
           return { finishReason: { unified: "stop" }, usage, warnings: [], ...fields };
         },
       });
-      const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(user) });
+      const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(user, options) });
       const messages = [...history, { role: "user", content }];
       const { response } = await generateText({ model, messages, tools, stopWhen: stepCountIs(20) });
       history.push(messages.at(-1), ...response.messages);
@@ -120,4 +120,29 @@ test("a photo without words gets the profile", async (t) => {
   await user.add(ALLERGY, { conversation: "earlier" });
   const photo = { type: "image", image: new Uint8Array([1, 2]), mediaType: "image/png" };
   assert.match(await say([photo], "Satay."), /allergic to peanuts/);
+});
+
+test("a turn goes on without a late context, and is recorded", async (t) => {
+  const { say, check } = createChat(t, { contextTimeout: 1 });
+  assert.match(await say(ALLERGY, "Noted."), /The memory could not be read in time/);
+  await check(ALLERGY, "Noted.");
+});
+
+test("a context that comes in time is used, and its answer recorded", async (t) => {
+  const { say, user } = createChat(t, { contextTimeout: 600_000 });
+  await say(ALLERGY, "Noted.");
+  assert.match(await say("What can I eat?", "No peanuts."), /recalled_memory.*peanuts.*recalled_memory/);
+  assert.equal((await user.answers()).length, 1);
+});
+
+test("an overloaded server isn't asked again", async () => {
+  const [requests, warnings] = [[], []];
+  const errors = [{ message: "overloaded", extensions: { code: "OVERLOADED", retryAfterMs: 1000 } }];
+  const fetch = async (url) => (requests.push(url), globalThis.Response.json({ errors }, { status: 429 }));
+  const user = connect("http://localhost", { fetch, onWarning: (text) => warnings.push(text) }).user("ann");
+  const params = { prompt: [{ role: "user", content: [{ type: "text", text: "Hi" }] }] };
+  const { prompt } = await memoryMiddleware(user).transformParams({ params });
+  assert.match(prompt[0].content[0].text, /The memory could not be read in time/);
+  assert.equal(requests.length, 1);
+  assert.match(warnings.join(), /the turn goes on without a context/);
 });
