@@ -128,6 +128,23 @@ tests:
                 If its lag falls, as after an import or a rebuild, wait. Otherwise read its problem in /readyz with the
                 administrator's key, and run `memql doctor`, which tries the models.
 
+  - name: a peak of load, and later an overload that lasts
+    interval: 1m
+    input_series:
+      - series: memql_refused_contexts_total{instance="a", process="0"}
+        values: 0x4 50x14 100+50x15
+    alert_rule_test:
+      - { alertname: MemqlOverloaded, eval_time: 11m, exp_alerts: [] }
+      - alertname: MemqlOverloaded
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: The server a is overloaded, and refuses requests for contexts.
+              action: >-
+                Run `memql doctor`. Spread the users over more tenants and processes, or use faster processors. If no
+                person waits for these contexts, raise `requests.context_queue_ms`.
+
   - name: a tenant was restored to an earlier position
     interval: 1m
     input_series:

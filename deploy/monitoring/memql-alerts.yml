@@ -76,6 +76,17 @@ groups:
             Read the problem of `facts` in /readyz with the administrator's key, and run `memql doctor`. If there
             is none and the backlog grows, raise `limits.model_concurrency`.
 
+      # A single peak passes: its refusals leave the window before the alert fires.
+      - alert: MemqlOverloaded
+        expr: sum without (process) (rate(memql_refused_contexts_total[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The server {{ $labels.instance }} is overloaded, and refuses requests for contexts.
+          action: >-
+            Run `memql doctor`. Spread the users over more tenants and processes, or use faster processors. If no person
+            waits for these contexts, raise `requests.context_queue_ms`.
+
       - alert: MemqlDiskLow
         expr: min without (process) (memql_disk_free_bytes / memql_disk_total_bytes) < 0.1
         for: 15m

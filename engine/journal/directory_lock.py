@@ -7,6 +7,7 @@ that holds it; that text is valid only while the lock is held.
 
 import fcntl
 import os
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
@@ -55,6 +56,16 @@ class DirectoryLock:
     def close(self) -> None:
         os.ftruncate(self._handle, 0)
         os.close(self._handle)
+
+
+def find_holder(directory: Path) -> DirectoryInUse | None:
+    """Return the process that has locked a directory, if any. Nothing is created."""
+    with suppress(FileNotFoundError), (directory / "lock").open("rb") as file:
+        try:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return DirectoryInUse(directory, *_parse_holder(file.read()))
+    return None
 
 
 def _parse_holder(data: bytes) -> tuple[int, str, str]:

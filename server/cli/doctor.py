@@ -23,7 +23,7 @@ def doctor(
     ] = None,
     output_format: FormatOption = "table",
 ) -> None:
-    """Check settings, models, disk, permissions, keys, access, backups, erasure, proxy and etcd, and say what to do.
+    """Check settings, models, disk, permissions, keys, access, backups, erasure, load, proxy and etcd; say what to do.
 
     Run it as the server's user, with its settings and variables. It changes no data, and a server may be running. A
     model behind an API is called once.
@@ -46,7 +46,7 @@ def doctor(
 
 
 def _run_checks(settings: "Settings", url: str | None) -> "Iterator[tuple[str, Finding]]":
-    from server.diagnosis import cluster, files, languages, model_backlog, models, network
+    from server.diagnosis import cluster, files, languages, load, model_backlog, models, network
     from server.diagnosis.finding import Finding
 
     checks = {
@@ -55,7 +55,7 @@ def _run_checks(settings: "Settings", url: str | None) -> "Iterator[tuple[str, F
         "backups": files.check_backups, "embedder": models.check_embedder, "languages": languages.check_languages,
         "parser": models.check_parser, "language model": models.check_language_model,
         "model backlog": model_backlog.check_model_backlog, "etcd": cluster.check_etcd,
-        "archive": cluster.check_archive, "erasure": files.check_erasure,
+        "archive": cluster.check_archive, "erasure": files.check_erasure, "load": load.check_load,
     }  # fmt: skip
     runs = {name: partial(check, settings) for name, check in checks.items()}
     if url:

@@ -14,6 +14,7 @@ from starlette.datastructures import State
 from starlette.requests import Request
 from starlette.responses import Response
 
+from engine.priorities import Priority
 from engine.tenant.tenant import Tenant
 from engine.worker import WorkerPhase, WorkerStatus
 from server import __version__
@@ -51,6 +52,7 @@ def _read_report(state: State) -> dict[str, Any]:
         else:
             report["reasons"] += [reason for reason in other_report["reasons"] if reason not in report["reasons"]]
             report["tenants"] |= other_report["tenants"]
+            report["load"] += other_report["load"]
     report["status"] = "damaged" if report["reasons"] else "ready"
     return report
 
@@ -91,8 +93,20 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
         "embedder": {"model": embedder.model, "state": embedder.state, "problem": embedder.problem or None},
         "fact_extractor": tenants.registry.extractor.method,
         "missing_models": _list_missing_models(tenants, settings),
+        "load": [_load_report(tenants)],
         "tenants": tenant_reports,
     } | ({"cluster": cluster} if cluster else {})
+
+
+def _load_report(tenants: TenantAccess) -> dict[str, Any]:
+    """Report how busy this process is. An overloaded one is ready: no other process could serve its tenants."""
+    return {
+        "process": os.getpid(),
+        "waiting_contexts": tenants.contexts.waiting_count,
+        "waiting_chats": tenants.registry.priorities.count(Priority.CHAT),
+        "refused_contexts": tenants.contexts.refused_count,
+        "seconds_since_refusal": tenants.contexts.seconds_since_refusal,
+    }
 
 
 def _list_missing_models(tenants: TenantAccess, settings: Settings) -> list[str]:

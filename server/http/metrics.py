@@ -16,6 +16,7 @@ from starlette.datastructures import State
 from starlette.requests import Request
 from starlette.responses import Response
 
+from engine.priorities import Priority
 from engine.worker import WorkerPhase
 from memql.errors import Refusal
 from server.auth.identity import Identity
@@ -79,6 +80,7 @@ class MetricsEndpoint:
 
         yield from ProcessCollector(registry=CollectorRegistry()).collect()
         yield from self._collect_requests()
+        yield from self._collect_load()
         yield from self._collect_tenants()
         yield from self._collect_model()
         yield from self._collect_storage()
@@ -100,6 +102,16 @@ class MetricsEndpoint:
         yield durations
         yield GaugeMetricFamily("memql_subscriptions", "Running subscriptions.", self._streams.count)
         yield GaugeMetricFamily("memql_websockets", "Open WebSockets.", len(self._streams.connections))
+
+    def _collect_load(self) -> "Iterator[Metric]":
+        from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
+
+        queue, chats = self._tenants.contexts, self._tenants.registry.priorities.count(Priority.CHAT)
+        yield GaugeMetricFamily("memql_waiting_contexts", "Contexts that wait for their turn.", queue.waiting_count)
+        yield GaugeMetricFamily("memql_context_queue_seconds", "Wait of the first of them.", queue.waiting_seconds)
+        yield GaugeMetricFamily("memql_waiting_chats", "Chats that wait for consolidation.", chats)
+        yield CounterMetricFamily("memql_refused_contexts", "Contexts refused for overload.", queue.refused_count)
+        yield CounterMetricFamily("memql_abandoned_contexts", "Contexts cancelled in the queue.", queue.abandoned_count)
 
     def _collect_tenants(self) -> "Iterator[Metric]":
         from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily

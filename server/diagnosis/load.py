@@ -1,0 +1,47 @@
+"""Check whether the running server of the data directory keeps up with its requests."""
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+import httpx
+
+from engine.journal.directory_lock import find_holder
+from server.config.auth_settings import ADMIN_KEY
+from server.config.listener import is_local
+from server.config.settings import Settings
+from server.config.trusted_certificates import create_system_tls_context
+from server.diagnosis.finding import Finding
+
+_TIMEOUT_SECONDS = 10
+_RECENT_SECONDS = 3_600
+_REMEDY = "spread the users over more tenants and processes, or use faster processors: docs/guides/overload.md"
+
+
+def check_load(settings: Settings) -> Iterator[Finding]:
+    holder = find_holder(settings.data)
+    if not (holder and holder.url):
+        return
+    try:
+        reports = _read_load(settings, holder.url)
+    except (httpx.HTTPError, httpx.InvalidURL, ValueError, KeyError) as error:
+        message = f"the server at {holder.url} doesn't report its load ({type(error).__name__})"
+        yield Finding("warning", message, "read `load` in /readyz with the administrator's key")
+        return
+    yield from map(_describe, reports)
+
+
+def _read_load(settings: Settings, url: str) -> list[Mapping[str, Any]]:
+    key_file = settings.data / ADMIN_KEY
+    headers = {"authorization": f"Bearer {key_file.read_text('utf-8').strip()}"} if key_file.exists() else {}
+    # A proxy can't reach this machine's own addresses.
+    with httpx.Client(verify=create_system_tls_context(), trust_env=not is_local(httpx.URL(url).host)) as http:
+        return list(http.get(f"{url}/readyz", headers=headers, timeout=_TIMEOUT_SECONDS).json()["load"])
+
+
+def _describe(report: Mapping[str, Any]) -> Finding:
+    seconds, process = report["seconds_since_refusal"], f"process {report['process']}"
+    queues = f"waiting contexts: {report['waiting_contexts']:,}, chats to consolidate: {report['waiting_chats']:,}"
+    if seconds is None or seconds > _RECENT_SECONDS:
+        return Finding("ok", f"{process} has refused no context in the last hour; {queues}")
+    refusals = f"contexts refused since its start: {report['refused_contexts']:,}"
+    return Finding("warning", f"{process} was overloaded {seconds / 60:,.0f} min ago; {refusals}, {queues}", _REMEDY)
