@@ -11,7 +11,7 @@ more slowly. An overload is a queue that still grows after such a burst.
 
 import asyncio
 import math
-from collections import deque
+from bisect import insort
 from collections.abc import AsyncIterator, Hashable
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
@@ -71,6 +71,7 @@ class Ticket:
 
     digest: int
     is_retry: bool
+    admitted_at: float
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -89,7 +90,7 @@ class ContextQueue:
         self._clock = clock
         self._max_seconds, self._max_count = limits.context_queue_ms / 1_000 or math.inf, limits.waiting_contexts
         self._concurrency = concurrency
-        self._waiting: deque[_Request] = deque()
+        self._waiting: list[_Request] = []
         self._running: set[_Request] = set()
         self._is_idle = asyncio.Event()
         self._is_idle.set()
@@ -113,11 +114,9 @@ class ContextQueue:
 
     @property
     def waiting_seconds(self) -> float:
-        """How long the first request has been waiting."""
-        try:
-            return self._clock.monotonic() - self._waiting[0].arrived_at
-        except IndexError:  # Metrics are read by another thread, so a test beforehand would not do.
-            return 0.0
+        """The longest time that one of the requests has been in the queue."""
+        now = self._clock.monotonic()
+        return now - min((request.arrived_at for request in self._waiting), default=now)
 
     @property
     def seconds_since_refusal(self) -> float | None:
@@ -125,7 +124,8 @@ class ContextQueue:
 
     def admit(self, key: Hashable) -> Ticket:
         """Raise `OverloadError` if a new request must be refused. A retry is recognized by its `key`."""
-        now, ticket = self._clock.monotonic(), Ticket(hash(key), hash(key) in self._refused)
+        now = self._clock.monotonic()
+        ticket = Ticket(hash(key), hash(key) in self._refused, now)
         max_seconds, max_count = self._max_seconds, MIN_WAITING
         if ticket.is_retry:
             max_seconds *= _RETRY_FACTOR
@@ -148,7 +148,8 @@ class ContextQueue:
         turn = asyncio.get_running_loop().create_future()
         request = _Request(ticket, self._clock.monotonic(), current_cancellation(), turn)
         self._count_arrival()
-        self._waiting.append(request)
+        # One that has waited for its memories passes those that were admitted meanwhile.
+        insort(self._waiting, request, key=lambda each: each.ticket.admitted_at)
         try:
             self._advance()
             await request.turn
@@ -185,7 +186,7 @@ class ContextQueue:
         now = self._clock.monotonic()
         self._update_credit()
         while self._waiting and self._may_start(now):
-            self._running.add(request := self._waiting.popleft())
+            self._running.add(request := self._waiting.pop(0))
             self._started_at, self._credit = now, max(self._credit - 1, 0)
             request.turn.set_result(None)
         self._priorities.report(self, Priority.CONTEXT, len(self._running))
@@ -199,7 +200,7 @@ class ContextQueue:
 
     def _drop_requests(self) -> None:
         """Drop the requests of callers who have left, and in an overload those that have waited for too long."""
-        now, remaining = self._clock.monotonic(), deque[_Request]()
+        now, remaining = self._clock.monotonic(), list[_Request]()
         earliest = now - self._max_seconds if now < self._overloaded_until else -math.inf
         for request in self._waiting:
             if request.turn.cancelled():

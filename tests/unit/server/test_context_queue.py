@@ -157,6 +157,18 @@ async def test_contexts_start_as_fast_as_consolidation_proceeds():
         assert len(server.answered) == 7
 
 
+async def test_a_request_keeps_its_place_while_it_waits_for_memories():
+    async with run() as server:
+        turn = server.queue.take_turn(server.queue.admit("early"))
+        await server.step(0.1)
+        await server.ask(5)
+        entering = asyncio.create_task(turn.__aenter__())
+        await server.ask(0)
+        await server.step(0.1)
+        assert (entering.done(), server.queue.waiting_count) == (True, 3)
+        await turn.__aexit__(None, None, None)
+
+
 async def test_cancelled_requests_take_no_turn():
     async with run() as server:
         await server.ask(3)
