@@ -27,7 +27,6 @@ _DATED_OPERATIONS = (
     "RecordEvents", "Search", "Context", "FullContext", "ExplainedContext", "ContextForModel", "Agenda", "Ask",
 )  # fmt: skip
 """Those that depend on the user's time zone. Other reads don't store it, so that an erased user stays empty."""
-_MIN_TIMEOUT = 0.001
 
 
 class Connection(SyncTransport):
@@ -78,8 +77,10 @@ class Connection(SyncTransport):
 
     @property
     def _timeout(self) -> float:
-        remaining = remaining_seconds()
-        return self._own_timeout if remaining == math.inf else max(remaining, _MIN_TIMEOUT)
+        """The time for the next response. Raise `ResponseTimeoutError` if a deadline has passed."""
+        if (remaining := remaining_seconds()) <= 0:
+            raise ResponseTimeoutError(f"no response from {self.url} in time")
+        return self._own_timeout if remaining == math.inf else remaining
 
     @_timeout.setter
     def _timeout(self, seconds: float) -> None:

@@ -14,6 +14,7 @@ from google.adk.tools import load_memory, preload_memory
 from google.genai.types import ModelContent, Part, UserContent
 
 from memql.adapters.google_adk import MemQLMemoryService
+from memql.adapters.prompts import MISSING_CONTEXT
 from memql.client import AuthenticationError
 
 WORDS = ["kiln", "glaze", "wheel", "clay", "oven"]
@@ -55,6 +56,18 @@ def test_second_conversation_of_the_same_user_and_app_gets_the_first(memql_db, a
     assert [fact.text for fact in ann.facts()] == ["Ann is allergic to peanuts"]
     assert "allergic" not in say("kitchen", "bob", "c1", "Can I eat peanuts?")
     assert "allergic" not in say("garden", "ann", "c1", "Can I eat peanuts?")
+
+
+def test_turn_goes_on_without_a_late_context(memql_db, ann, read_recorded):
+    memory = MemQLMemoryService(memql_db, context_timeout=1e-9)
+    model = ScriptedModel(model="scripted", answers=["Noted."], prompts=[])
+    agent = Agent(name="cook", model=model, tools=[memory.preload()], after_agent_callback=remember)
+    runner = Runner(app_name="a", agent=agent, session_service=InMemorySessionService(), memory_service=memory)
+    asyncio.run(runner.run_debug("I am allergic to peanuts.", user_id="ann", quiet=True))
+    assert MISSING_CONTEXT in model.prompts[0]
+    assert read_recorded(ann) == [("user", "I am allergic to peanuts."), ("assistant", "Noted.")]
+    (entry,) = asyncio.run(memory.search_memory(app_name="a", user_id="ann", query="peanuts")).memories
+    assert entry.content.parts[0].text == MISSING_CONTEXT
 
 
 def test_search_has_the_computed_lines(memql_db):
