@@ -22,7 +22,8 @@ from engine.limits import Limits
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
-from engine.projections.columns.visibility import Columns
+from engine.projections.columns.grants import Grants
+from engine.projections.columns.visibility import Columns, visible_owners
 from engine.projections.worker import ProjectionWorker
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError
@@ -94,6 +95,7 @@ class Readiness:
         self,
         journal: Journal,
         columns: Columns,
+        grants: Grants,
         workers: Mapping[str, ProjectionWorker],
         consolidation: ConsolidationWorker | None,
         clock: Clock,
@@ -101,6 +103,7 @@ class Readiness:
     ) -> None:
         self._journal = journal
         self._columns = columns
+        self._grants = grants
         self._workers = workers
         self._consolidation = consolidation
         self._clock = clock
@@ -118,12 +121,9 @@ class Readiness:
         with self._commit_condition:
             self._commit_condition.notify_all()
 
-    def wait(
-        self, options: ReadOptions, as_of: int | None, principal: Principal, owners: Set[str] | None = None
-    ) -> list[int]:
-        """Wait for the position, the memories and the stores that a read needs, which sees the private items of
-        `owners` or else of all. Return the positions of its stores. Raise `RefusedError` if it would take too long.
-        Blocks the calling thread."""
+    def wait(self, options: ReadOptions, as_of: int | None, principal: Principal) -> list[int]:
+        """Wait for the position, the memories and the stores that a read needs. Return the positions of its stores.
+        Raise `RefusedError` if it would take too long. Blocks the calling thread."""
         max_seconds = (self._limits.wait_ms if options.wait_ms is None else options.wait_ms) / 1000
         position = max(
             options.at_least, self.min_position if as_of is None else as_of, self.session_position(options, principal)
@@ -136,6 +136,7 @@ class Readiness:
             self.last_writes.add_awaited(principal, progress.memory_position)
             position = max(position, progress.memory_position)
         deadline = self._clock.monotonic() + max_seconds
+        owners = None if self._grants.concerns(principal) else visible_owners(principal)
         for store in options.stores:
             self.wait_for_store(store, position, max(deadline - self._clock.monotonic(), 0), owners)
             if as_of is None:

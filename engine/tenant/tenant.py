@@ -40,7 +40,7 @@ from engine.projections.columns.column_writer import ColumnWriter
 from engine.projections.columns.plain_names import PlainNameCollector
 from engine.projections.columns.property_cache import PropertyColumns
 from engine.projections.columns.statistics import StatisticsCollector
-from engine.projections.columns.visibility import Scope, visible_owners
+from engine.projections.columns.visibility import Scope
 from engine.projections.contract import Projection, StoreDamagedError
 from engine.projections.stores import STORES, Stores
 from engine.projections.texts.property_text import PropertyTextIndex
@@ -146,7 +146,7 @@ class Tenant:
         )
         self.fact_worker = self._lifecycle.facts
         self.readiness = Readiness(
-            journal, self.columns, self._workers, self._lifecycle.consolidation, self.clock, self.limits
+            journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits
         )
         for worker in self._workers.values():
             worker.wake()
@@ -397,9 +397,8 @@ class Tenant:
         self.priorities.give_way()
         try:
             as_of = options.as_of if options.as_of_time is None else self.position_at(options.as_of_time)
-            owners = None if self.grants.concerns(principal) else visible_owners(principal)
             with tracing.trace("wait for stores") if options.stores else nullcontext():
-                store_positions = self.readiness.wait(options, as_of, principal, owners)
+                store_positions = self.readiness.wait(options, as_of, principal)
             position = min([self.columns.position, *store_positions]) if as_of is None else as_of
             now = self.clock.now() if options.now is None else options.now
             valid_at = now if options.valid_at == "now" else options.valid_at
