@@ -60,7 +60,7 @@ class OpenTenant:
         environment = Environment(clock, Limits())
         self.committer = Committer(log, index, self.columns, adjacency, environment, lambda records: None)
         self.follow = self.committer.follow
-        self.readiness = Readiness(log.journal, self.columns, {}, None, clock, Limits())
+        self.readiness = Readiness(log.journal, self.columns, self.committer.grants, {}, None, clock, Limits())
         self.name = TENANT
         self.journal = log.journal
         self.writer_count = 0
