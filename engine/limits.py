@@ -74,7 +74,7 @@ class Limits(BaseModel):
     the index buffers them for 40 times as long: each commit takes about 7 ms."""
     text_commit_documents: int = Field(50_000, ge=1)
     """Buffered documents after which the text index commits at once: a commit costs as much as indexing a thousand."""
-    graph_gather_ms: int = Field(60_000, ge=0)
+    graph_gather_ms: int = Field(300_000, ge=0)
     """Longest time that the graph store lags behind the journal while no query could use it: each larger write rewrites
     much of a relation table. Until then queries match patterns in memory, with the same results."""
     graph_delay_ms: int = Field(1_000, ge=0)
