@@ -11,8 +11,8 @@ from engine.text.sentences import split_sentences
 from engine.text.speakers import is_from_person
 from memql.text.cleaning import clean_text
 
-MIN_OUTLINED_CHARACTERS = 800
-_OPENING_CHARACTERS, _OUTLINE_CHARACTERS, _MAX_LINES, _MIN_LINES = 160, 440, 12, 4
+MIN_OUTLINED_CHARACTERS = 300
+_OPENING_CHARACTERS, _OUTLINE_CHARACTERS, _MAX_LINES, _MIN_LINES = 100, 230, 7, 4
 _MARKUP = re.compile(r"^\W*\d{1,3}[.)] |[*#`|]+")
 
 

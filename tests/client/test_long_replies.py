@@ -21,7 +21,7 @@ def test_an_outline_names_the_items_of_a_list():
 
 @pytest.mark.parametrize("text", [REPLY, "x" * 9_000, "-\n" * 900, "雨が降る。" * 400, "ok\n" * 5_000], ids=range(5))
 def test_any_long_reply_gets_one_vector(text):
-    assert 0 < len(write_outline(text)) < 500
+    assert 0 < len(write_outline(text)) < 300
     (embedding,) = embed_accepted_texts(HashEmbedder(), [text], outlined={text})
     assert embedding.vector
     assert not embedding.passages
