@@ -35,11 +35,15 @@ def find_profile_statements(corpus: Corpus, request: Request | None, profile: Pr
     statements, name_terms = [], find_terms(str(profile.entity.properties.get("name")))
     view, labels = corpus.view, corpus.view.catalog.settings.pinned_labels
     for line in profile.lines:
-        terms, pin = find_terms(line.text), read_pin(view, line.fact)
+        pin = read_pin(view, line.fact)
         is_about_entity = line.section is not Section.CONNECTIONS
         is_always = is_about_entity and propose_pin(line.fact.properties, labels) if pin is None else pin
         is_possible = line.has_own_words or (line.is_essential and line.section is Section.ABOUT)
-        if is_always or not request or (is_possible and _is_relevant(line, terms - name_terms, request)):
+        if (
+            is_always
+            or not request
+            or (is_possible and _is_relevant(line, find_terms(line.text) - name_terms, request))
+        ):
             statement = describe_line(corpus, line)
             if is_always and pin is None and not line.has_own_words:
                 is_always = propose_pin(line.fact.properties, labels, statement.sentence.annotation[Act.HEALTH])

@@ -9,7 +9,10 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum, IntEnum
+from threading import Lock
 from typing import NamedTuple, TypeAlias
+
+from cachetools import LRUCache, cached
 
 from engine.limits import Limits
 from engine.model.item_names import normalize_name
@@ -66,7 +69,7 @@ _BACKGROUND_PREDICATES = ("born_in", "grows_up_in", "used_to_")
 _WORK_PREDICATES = ("works_", "teaches", "studies")
 """Beginnings of further predicates for what somebody does for a living."""
 _DIET_PREDICATES = ("eats", "drinks")
-_MIN_HEALTH_PROBABILITY = 0.6
+_MIN_HEALTH_PROBABILITY, _CACHED_TEXTS = 0.6, 50_000
 _PRECEDENCE = (Section.CONSTRAINTS, Section.INSTRUCTIONS, *Section)
 """The order in which sections get a line if there is little space."""
 
@@ -175,8 +178,13 @@ def is_health_claim(fact: Claim) -> bool:
     """Return whether a fact tells of health or diet. Facts have no vectors, so only their words can show that."""
     if labels := read_model_labels(fact):
         return has_health_predicate(fact) or Act.HEALTH in labels
-    text = str(fact.get("text"))
-    return has_health_predicate(fact) or load_word_classifier().classify(text)[Act.HEALTH] >= _MIN_HEALTH_PROBABILITY
+    return has_health_predicate(fact) or _tells_of_health(str(fact.get("text")))
+
+
+@cached(LRUCache(_CACHED_TEXTS), key=hash, lock=Lock())
+def _tells_of_health(text: str) -> bool:
+    """Each context asks this of the same facts. The cache has only hashes, so that an erased text doesn't stay."""
+    return load_word_classifier().classify(text)[Act.HEALTH] >= _MIN_HEALTH_PROBABILITY
 
 
 def _rank(candidate: Candidate, section: Section, priority: _Priority) -> tuple[int, ...]:
