@@ -7,9 +7,9 @@ hits of the search
   → state              lists, sums and threads from tracked items      state/
   → noted items        the facts and plans of a language model         noted_items
   → portrait           work, home, household and present tastes        portrait, session_start
-  → later statements   what the owner said later about the same        later_statements, doubted_statements
+  → later statements   what the owner said later about the same        later_statements, changes
   → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
-  → text               numbered lines under their days                 text, notes, relative_dates
+  → text               numbered lines under their days                 text, relative_dates
 """
 
 from collections.abc import Mapping, Sequence
@@ -17,7 +17,6 @@ from dataclasses import dataclass, field, replace
 
 from engine.context.candidates import Candidate, find_candidates
 from engine.context.corpus import Corpus
-from engine.context.doubted_statements import DoubtedStatements
 from engine.context.draft import Cause, Draft, Reason
 from engine.context.history import Histories
 from engine.context.later_statements import LaterStatements
@@ -123,7 +122,8 @@ def write_context(
     remarks = "".join(f"\n({remark})" for remark in request.remarks)
     max_bytes = request.max_tokens * BYTES_PER_TOKEN
     remarks = remarks if 2 * measure_size(remarks) <= max_bytes else ""
-    draft = Draft(corpus, profile, messages, DoubtedStatements(corpus, messages))
+    draft = Draft(corpus, profile)
+    draft.prepare([*messages, *(line.sentences[0].message for line in pinned)])
     draft.dated = select_dated(request, candidates)
     selection = Selection(corpus, request, LaterStatements(histories), draft, max_bytes - measure_size(remarks))
 

@@ -5,16 +5,22 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from itertools import pairwise
 
+from engine.context.changes import Changes
 from engine.context.corpus import Corpus
-from engine.context.doubted_statements import DoubtedStatements
 from engine.context.messages import Message, Sentence
-from engine.context.notes import Note, read_notes
 from engine.context.profile_facts import ProfileStatement
 from engine.context.relative_dates import note_dates
 from engine.context.state_lines import StateLine, format_state
-from engine.context.text import Entry, create_entry, describe_copies, format_entries, format_title
+from engine.context.text import (
+    Entry,
+    Note,
+    create_entry,
+    describe_copies,
+    format_entries,
+    format_title,
+    note_attachments,
+)
 from engine.context.tokens import measure_size
-from engine.context.tracked_changes import TrackedChanges
 from engine.model.state import ItemState
 from engine.profiles.profile import Profile
 from engine.profiles.sections import Section
@@ -52,14 +58,9 @@ class Unit:
 
 
 class Draft:
-    def __init__(
-        self, corpus: Corpus, profile: Profile | None, messages: Sequence[Message], doubts: DoubtedStatements
-    ) -> None:
-        """`messages` are likely to be quoted, so their notes are read at once."""
-        self._corpus, self._view, self._profile, self.doubts = corpus, corpus.view, profile, doubts
-        self._notes = dict(read_notes(self._view, messages))
+    def __init__(self, corpus: Corpus, profile: Profile | None) -> None:
+        self._corpus, self._view, self._profile = corpus, corpus.view, profile
         self._stream_names = {0: ""}
-        self._read_stream_names({message.item.stream for message in messages})
         self._has_links = cues.LINK.search(corpus.query.words.lower()) is not None
         self._title = format_title(profile) if profile else ""
         self.sentences: dict[Sentence, Cause] = {}
@@ -77,9 +78,14 @@ class Draft:
         self.dated: Mapping[Sentence, Sentence] = {}
         """Matches, each with the sentence that tells its time. That gets notes with its dates."""
         self.copies = corpus.copies
-        self.changes = TrackedChanges(corpus, messages)
+        self.changes = Changes(corpus)
         self.profile_text = self.state_text = self.text = self._entries_text = ""
         self.size = 0
+
+    def prepare(self, messages: Sequence[Message]) -> None:
+        """Look up at once what the lines of these messages need, since they are likely to be quoted."""
+        self.changes.load(messages)
+        self._read_stream_names({message.item.stream for message in messages})
 
     def add(self, unit: Unit, max_bytes: int) -> bool:
         """Add a unit unless the text would be longer than `max_bytes`. Return whether it has the unit now."""
@@ -125,13 +131,10 @@ class Draft:
 
     def find_notes(self, sentences: Sequence[Sentence]) -> list[Note]:
         """Return the notes on some sentences of one message."""
-        message = sentences[0].message
-        if message not in self._notes:
-            self._notes.update(read_notes(self._view, [message]))
-        notes = [note for note in self._notes[message] if any(each in sentences for each in note.sentences)]
-        dated = (each for each in sentences if each in self.dated.values())
-        notes += (note for each in dated for note in note_dates(each, self._corpus.zone))
-        return notes + self.doubts.find_notes(sentences) + self.changes.find_notes(sentences)
+        dates = (
+            note for each in sentences if each in self.dated.values() for note in note_dates(each, self._corpus.zone)
+        )
+        return [*note_attachments(sentences[0].message), *self.changes.find_notes(sentences), *dates]
 
     def _mark_gaps(self, entries: Mapping[Message, Entry]) -> list[Entry]:
         marked = list(entries.values())

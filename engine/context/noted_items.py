@@ -10,12 +10,12 @@ from itertools import islice
 
 import numpy as np
 
+from engine.context.changes import Changes
 from engine.context.corpus import Corpus
 from engine.context.messages import find_terms
 from engine.context.model_notes import locate_note, may_have_readings, search_notes, select_notes
 from engine.context.profile_facts import ProfileStatement, describe_line
 from engine.context.request import Request
-from engine.context.tracked_changes import TrackedChanges
 from engine.model.state import ItemState
 from engine.model.time_zones import to_zone
 from engine.profiles.profile import read_lines
@@ -84,7 +84,7 @@ def _score_notes(corpus: Corpus, request: Request, now: int) -> Iterator[tuple[I
 
 
 def _find_tasks(corpus: Corpus, notes: Sequence[ItemState]) -> Iterator[int]:
-    changes = TrackedChanges(corpus)
+    changes = Changes(corpus)
     for match in filter(None, (locate_note(corpus.view, note) for note in notes)):
         (message,) = corpus.messages.read_around([(match.memory, match.start)])
         for sentence in message.select((match.start, match.start + 1)):

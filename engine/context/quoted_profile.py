@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from engine.context.changes import Changes
 from engine.context.corpus import Corpus
 from engine.context.messages import Sentence, find_terms
 from engine.context.pinned_lines import find_pinned_lines
@@ -12,7 +13,6 @@ from engine.context.statements.own_statements import OwnStatement, OwnStatements
 from engine.context.statements.reading import CIRCUMSTANCES
 from engine.context.statements.statement import KINDS, OTHER_TOPIC
 from engine.context.statements.tastes import SUBJECTS, read_things
-from engine.context.tracked_changes import TrackedChanges
 from engine.profiles.profile import Profile, Quotation
 from engine.profiles.sections import Section
 from engine.read.read_view import ReadView
@@ -35,8 +35,9 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     """Return the principal's own profile with quotations, and without the facts that don't describe them. The
     view needs the texts and the vectors."""
     corpus = Corpus(view, view.scope.visible_of_kinds("Memory"), NO_PASSAGE_QUERY)
-    own, changes = OwnStatements(corpus, profile), TrackedChanges(corpus)
+    own, changes = OwnStatements(corpus, profile), Changes(corpus)
     facts, statements = find_profile_statements(corpus, None, profile), own.read(KINDS)
+    changes.load(each.sentence.message for each in (*facts, *statements))
     pinned = find_pinned_lines(own, facts, {})
     pinned_roots = {each.item.root for each in pinned}
     # An instruction that a later one has replaced stays only with a mark.
@@ -64,7 +65,7 @@ def _find_section(statement: OwnStatement) -> Section | None:
 
 
 def select_distinct(
-    view: ReadView, statements: Iterable[OwnStatement], facts: Sequence[ProfileStatement], changes: TrackedChanges
+    view: ReadView, statements: Iterable[OwnStatement], facts: Sequence[ProfileStatement], changes: Changes
 ) -> Iterator[OwnStatement]:
     """Yield the first statements on each topic that say more than another line."""
     counts, shown = Counter[tuple[Section | None, str]](), [each.terms for each in facts]
@@ -84,7 +85,7 @@ def select_distinct(
 
 
 def select_describing(
-    own: OwnStatements, facts: Sequence[ProfileStatement], statements: Sequence[OwnStatement], changes: TrackedChanges
+    own: OwnStatements, facts: Sequence[ProfileStatement], statements: Sequence[OwnStatement], changes: Changes
 ) -> list[ProfileStatement]:
     """Leave out the facts that are true to their sentence, but say nothing about the user today, or only half of what
     its statement does. One that a person has written or corrected always stays."""
@@ -110,7 +111,7 @@ def select_describing(
     ]  # fmt: skip
 
 
-def _is_lasting(fact: ProfileStatement, changes: TrackedChanges) -> bool:
+def _is_lasting(fact: ProfileStatement, changes: Changes) -> bool:
     line, sentence = fact.line, fact.sentence
     if MODEL_LABELS in line.fact.properties:
         return True

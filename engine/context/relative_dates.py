@@ -5,8 +5,8 @@ from datetime import tzinfo
 
 from engine.context.candidates import Candidate
 from engine.context.messages import Sentence
-from engine.context.notes import Note
 from engine.context.request import Request
+from engine.context.text import Note
 from engine.model.local_time import to_local
 from engine.model.time_zones import shown_offset
 from engine.text.labels.labels import Ask

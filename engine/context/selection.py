@@ -9,9 +9,9 @@ from itertools import accumulate, count, islice
 import numpy as np
 
 from engine.context.candidates import Candidate, measure_length
+from engine.context.changes import read_doubt_sentences
 from engine.context.corpus import Corpus
 from engine.context.document_sentences import find_answer_start, find_wrapped, repeats_other_document, select_content
-from engine.context.doubted_statements import find_later_sentences
 from engine.context.draft import Cause, Draft, Reason, Unit
 from engine.context.later_statements import LaterStatements, is_judged
 from engine.context.messages import Message, Sentence, find_terms
@@ -253,16 +253,16 @@ class Selection:
 
     def _add_doubts(self, unit: Unit, doubts: Sequence[Doubt], origin: int) -> None:
         """Add the sentences of these doubts, and of those about any sentence that the unit has or gets by that."""
-        pending = [*doubts, *(doubt for each in unit.sentences for doubt in self._draft.doubts.find(each))]
+        pending = [*doubts, *(doubt for each in unit.sentences for doubt in self._draft.changes.find_doubts(each))]
         while pending:
             doubt = pending.pop()
-            for later in find_later_sentences(self._corpus, doubt):
+            for later in read_doubt_sentences(self._corpus, doubt):
                 if doubt in doubts and later.message not in unit.later:
                     unit.later.append(later.message)
                 for sentence in find_needed(self._corpus, later):
                     if sentence not in unit.sentences:
                         unit.sentences[sentence] = Cause(Reason.LATER, origin)
-                        pending += self._draft.doubts.find(sentence)
+                        pending += self._draft.changes.find_doubts(sentence)
 
     def _add_later(self, unit: Unit, earlier: Sentence, origin: int) -> None:
         """Add the most certain later statement and the newest one, then theirs: a decision may change twice."""

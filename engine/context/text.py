@@ -18,6 +18,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, tzinfo
 from itertools import count, groupby
+from typing import NamedTuple
 
 from engine.context.messages import Message, Sentence
 from engine.model.documents import (
@@ -34,6 +35,7 @@ from engine.read.doubts import Doubt
 from engine.text.annotation import Attribution
 from engine.text.control_characters import remove_control_characters
 from engine.text.english import cues
+from engine.text.event_attachments import read_attached_kinds
 from engine.text.speaker_labels import begins_with_label, label_speaker, quote_name
 from memql.text.cleaning import clean_text
 
@@ -44,6 +46,7 @@ MAX_SHOWN_DOUBTS, _MAX_DOUBT_CHARACTERS = 2, 300
 NOT_THE_USERS = ", not the user's words"
 """What ends the heading of the first document."""
 _SOURCE_NAMES = {Attribution.FICTION: "fiction", Attribution.MATERIAL: "pasted text"}
+_ATTACHMENT_NAMES = {"image": "a picture", "audio": "a recording", "video": "a video", "file": "a file"}
 _NAMED_COPIES = 3
 _CODE_OR_LINK = re.compile(
     r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>[^\[\]\n]{0,300})\]\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
@@ -59,6 +62,14 @@ _GENERATED_NAME = re.compile(
     r"(?:default|chat|session|conversation|conv|thread|[a-z]?)[\W\d_]*|\S*[0-9a-f]{8}\S*", re.IGNORECASE
 )
 """The name of a conversation that tells a model nothing."""
+
+
+class Note(NamedTuple):
+    """A remark below the line of some `sentences`. `item` is the item that it quotes, or else their message."""
+
+    item: ItemState
+    text: str
+    sentences: Sequence[Sentence]
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,6 +129,11 @@ def create_entry(
     body += "".join(f"\n{INDENT}({join_lines(note)})" for note in notes)
     document = (item.stream or item.root) if message.is_section else 0
     return Entry(heading, weekday, body, document=document, conversation=item.stream)
+
+
+def note_attachments(message: Message) -> list[Note]:
+    names = [_ATTACHMENT_NAMES[kind] for kind in read_attached_kinds(message.item) if f"[{kind}]" not in message.text]
+    return [Note(message.item, f"sent with {' and '.join(names)}", message.sentences)] if names else []
 
 
 def _mark_unasserted(sentences: Sequence[Sentence]) -> str:

@@ -6,9 +6,9 @@ from functools import cached_property
 
 import numpy as np
 
+from engine.context.changes import read_linked_sentences
 from engine.context.corpus import Corpus
 from engine.context.messages import Sentence
-from engine.context.tracked_changes import read_linked_sentences
 from engine.model.state import ItemState
 from engine.model.time_zones import to_zone
 from engine.profiles.profile import Profile

@@ -108,17 +108,14 @@ class OwnStatements:
     def find_replaced(self, sentences: Iterable[Sentence], kind: Act) -> set[Sentence]:
         """Return those of the sentences whose statements of a kind have ended. Read that kind first."""
         view, own = self._view, {each for each in sentences if each.message.is_by_person}
-        messages = {each.message.item.root: each.message for each in own}
-        facts = SentenceFacts(view, messages.values())
+        facts = SentenceFacts(view, {each.message for each in own})
         replaced = {each for each in own if any(it.is_withdrawn(self._time) for it in facts.find(each, kind))}
-        steps = view.expand(list(messages), "in", ["DERIVED_FROM"], include_retired_sources=True)
-        versions = view.scope.last_known_versions(steps.ends)
-        rows = np.flatnonzero((versions > 0) & (view.scope.columns.column("valid_to")[versions] <= self._time))
-        for item, link in zip(view.items(versions[rows]), view.relations(steps.rows[rows]), strict=True):
+        has_ended = view.scope.columns.column("valid_to")[facts.derivations.last_versions] <= self._time
+        for message, item, link in facts.derivations.read(has_ended & facts.derivations.is_direct):
             start, end = map(link.properties.get, ("start", "end"))
             is_statement = read_sort(item) == "statement" and kind in read_tags(item) and not item.retired
             if is_statement and isinstance(start, int) and isinstance(end, int):
-                replaced.update(messages[link.target].select((start, end)))
+                replaced.update(message.select((start, end)))
         return (replaced | self._replaced) & own
 
     def is_own(self, memory: ItemState) -> bool:

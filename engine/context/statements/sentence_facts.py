@@ -6,8 +6,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import pairwise, product
 
-import numpy as np
-
+from engine.context.derivations import Derivations
 from engine.context.messages import Message, Sentence, find_terms
 from engine.model.state import ItemState
 from engine.profiles.sections import Section, has_clear_object, is_health_claim, read_section
@@ -68,21 +67,15 @@ class SentenceFacts:
     """The facts of some messages, each at the sentence that has most of its words."""
 
     def __init__(self, view: ReadView, messages: Iterable[Message]) -> None:
-        by_root = {each.item.root: each for each in messages}
-        events = view.expand(list(by_root), "out", ["DERIVED_FROM"])
-        # The facts of a transcription come from its memory.
-        by_source = defaultdict(list, {root: [message] for root, message in by_root.items()})
-        for root, event in zip(events.origins.tolist(), events.ends.tolist(), strict=True):
-            by_source[event].append(by_root[root])
-        steps = view.expand(list(by_source), "in", ["DERIVED_FROM"], include_retired_sources=True)
-        rows = np.flatnonzero(tell_recorded_facts(view, steps.ends))
-        last = {each.root: each for each in view.last_known_items(np.unique(steps.ends[rows]).tolist())}
         self._facts: defaultdict[Sentence, list[SentenceFact]] = defaultdict(list)
-        for source, first in zip(steps.origins[rows].tolist(), view.items(steps.ends[rows].tolist()), strict=True):
-            for message in by_source[source] if first.root in last else ():
-                self._add(view, message, SentenceFact(first, last[first.root], _is_about_other(view, first, message)))
-        for edit in events.ends[rank_events(view, events.ends) != events.ends].tolist():
-            for fact, message in product(list_forgotten_facts(view, find_replaced_events(view, edit)), by_source[edit]):
+        self.derivations = derivations = Derivations(view, messages)
+        for message, last, _ in derivations.read(tell_recorded_facts(view, derivations.roots)):
+            (first,) = view.items([last.root])
+            self._add(view, message, SentenceFact(first, last, _is_about_other(view, first, message)))
+        events = derivations.sources.ends
+        for edit in events[rank_events(view, events) != events].tolist():
+            forgotten = list_forgotten_facts(view, find_replaced_events(view, edit))
+            for fact, message in product(forgotten, derivations.messages[edit]):
                 self._add(view, message, SentenceFact(view.items([fact.root])[0], fact, is_about_other=False))
 
     def _add(self, view: ReadView, message: Message, fact: SentenceFact) -> None:

@@ -5,8 +5,8 @@ from functools import cached_property
 
 import numpy as np
 
+from engine.context.changes import locate_passage
 from engine.context.corpus import Corpus
-from engine.context.doubted_statements import locate_passage
 from engine.context.messages import Message, Sentence
 from engine.lifecycle.insights.compression.episodes import Episode
 from engine.lifecycle.insights.compression.log_lines import MIN_LOG_LINES, is_long_log, shorten_log
