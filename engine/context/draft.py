@@ -46,6 +46,9 @@ class Cause:
     origin: int = 0
 
 
+MATCH = Cause(Reason.MATCH)
+
+
 @dataclass(slots=True)
 class Unit:
     """Sentences, and perhaps a line of the profile with its `later` statements among them. `restated` are messages that
@@ -56,9 +59,19 @@ class Unit:
     later: list[Message] = field(default_factory=list)
     restated: dict[Message, ProfileStatement] = field(default_factory=dict)
 
+    def add_later(self, sentences: Sequence[Sentence], origin: int) -> None:
+        """Add a later statement about the item with the root `origin`, followed by the sentences that it needs."""
+        self.later += [each.message for each in sentences[:1] if each.message not in self.later]
+        for sentence in sentences:
+            self.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
+
 
 class Draft:
-    def __init__(self, corpus: Corpus, profile: Profile | None) -> None:
+    def __init__(
+        self, corpus: Corpus, profile: Profile | None, budget: int, dated: Mapping[Sentence, Sentence]
+    ) -> None:
+        self.budget = self.limit = budget
+        """The size that the text may have in the end, and with the lines that are being added."""
         self._corpus, self._view, self._profile = corpus, corpus.view, profile
         self._stream_names = {0: ""}
         self._has_links = cues.LINK.search(corpus.query.words.lower()) is not None
@@ -75,7 +88,7 @@ class Draft:
         """The roots of the items whose sentences add nothing to the computed lines."""
         self.outdated: set[Sentence] = set()
         """Those on whose matter a later one in the text has the last word."""
-        self.dated: Mapping[Sentence, Sentence] = {}
+        self.dated = dated
         """Matches, each with the sentence that tells its time. That gets notes with its dates."""
         self.copies = corpus.copies
         self.changes = Changes(corpus)
@@ -84,15 +97,18 @@ class Draft:
 
     def prepare(self, messages: Sequence[Message]) -> None:
         """Look up at once what the lines of these messages need, since they are likely to be quoted."""
+        self._corpus.load_neighbours([message.item.dense for message in messages])
         self.changes.load(messages)
         self._read_stream_names({message.item.stream for message in messages})
 
-    def add(self, unit: Unit, max_bytes: int) -> bool:
-        """Add a unit unless the text would be longer than `max_bytes`. Return whether it has the unit now."""
+    def add(self, unit: Unit, max_bytes: int | None = None) -> bool:
+        """Add a unit unless the text would be longer than `max_bytes`, or else its `limit`. Return whether it has the
+        unit now."""
+        max_bytes = self.limit if max_bytes is None else max_bytes
         new = {sentence: cause for sentence, cause in unit.sentences.items() if sentence not in self.sentences}
         if not (new or unit.statement or unit.restated):
             return True
-        if self.size + sum(len(sentence.text) for sentence in new) > max_bytes:
+        if not self.may_fit(new, max_bytes):
             return False
         sentences, entries = self.sentences | new, dict(self.entries)
         for message in {sentence.message for sentence in new}:
@@ -111,6 +127,10 @@ class Draft:
         self.sentences, self.entries, self.statements, self.restated = sentences, entries, statements, restated
         self.profile_text, self._entries_text, self.text, self.size = profile_text, entries_text, text, size
         return True
+
+    def may_fit(self, sentences: Iterable[Sentence], max_bytes: int) -> bool:
+        """Return False if the words of these sentences alone are too long, which is quick to tell."""
+        return self.size + sum(len(each.text) for each in sentences if each not in self.sentences) <= max_bytes
 
     def add_state(self, lines: Sequence[StateLine], max_bytes: int) -> bool:
         """Add computed lines like a unit."""

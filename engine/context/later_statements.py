@@ -5,6 +5,7 @@ entailment models can tell.
 """
 
 import math
+import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -13,12 +14,14 @@ from numpy.typing import NDArray
 
 from engine.context.history import Histories, History
 from engine.context.messages import NEGATIONS, Sentence, find_terms
+from engine.model.instruction_scope import read_scope
 from engine.read.edited_messages import rank_memories
 from engine.search.weights import LATER_WEIGHTS, SELECTION_WEIGHTS
 from engine.text.english import cues
-from engine.text.labels.labels import LASTING, TASKS, Act, to_signal
+from engine.text.labels.labels import LASTING, TASKS, Act, Subject, to_signal
 
-_MAX_STATEMENTS = 3
+_MAX_STATEMENTS, _MAX_CHANGES = 3, 2
+_MIN_CHANGE, _NARROW_SUBJECTS = 0.15, (Subject.FOOD, Subject.DRINK)
 _RELATED = 0.25
 """The cosine from which two sentences have to do with each other."""
 _USUAL_TERMS = 5
@@ -60,6 +63,53 @@ class LaterStatements:
                 self._comparisons[owner] = Comparison(self._histories.read(owner))
             self._found[earlier] = list(self._comparisons[owner].find_later(earlier))
         return self._found[earlier]
+
+    def find_likely(self, earlier: Sentence, is_dated: bool) -> Iterator[Sentence]:
+        """Yield those without which a statement is never shown: the most certain one and the newest, and then theirs,
+        since a decision may change twice. `is_dated`: the request names a time."""
+        for _ in range(_MAX_CHANGES):
+            likely = [each.sentence for each in self.find(earlier) if each.is_likely]
+            if is_dated and Act.EVENT in earlier.labels:  # Today's meal changes no other.
+                likely = [each for each in likely if each.labels.select((Act.CHANGE, Act.CORRECTION))]
+            if not (others := [each for each in likely if not says_the_same(each, earlier)]):
+                return
+            # The newest may repeat the first: "I live in Porto", after Braga.
+            changes = [it for it in likely if it not in others or Act.CHANGE in it.labels or it.has(cues.NUMBER)]
+            earlier = max([others[0], *changes], key=lambda each: each.message.order)
+            yield from dict.fromkeys((others[0], earlier))
+
+    def find_reversal(self, earlier: Sentence) -> list[Sentence]:
+        """Return the likeliest one that may end what every prompt has. Without vectors, even a true one has a small
+        share."""
+        has_vectors = self._histories.read(earlier.message.item.owner).corpus.query.vector is not None
+        minimum = SELECTION_WEIGHTS["reversal"] if has_vectors else 0
+        return [each for each, share in self.find(earlier) if share >= minimum and _may_reverse(each, earlier)][:1]
+
+
+def says_the_same(one: Sentence, other: Sentence) -> bool:
+    is_same_speaker = (one.message.author, one.message.item.owner) == (other.message.author, other.message.item.owner)
+    return is_same_speaker and one.terms == other.terms and one.lower.rstrip(".!") == other.lower.rstrip(".!")
+
+
+def _may_reverse(later: Sentence, earlier: Sentence) -> bool:
+    """Return whether a later sentence tells of a change in the matter of a standing one. It would be in every prompt
+    too, so it isn't enough that both are about a child, or about anything medical."""
+    if later.labels[Act.CHANGE] < _MIN_CHANGE or _are_other_people(later.message.author, earlier.message.author):
+        return False
+    is_rule = earlier.labels[Act.INSTRUCTION] > earlier.labels[Act.HEALTH]
+    if is_rule and read_scope(earlier.message.item) != read_scope(later.message.item):
+        return False
+    acts = Act.HEALTH, Act.INSTRUCTION
+    if any(min(later.labels[act], earlier.labels[act]) >= SELECTION_WEIGHTS[f"standing {act}"] for act in acts):
+        return True
+    shares_subject = any(subject in later.labels and subject in earlier.labels for subject in _NARROW_SUBJECTS)
+    return shares_subject or not (later.terms - later.names - NEGATIONS).isdisjoint(earlier.terms)
+
+
+def _are_other_people(author: str, other: str) -> bool:
+    """A user whose name changes usually keeps a part of it."""
+    words, other_words = (set(re.findall(r"[^\W\d_]+", name.casefold())) for name in (author, other))
+    return bool(words and other_words) and words.isdisjoint(other_words)
 
 
 class Comparison:

@@ -1,14 +1,17 @@
 """The lines that a context has whatever the request: the user's pinned facts, statements and notes."""
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from enum import IntEnum, auto
 
 import numpy as np
 
+from engine.context.candidates import Candidate
+from engine.context.conditions import MAY_BE_VITAL, SURELY_PASSING, SURELY_VITAL, VITAL, Condition, classify_condition
 from engine.context.corpus import Corpus
-from engine.context.messages import NEGATIONS, Sentence
+from engine.context.messages import Sentence
 from engine.context.profile_facts import ProfileStatement, find_profile_statements
+from engine.context.request import Request
 from engine.context.statements.instructions import asks_the_opposite, read_styles
 from engine.context.statements.own_statements import OwnStatement, OwnStatements
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
@@ -21,11 +24,23 @@ from engine.read.overrides import find_overrides
 from engine.read.profile_items import Trait, find_profile_items, read_pin
 from engine.read.read_view import ReadView
 from engine.search.passages import NO_PASSAGE_QUERY
-from engine.search.weights import SELECTION_WEIGHTS
-from engine.text.labels.labels import Act, Subject
+from engine.text.labels.labels import Act
+from engine.text.time_expressions import DAY
 from memql.catalog.catalog import PINNED
 
-_MIN_CHANGE, _NARROW_SUBJECTS = 0.15, (Subject.FOOD, Subject.DRINK)
+_NO_CONDITION = Condition()
+_PASSING_DAYS = 60
+"""For so long after its last mention, a passing ailment stays pinned."""
+
+
+class Priority(IntEnum):
+    """Which pinned lines a small context keeps."""
+
+    FIRST = auto()
+    """Allergies, medicines, instructions, the user's name, and what a person has pinned."""
+    LIKELY = auto()
+    """What may be an allergy or a medicine, and what has the request's subject."""
+    OTHER = auto()
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -37,6 +52,12 @@ class PinnedLine:
     fact: ProfileStatement | None = None
     is_instruction: bool = False
     is_chosen: bool = False
+    condition: Condition = _NO_CONDITION
+
+    def holds_at(self, now: int) -> bool:
+        is_passing = self.condition.passing >= SURELY_PASSING and self.condition.vital < MAY_BE_VITAL
+        is_recent = now - self.sentences[0].message.item.valid_from <= _PASSING_DAYS * DAY
+        return self.is_chosen or is_recent or not is_passing
 
 
 def list_pinned_items(view: ReadView) -> list[ItemState]:
@@ -44,7 +65,7 @@ def list_pinned_items(view: ReadView) -> list[ItemState]:
     corpus, profile = Corpus(view, view.scope.visible_of_kinds("Memory"), NO_PASSAGE_QUERY), read_own_profile(view)
     facts = find_profile_statements(corpus, None, profile) if profile else []
     lines = find_pinned_lines(OwnStatements(corpus, profile), facts, {})
-    return list({each.item.root: each.item for each in lines}.values())
+    return list({each.item.root: each.item for each in lines if each.holds_at(view.now)}.values())
 
 
 def list_pinned_fiction(view: ReadView) -> list[ItemState]:
@@ -55,7 +76,7 @@ def list_pinned_fiction(view: ReadView) -> list[ItemState]:
 
 def find_pinned_lines(own: OwnStatements, facts: Sequence[ProfileStatement], scope: RequestedScope) -> list[PinnedLine]:
     """Return those that hold in a scope: first what a person has pinned, and instructions last."""
-    lines = [describe_fact(own.corpus.view, each) for each in facts if each.is_always]
+    lines = [describe_fact(own.corpus, each) for each in facts if each.is_always]
     for statement in own.read_pinned():
         is_whole_note = statement.item.kind == "Memory" and read_pin(own.corpus.view, statement.item)
         if not is_whole_note and is_in_scope(statement.sentence.message.item, scope):
@@ -74,22 +95,42 @@ def find_pinned_lines(own: OwnStatements, facts: Sequence[ProfileStatement], sco
     return sorted(lines, key=lambda line: (not line.is_chosen, line.is_instruction))
 
 
-def limit_lines(lines: Sequence[PinnedLine], limit: int) -> list[PinnedLine]:
-    """Return those that a context may have. Facts of health come first and count apart: the server pins them whatever
-    the limit, and neither they nor a person's pins may push the others out."""
-    vital = [line for line in lines if line.fact and is_health_claim(line.item.properties)]
-    return vital[:limit] + [line for line in lines if line not in vital][:limit]
+def rank_lines(
+    corpus: Corpus, lines: Sequence[PinnedLine], request: Request, candidates: Sequence[Candidate]
+) -> dict[PinnedLine, Priority]:
+    """Return those that a context may have, with their priorities. Lines about health count apart: the server pins
+    them whatever the limit, and neither they nor a person's pins may push the others out."""
+    limit = corpus.view.limits.pinned_lines
+    ranks = {each.sentence: rank for rank, each in enumerate(candidates) if each.is_relevant}
+    health = sorted((line for line in lines if line.condition.vital), key=lambda line: -line.condition.vital)
+    others = [line for line in lines if not line.condition.vital][:limit]
+    others.sort(key=lambda line: ranks.get(line.sentences[0], len(candidates)))
+    return {line: _find_priority(line, request) for line in (*health[:limit], *others)}
 
 
-def describe_fact(view: ReadView, fact: ProfileStatement) -> PinnedLine:
+def _find_priority(line: PinnedLine, request: Request) -> Priority:
+    is_name = line.item.properties.get("predicate") == "named"
+    is_vital = line.condition.vital >= (MAY_BE_VITAL if line.fact else SURELY_VITAL)  # A quotation takes more room.
+    if is_vital or line.is_instruction or line.is_chosen or is_name:
+        return Priority.FIRST
+    # A diet matters for "What should I cook?", which has none of its words.
+    matters = request.is_overview or request.asks_about_user or line.sentences[0].labels.shares_subject(request.labels)
+    return Priority.LIKELY if matters or line.condition.vital >= MAY_BE_VITAL else Priority.OTHER
+
+
+def describe_fact(corpus: Corpus, fact: ProfileStatement) -> PinnedLine:
     item, is_instruction = fact.line.fact, fact.line.section is Section.INSTRUCTIONS
-    return PinnedLine(item, [fact.sentence], fact, is_instruction, PINNED in find_overrides(view, item))
+    condition = classify_condition(corpus, fact.sentence) if is_health_claim(item.properties) else _NO_CONDITION
+    condition = VITAL if item.properties.get("predicate") == "allergic_to" else condition
+    is_chosen = PINNED in find_overrides(corpus.view, item)
+    return PinnedLine(item, [fact.sentence], fact, is_instruction, is_chosen, condition)
 
 
 def _describe_statement(corpus: Corpus, statement: OwnStatement) -> PinnedLine:
-    item, is_instruction = statement.item, statement.kind is Act.INSTRUCTION
+    item, sentences = statement.item, quote_statement(corpus, statement)
     is_chosen = item.kind == "Insight" and PINNED in find_overrides(corpus.view, item)
-    return PinnedLine(item, quote_statement(corpus, statement), None, is_instruction, is_chosen)
+    condition = classify_condition(corpus, sentences[0]) if statement.kind is Act.HEALTH else _NO_CONDITION
+    return PinnedLine(item, sentences, None, statement.kind is Act.INSTRUCTION, is_chosen, condition)
 
 
 def quote_statement(corpus: Corpus, statement: OwnStatement) -> list[Sentence]:
@@ -120,24 +161,3 @@ def _overrides(line: PinnedLine, other: PinnedLine, scope: RequestedScope) -> bo
     if read_scope(one.item) == read_scope(old.item):
         return one.order > old.order
     return not read_scope(old.item) and not scope.keys().isdisjoint(read_scope(one.item))
-
-
-def may_reverse(later: Sentence, earlier: Sentence) -> bool:
-    """Return whether a later sentence tells of a change in the matter of a standing one. It would be in every prompt
-    too, so it isn't enough that both are about a child, or about anything medical."""
-    if later.labels[Act.CHANGE] < _MIN_CHANGE or _are_other_people(later.message.author, earlier.message.author):
-        return False
-    is_rule = earlier.labels[Act.INSTRUCTION] > earlier.labels[Act.HEALTH]
-    if is_rule and read_scope(earlier.message.item) != read_scope(later.message.item):
-        return False
-    acts = Act.HEALTH, Act.INSTRUCTION
-    if any(min(later.labels[act], earlier.labels[act]) >= SELECTION_WEIGHTS[f"standing {act}"] for act in acts):
-        return True
-    shares_subject = any(subject in later.labels and subject in earlier.labels for subject in _NARROW_SUBJECTS)
-    return shares_subject or not (later.terms - later.names - NEGATIONS).isdisjoint(earlier.terms)
-
-
-def _are_other_people(author: str, other: str) -> bool:
-    """A user whose name changes usually keeps a part of it."""
-    words, other_words = (set(re.findall(r"[^\W\d_]+", name.casefold())) for name in (author, other))
-    return bool(words and other_words) and words.isdisjoint(other_words)

@@ -7,7 +7,7 @@ from functools import cached_property
 import numpy as np
 
 from engine.context.candidates import Candidate
-from engine.context.draft import Cause, Draft, Reason
+from engine.context.draft import Draft
 from engine.context.history import History
 from engine.context.messages import Sentence
 from engine.context.pinned_lines import quote_statement
@@ -26,10 +26,7 @@ from engine.text.english.circumstances import PRAISE
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act, Ask, to_signal
 
-_CIRCUMSTANCES_SHARE, _TASTES_SHARE = 0.6, 0.92
 _TOPIC_STATEMENTS = 3
-_LEADING_MATCHES = 2
-"""Matches that go before the tastes: the one constraint that matters most need not be a taste."""
 _MIN_TASTES = 4
 """Tastes from which they count as the answer."""
 _ENOUGH_TASTES = 12
@@ -52,21 +49,25 @@ class Portrait:
         for each in self._own.read([Act.ABOUT], _is_circumstance) if self._is_whole else ():
             counts[each.topic] += 1
             if each.topic in CIRCUMSTANCES and counts[each.topic] <= _TOPIC_STATEMENTS:
-                selection.add_sentence(self._quote(each), Cause(Reason.MATCH), _CIRCUMSTANCES_SHARE)
+                selection.add_sentence(self._quote(each))
 
     def select_facts(self, facts: Sequence[ProfileStatement], draft: Draft) -> list[ProfileStatement]:
         """Return those lines of the user's own profile that belong into the context."""
         return select_describing(self._own, facts, self._tastes, draft.changes) if facts else []
 
-    def add_tastes(self, selection: Selection, draft: Draft, candidates: Sequence[Candidate]) -> bool:
-        """Add the last word on each taste that matters. Return whether that answers the request."""
+    @cached_property
+    def wanted_tastes(self) -> list[OwnStatement]:
         present = [each for each in self._tastes if each.topic != OTHER_TOPIC and not each.is_given_up]
-        chosen = present[:_PROFILE_TASTES] if self._is_whole else self._requested_tastes
-        if self._is_whole or chosen:
-            draft.outdated.update(self._find_outdated([each.sentence for each in candidates if each.is_relevant]))
-        if chosen:
-            selection.add_candidates(candidates[:_LEADING_MATCHES])
-        added = [each for each in chosen if selection.add_last_word(self._quote(each), _TASTES_SHARE)]
+        return present[:_PROFILE_TASTES] if self._is_whole else self._requested_tastes
+
+    def find_outdated(self, candidates: Sequence[Candidate]) -> set[Sentence]:
+        """Return the sentences on whose matter one of the wanted tastes may have the last word."""
+        relevant = [each.sentence for each in candidates if each.is_relevant]
+        return self._find_outdated(relevant) if self._is_whole or self.wanted_tastes else set()
+
+    def add_tastes(self, selection: Selection) -> bool:
+        """Add the last word on each taste that matters. Return whether that answers the request."""
+        added = [each for each in self.wanted_tastes if selection.add_last_word(self._quote(each))]
         return sum(each.topic != OTHER_TOPIC for each in added) >= _MIN_TASTES
 
     def add_praise(self, selection: Selection) -> None:
@@ -75,7 +76,7 @@ class Portrait:
             praise = self._find_praise()
             known = {each.sentence for each in clear} | self._find_outdated(praise)
             for sentence in [each for each in praise if each not in known][: _ENOUGH_TASTES - len(clear)]:
-                selection.add_sentence(sentence, Cause(Reason.MATCH), _TASTES_SHARE)
+                selection.add_sentence(sentence)
 
     def _quote(self, statement: OwnStatement) -> Sentence:
         return quote_statement(self._own.corpus, statement)[0]

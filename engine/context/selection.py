@@ -4,7 +4,7 @@ import heapq
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import accumulate, count, islice
+from itertools import accumulate, count
 
 import numpy as np
 
@@ -12,11 +12,11 @@ from engine.context.candidates import Candidate, measure_length
 from engine.context.changes import read_doubt_sentences
 from engine.context.corpus import Corpus
 from engine.context.document_sentences import find_answer_start, find_wrapped, repeats_other_document, select_content
-from engine.context.draft import Cause, Draft, Reason, Unit
-from engine.context.later_statements import LaterStatements, is_judged
+from engine.context.draft import MATCH, Cause, Draft, Reason, Unit
+from engine.context.later_statements import LaterStatements, is_judged, says_the_same
 from engine.context.messages import Message, Sentence, find_terms
 from engine.context.omissions import Omission, find_omission, is_turn_between_people, select_likely
-from engine.context.pinned_lines import PinnedLine, may_reverse
+from engine.context.pinned_lines import PinnedLine
 from engine.context.profile_facts import ProfileStatement
 from engine.context.request import Request
 from engine.context.surroundings import find_continuation, find_later_correction, find_needed
@@ -29,7 +29,6 @@ from engine.text.machine_text import find_log_words
 from engine.text.roles import read_role
 from engine.text.time_expressions import mentions_time
 
-_MAX_LATER_STATEMENTS = 4
 _WHOLE_TURNS = 3
 """Between people, a turn is about one thing, and the sentence that matches often only leads up to the answer."""
 _WHOLE_SECTIONS, _SECTION_SHARE = 2, 0.25
@@ -45,60 +44,57 @@ _CONTINUATION_SHARE, _SHARED_SHARE = 0.5, 0.5
 
 
 class Selection:
-    """Adds units to a draft of at most `max_bytes`."""
+    """Adds units to a draft, up to its limit."""
 
-    def __init__(self, corpus: Corpus, request: Request, later: LaterStatements, draft: Draft, max_bytes: int) -> None:
-        self._corpus, self._request, self._draft, self._max_bytes = corpus, request, draft, max_bytes
-        self._later = later
+    def __init__(self, corpus: Corpus, request: Request, later: LaterStatements, draft: Draft) -> None:
+        self._corpus, self._request, self._later, self._draft = corpus, request, later, draft
         self.omissions: dict[Message, Omission] = {}
 
-    def add_statement(self, statement: ProfileStatement, share: float = 1) -> bool:
-        """Add a line of the profile, if the text then takes at most this share of the budget."""
-        if any(each.line.fact.root == statement.line.fact.root for each in self._draft.statements):
+    def add_statement(self, statement: ProfileStatement, max_bytes: int | None = None) -> bool:
+        """Add a line of the profile. Return whether the text has it now."""
+        root, sentence = statement.line.fact.root, statement.sentence
+        if any(each.line.fact.root == root for each in self._draft.statements):
             return True
         unit = Unit(statement=statement)
-        add_later = self._add_reversal if statement.is_always else self._add_later
-        add_later(unit, statement.sentence, statement.line.fact.root)
-        corrections = find_later_correction(self._corpus, statement.sentence)
-        for correction in (each for each in corrections if not is_judged(statement.sentence, each)):
-            unit.sentences.setdefault(correction, Cause(Reason.LATER, statement.line.fact.root))
-            unit.later += [] if correction.message in unit.later else [correction.message]
-        self._add_doubts(unit, statement.line.doubts[:MAX_SHOWN_DOUBTS], statement.line.fact.root)
-        return self._draft.add(unit, int(share * self._max_bytes))
+        self._add_later(unit, sentence, root, is_pinned=statement.is_always)
+        unit.add_later(
+            [it for it in find_later_correction(self._corpus, sentence) if not is_judged(sentence, it)], root
+        )
+        self._add_doubts(unit, statement.line.doubts[:MAX_SHOWN_DOUBTS], root)
+        return self._draft.add(unit, max_bytes)
 
-    def add_pinned(self, line: PinnedLine, share: float = 1) -> bool:
-        """Add a pinned line, with no other sentence than those that it can't be understood without."""
+    def add_pinned(self, line: PinnedLine, max_bytes: int) -> None:
+        """Add a pinned line, with no other sentences than those that it can't be understood without."""
         if line.fact:
-            return self.add_statement(line.fact, share)
-        if len(line.sentences) == 1 and self._is_repeat(line.sentences[0]):
+            self.add_statement(line.fact, max_bytes)
+        elif self._draft.may_fit(line.sentences, max_bytes):
+            needed = [it for each in line.sentences for it in find_needed(self._corpus, each, is_pinned=True)]
+            self._draft.add(self._create_unit(list(dict.fromkeys(needed)), Cause(Reason.ALWAYS)), max_bytes)
+
+    def has_pinned(self, line: PinnedLine) -> bool:
+        """Return whether the text has a pinned line, its sentences, or one with the same words."""
+        if line.fact in self._draft.statements or all(each in self._draft.sentences for each in line.sentences):
             return True
-        needed = [each for sentence in line.sentences for each in find_needed(self._corpus, sentence, is_pinned=True)]
-        unit = self._create_unit(list(dict.fromkeys(needed)), Cause(Reason.ALWAYS))
-        return self._draft.add(unit, int(share * self._max_bytes))
+        return not line.fact and len(line.sentences) == 1 and self._is_repeat(line.sentences[0])
 
-    def says(self, sentence: Sentence) -> bool:
-        """Return whether the text has a sentence, or one with the same words."""
-        return sentence in self._draft.sentences or self._is_repeat(sentence)
-
-    def add_last_word(self, sentence: Sentence, share: float) -> bool:
+    def add_last_word(self, sentence: Sentence) -> bool:
         """Add a sentence that is clear alone, and known to be the latest on its matter."""
         if self._find_restating(sentence):
-            return self.add_sentence(sentence, Cause(Reason.MATCH), share)
-        unit = Unit({sentence: Cause(Reason.MATCH)})
+            return self.add_sentence(sentence)
+        unit = Unit({sentence: MATCH})
         self._add_doubts(unit, (), sentence.message.item.root)
-        return self._draft.add(unit, int(share * self._max_bytes))
+        return self._draft.add(unit)
 
-    def add_sentence(self, sentence: Sentence, cause: Cause, share: float = 1) -> bool:
-        """Add a sentence like a line of the profile, unless the text says the same already."""
-        max_bytes = int(share * self._max_bytes)
+    def add_sentence(self, sentence: Sentence, cause: Cause = MATCH) -> bool:
+        """Add a sentence with what it needs, unless the text says the same already."""
+        draft = self._draft
         if statement := self._find_restating(sentence):
             self.omissions.setdefault(sentence.message, Omission.REPEATED)
-            has_source = statement in self._draft.restated.values()
-            return has_source or self._draft.add(Unit(restated={sentence.message: statement}), max_bytes)
+            return statement in draft.restated.values() or draft.add(Unit(restated={sentence.message: statement}))
         if self._is_repeat(sentence):
             self.omissions.setdefault(sentence.message, Omission.REPEATED)
             return True
-        if sentence not in self._draft.sentences and self._draft.size + len(sentence.text) > max_bytes:
+        if sentence not in draft.sentences and not draft.may_fit([sentence], draft.limit):
             return False
         needed = find_needed(self._corpus, sentence)
         if not sentence.message.is_section and (words := _read_log_words(sentence)):
@@ -108,7 +104,7 @@ class Selection:
             needed += [part for each in needed for part in find_wrapped(each)]
         if sentence.is_about_speaker and not sentence.has(cues.REFERENCE):  # It is clear without the profile's lines.
             needed = [each for each in needed if not self._find_restating(each)]
-        return self._draft.add(self._create_unit(needed, cause), max_bytes)
+        return draft.add(self._create_unit(needed, cause))
 
     def add_candidates(self, candidates: Sequence[Candidate]) -> None:
         """Add the relevant candidates that fit, the best first. Shared ones leave room for the user's own."""
@@ -116,10 +112,13 @@ class Selection:
         shared = self._select_relevant([each for each in candidates if is_shared(each.sentence.message.item)])
         own = self._select_relevant([each for each in candidates if not is_shared(each.sentence.message.item)])
         if shared and own:
-            used = self._draft.size / self._max_bytes
-            self._add_best(own[:1], 1)
-            self._add_best(own, 1 - (1 - used) * _SHARED_SHARE)
-        self._add_best([*own, *shared], 1)
+            draft, limit = self._draft, self._draft.limit
+            own_limit = limit - int((limit - draft.size) * _SHARED_SHARE)
+            self._add_best(own[:1])
+            draft.limit = own_limit
+            self._add_best(own)
+            draft.limit = limit
+        self._add_best([*own, *shared])
 
     def complete_replies(self) -> None:
         """If the request asks for a reply, spend what is left on the rest of those at the best matches. The wanted item
@@ -132,12 +131,12 @@ class Selection:
             if reply is None or read_role(reply.role) != "assistant":
                 continue
             rest = [each for each in reply.sentences if each not in draft.sentences and not _read_log_words(each)]
-            room = self._max_bytes - draft.size
+            room = draft.limit - draft.size
             if reply is message and sum(len(each.text) for each in rest) > room:
                 rest = [each for each in rest if each.number > match.number]
             fitting = sum(size <= room for size in accumulate(len(each.text) for each in rest))
             cause = Cause(Reason.NEEDED, message.item.root)
-            while fitting and not draft.add(Unit(dict.fromkeys(rest[:fitting], cause)), self._max_bytes):
+            while fitting and not draft.add(Unit(dict.fromkeys(rest[:fitting], cause))):
                 fitting -= 1 + fitting // 10  # Their indentation takes room too.
 
     def _select_relevant(self, candidates: Sequence[Candidate]) -> list[Candidate]:
@@ -148,12 +147,12 @@ class Selection:
         self.omissions |= dict.fromkeys(messages, Omission.IRRELEVANT)
         return relevant
 
-    def _add_best(self, candidates: Sequence[Candidate], share: float) -> None:
+    def _add_best(self, candidates: Sequence[Candidate]) -> None:
         draft, ties, failures, match_count = self._draft, count(), 0, 0
-        queue = [(-each.score, next(ties), each, Cause(Reason.MATCH)) for each in candidates]
+        queue = [(-each.score, next(ties), each, MATCH) for each in candidates]
         heapq.heapify(queue)
         min_score = -math.inf
-        while queue and failures < _MAX_FAILURES and draft.size + _MIN_LINE_BYTES < share * self._max_bytes:
+        while queue and failures < _MAX_FAILURES and draft.size + _MIN_LINE_BYTES < draft.limit:
             self._corpus.view.check_deadline()
             priority, _, candidate, cause = heapq.heappop(queue)
             sentence, score = candidate.sentence, candidate.score
@@ -163,14 +162,14 @@ class Selection:
                 self.omissions.setdefault(sentence.message, omission)
             elif (lowered := score - self._find_penalty(sentence)) < -priority:
                 heapq.heappush(queue, (-lowered, next(ties), candidate, cause))
-            elif not self.add_sentence(sentence, cause, share):
+            elif not self.add_sentence(sentence, cause):
                 failures += 1
                 if match_count and self._request.min_relevance is None:
                     min_score = max(min_score, score - SELECTION_WEIGHTS["leftover"])
             elif cause.reason is Reason.MATCH:
                 match_count += 1
                 for rest in self._find_rests(sentence, match_count):
-                    self._add_rest(sentence, rest, share)
+                    self._add_rest(sentence, rest)
                 for later, odds in self._find_possible_changes(sentence):
                     entry = replace(candidate, sentence=later, score=score + math.log(odds))
                     if entry.score >= entry.min_score:
@@ -185,7 +184,7 @@ class Selection:
             yield find_needed(self._corpus, dated)
         if rank <= _WHOLE_TURNS and is_turn_between_people(self._corpus, message):
             yield [each for each in message.sentences if not (each.is_noise or each.is_question)]
-        if rank <= _WHOLE_SECTIONS and message.is_section and len(message.text) <= _SECTION_SHARE * self._max_bytes:
+        if rank <= _WHOLE_SECTIONS and message.is_section and len(message.text) <= _SECTION_SHARE * self._draft.budget:
             yield [each for each in select_content(message) if not self._find_omission(each)]
 
     def _find_omission(self, sentence: Sentence) -> Omission | None:
@@ -216,13 +215,14 @@ class Selection:
                 elif share >= SELECTION_WEIGHTS["further change"] and Act.CHANGE in later.labels:
                     yield later, share
 
-    def _add_rest(self, sentence: Sentence, rest: Sequence[Sentence], share: float) -> None:
+    def _add_rest(self, sentence: Sentence, rest: Sequence[Sentence]) -> None:
         """Add what goes with a sentence of the text, if there is room for all of it."""
-        if sentence in self._draft.sentences and find_log_words(sentence.text) is None:
+        draft = self._draft
+        if rest and sentence in draft.sentences and find_log_words(sentence.text) is None:
             rest = [each for each in rest if find_log_words(each.text) is None]
-            max_bytes = min(share * self._max_bytes, self._draft.size + _CONTINUATION_SHARE * self._max_bytes)
-            if rest and self._draft.size + sum(len(each.text) for each in rest) <= max_bytes:
-                self._draft.add(self._create_unit([sentence, *rest], Cause(Reason.MATCH)), int(max_bytes))
+            max_bytes = min(draft.limit, draft.size + int(_CONTINUATION_SHARE * draft.budget))
+            if rest and draft.size + sum(len(each.text) for each in rest) <= max_bytes:
+                draft.add(self._create_unit([sentence, *rest], MATCH), max_bytes)
 
     def _find_penalty(self, sentence: Sentence) -> float:
         """Return what a sentence loses by its length, and by the lines of its message or conversation."""
@@ -242,12 +242,11 @@ class Selection:
         """Return the unit of a sentence, which comes first, and of those around it."""
         root = sentences[0].message.item.root
         unit = Unit(dict.fromkeys(sentences, Cause(Reason.NEEDED, root)) | {sentences[0]: cause})
-        add_later = self._add_reversal if cause.reason is Reason.ALWAYS else self._add_later
         for sentence in filter(_is_statement, sentences):
-            add_later(unit, sentence, sentence.message.item.root)
+            self._add_later(unit, sentence, sentence.message.item.root, is_pinned=cause.reason is Reason.ALWAYS)
+        self._draft.changes.load(each.message for each in unit.sentences)
         for sentence in list(unit.sentences):
-            for later in self._draft.changes.find_later(sentence):
-                unit.sentences.setdefault(later, Cause(Reason.LATER, sentence.message.item.root))
+            unit.add_later([*self._draft.changes.find_later(sentence)], sentence.message.item.root)
         self._add_doubts(unit, (), root)
         return unit
 
@@ -264,34 +263,14 @@ class Selection:
                         unit.sentences[sentence] = Cause(Reason.LATER, origin)
                         pending += self._draft.changes.find_doubts(sentence)
 
-    def _add_later(self, unit: Unit, earlier: Sentence, origin: int) -> None:
-        """Add the most certain later statement and the newest one, then theirs: a decision may change twice."""
-        for _ in range(_MAX_LATER_STATEMENTS // 2):
-            certain = [each.sentence for each in self._later.find(earlier) if each.is_likely]
-            if self._request.question.time_spans and Act.EVENT in earlier.labels:  # Today's meal changes no other.
-                certain = [each for each in certain if each.labels.select((Act.CHANGE, Act.CORRECTION))]
-            if not (others := [each for each in certain if not _says_the_same(each, earlier)]):
-                return
-            # The newest may repeat the first: "I live in Porto", after Braga.
-            changes = [
-                each for each in certain if each not in others or Act.CHANGE in each.labels or each.has(cues.NUMBER)
-            ]
-            earlier = max([others[0], *changes], key=lambda each: each.message.order)
-            for later in (others[0], earlier):
-                for sentence in find_needed(self._corpus, later):
-                    unit.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
-                unit.later += [] if later.message in unit.later else [later.message]
-
-    def _add_reversal(self, unit: Unit, earlier: Sentence, origin: int) -> None:
-        """Add the likeliest later statement that may end what every prompt has, however uncertain it is."""
-        for later in islice((each for each, _ in self._later.find(earlier) if may_reverse(each, earlier)), 1):
-            for sentence in find_needed(self._corpus, later, is_pinned=True):
-                unit.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
-            unit.later += [] if later.message in unit.later else [later.message]
+    def _add_later(self, unit: Unit, earlier: Sentence, origin: int, *, is_pinned: bool) -> None:
+        is_dated = bool(self._request.question.time_spans)
+        for later in self._later.find_reversal(earlier) if is_pinned else self._later.find_likely(earlier, is_dated):
+            unit.add_later(find_needed(self._corpus, later, is_pinned=is_pinned), origin)
 
     def _find_restating(self, sentence: Sentence) -> ProfileStatement | None:
         """Return a line of the profile if those from this sentence say all that it does."""
-        lines = [each for each in self._draft.statements if _says_the_same(each.sentence, sentence)]
+        lines = [each for each in self._draft.statements if says_the_same(each.sentence, sentence)]
         return lines[0] if lines and sentence.terms <= {term for each in lines for term in each.terms} else None
 
     def _is_repeat(self, sentence: Sentence) -> bool:
@@ -302,7 +281,7 @@ class Selection:
             log_lines = [each for other in shown if not other.is_prose and (each := find_log_words(other.text))]
             return words in log_lines or len(log_lines) >= _MAX_LOG_LINES
         # "I ran today" on two days tells of two runs, and "Yes" answers another question each time.
-        return any(_says_the_same(each, sentence) for each in shown) and not (
+        return any(says_the_same(each, sentence) for each in shown) and not (
             sentence.is_noise or mentions_time(sentence.text)
         )
 
@@ -314,11 +293,3 @@ def _read_log_words(sentence: Sentence) -> frozenset[str] | None:
 
 def _is_statement(sentence: Sentence) -> bool:
     return (not sentence.is_question or sentence.is_about_speaker) and not sentence.is_small_talk and sentence.is_own
-
-
-def _says_the_same(one: Sentence, other: Sentence) -> bool:
-    has_same_words = one.terms == other.terms and one.lower.rstrip(".!") == other.lower.rstrip(".!")
-    return has_same_words and (one.message.author, one.message.item.owner) == (
-        other.message.author,
-        other.message.item.owner,
-    )

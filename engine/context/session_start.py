@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from itertools import accumulate, takewhile
 
 from engine.context.corpus import Corpus
-from engine.context.draft import Cause, Draft, Reason
+from engine.context.draft import Draft
 from engine.context.messages import Message, find_terms
 from engine.context.pinned_lines import quote_statement
 from engine.context.selection import Selection
@@ -30,10 +30,10 @@ def add_decisions(selection: Selection, own: OwnStatements, scope: RequestedScop
         [*own.read([Act.DECISION]), *own.read_facts(Act.DECISION)], key=lambda it: it.order, reverse=True
     ):
         if is_in_scope(each.sentence.message.item, scope):
-            selection.add_sentence(quote_statement(own.corpus, each)[0], Cause(Reason.MATCH))
+            selection.add_sentence(quote_statement(own.corpus, each)[0])
 
 
-def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements, max_bytes: int) -> None:
+def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements) -> None:
     """Add the agent's last report in a project, with the request for it."""
     messages = _read_last_messages(corpus, own)
     if not messages or read_role(messages[-1].role) != "assistant" or "project" not in read_scope(messages[-1].item):
@@ -49,7 +49,7 @@ def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements, max_bytes
     heading = (
         f"Where the last session ended, on {to_zone(reply.item.valid_from, corpus.zone).date()} (not a task for now)"
     )
-    draft.add_state([StateLine(rows, items, query, heading)], max_bytes)
+    draft.add_state([StateLine(rows, items, query, heading)], draft.limit)
 
 
 def _read_last_messages(corpus: Corpus, own: OwnStatements) -> Sequence[Message]:

@@ -104,7 +104,7 @@ LATER_WEIGHTS = {
 SELECTION_WEIGHTS = {
     "standing health": 0.6,  # The probability from which a sentence is in every context.
     "standing instruction": 0.55,
-    "clear match": 1.5,  # Matches with this score go before further quotations that always hold.
+    "clear match": 1.5,  # Matches with this score go before tastes, and before pinned lines that can wait.
     "style": 0.2,  # Likewise for the style of an instruction. Few of all sentences have one, so it is low.
     "floor": -1.0,  # A sentence with a lower score is left out even if there is room, unless it is close.
     "share": 0.0005,  # So is any with less of all odds than this times its rank.
@@ -112,6 +112,7 @@ SELECTION_WEIGHTS = {
     "range": 5.5,  # A sentence of a document is left out if it scores so much less than the best sentence.
     "leftover": 2.0,  # Likewise after one that didn't fit: being short is no reason to get the last bytes.
     "likely change": 0.3,  # From this share on, an earlier sentence is never shown without the later one.
+    "reversal": 0.1,  # Likewise for a pinned line, if the later sentence tells of a change in its matter.
     "possible change": 0.03,  # From this on, the likeliest later one competes, with that share of the earlier's odds
     "missed change": 6.0,  # times this, since a needless line costs less than a missed change.
     "further change": 0.1,  # From this on, other later ones that tell of a change compete too.

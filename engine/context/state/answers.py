@@ -9,7 +9,6 @@ from engine.context.draft import Draft
 from engine.context.request import Request
 from engine.context.state.own_items import OwnItems
 from engine.context.state.sum_lines import find_sum_lines
-from engine.context.state.thread_lines import add_thread
 from engine.context.state.work_lines import WorkList, WorkLists
 from engine.context.state_lines import StateLine
 from engine.context.tokens import measure_size
@@ -18,9 +17,6 @@ from engine.text.english.questions import ABOUT_CALENDAR, ABOUT_GOALS, ABOUT_OWN
 from engine.text.labels.labels import MIN_PROBABILITY, Ask
 from engine.tracking.amounts.sums import MIN_SUMMED
 
-_STATE_SHARE = 0.8
-"""The share of the budget that the text may take with lists and sums. The rest is for sentences: the request may have
-been misread, and a task or an amount may have been missed. A thread may take all, since its lines are sentences."""
 _SMALL_SUM_SHARE = 0.3
 _MAX_LISTED = 200
 _MIN_CUED = 0.01
@@ -29,10 +25,10 @@ _MAX_READ_CHARACTERS = 200
 """The reader takes about 3 ms for a request of this length."""
 
 
-def add_sums_and_tasks(draft: Draft, own: OwnItems, request: Request, budget: int, wants_tasks: bool) -> bool:
+def add_sums_and_tasks(draft: Draft, own: OwnItems, request: Request) -> bool:
     """Add the sums and the lists of tasks that the request asks for, and tell the draft which items they cover. Return
-    whether they answer it. `budget` is the size of the whole text in bytes."""
-    max_bytes, is_answered = int(_STATE_SHARE * budget), False
+    whether they answer it."""
+    budget, max_bytes, is_answered = draft.budget, draft.limit, False
     small_bytes = min(max_bytes, draft.size + int(_SMALL_SUM_SHARE * budget))
     for line in find_sum_lines(own, request):
         is_large = len(line.items) >= MIN_SUMMED
@@ -42,7 +38,7 @@ def add_sums_and_tasks(draft: Draft, own: OwnItems, request: Request, budget: in
             draft.cover(line.items)
             is_answered = True
     sum_count = len(draft.state)
-    if wants_tasks:
+    if _asks_for_tasks(own, request):
         tasks = WorkLists(own, "Task")
         lists = [tasks.list_to_dos(), tasks.list_appointments()]
         for each in reversed(lists) if _asks(request, ABOUT_CALENDAR) else lists:
@@ -53,27 +49,25 @@ def add_sums_and_tasks(draft: Draft, own: OwnItems, request: Request, budget: in
     return is_answered or len(draft.state) > sum_count
 
 
-def add_named_tasks(draft: Draft, own: OwnItems, roots: Sequence[int], budget: int) -> None:
+def add_named_tasks(draft: Draft, own: OwnItems, roots: Sequence[int]) -> None:
     """Add those of some tasks that are open, with their present times: their first sentences may have earlier ones."""
     if roots:
-        tasks, max_bytes = WorkLists(own, "Task"), min(budget, draft.size + int(_SMALL_SUM_SHARE * budget))
+        tasks, max_bytes = WorkLists(own, "Task"), min(draft.limit, draft.size + int(_SMALL_SUM_SHARE * draft.budget))
         lines = {it.items[0].root: it for each in (tasks.list_to_dos(), tasks.list_appointments()) for it in each.lines}
         for line in (lines[root] for root in roots if root in lines):
             if draft.add_state([replace(line, heading="Among the open to-dos and appointments")], max_bytes):
                 draft.cover(line.items)
 
 
-def add_thread_and_goals(draft: Draft, own: OwnItems, request: Request, budget: int) -> bool:
-    """Do the same for the thread that the request names, and for the list of goals."""
-    is_answered = add_thread(draft, own, request, budget)
+def add_goals(draft: Draft, own: OwnItems, request: Request) -> bool:
+    """Add the list of goals if the request asks for it. Return whether any of it has fitted."""
+    line_count = len(draft.state)
     if Ask.PROFILE in request.labels or (not draft.state and _asks(request, ABOUT_GOALS)):
-        line_count = len(draft.state)
-        _add_list(draft, WorkLists(own, "Goal").list_goals(), int(_STATE_SHARE * budget))
-        is_answered |= len(draft.state) > line_count
-    return is_answered
+        _add_list(draft, WorkLists(own, "Goal").list_goals(), draft.limit)
+    return len(draft.state) > line_count
 
 
-def asks_for_tasks(own: OwnItems, request: Request) -> bool:
+def _asks_for_tasks(own: OwnItems, request: Request) -> bool:
     """The reader knows more wordings than the linear classifier, and is asked if there are tasks to list."""
     if request.labels[Ask.TASKS] >= (_MIN_CUED if _asks(request, ABOUT_OWN_LIST) else MIN_PROBABILITY):
         return True

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from engine.context.draft import Cause, Draft, Reason, Unit
+from engine.context.draft import MATCH, Cause, Draft, Reason, Unit
 from engine.context.messages import Sentence
 from engine.context.request import Request
 from engine.context.state.own_items import OwnItems
@@ -25,7 +25,7 @@ _VAST, _VAST_SHARE = 4, 0.4
 _LABEL_BYTES = len("[S10] \n\n")
 
 
-def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) -> bool:
+def add_thread(draft: Draft, own: OwnItems, request: Request) -> bool:
     """Add the thread that a request names, with as many of its sentences as fit, unless it asks for one fact. Return
     whether that answers the request."""
     wording = Wording(fold(request.text[-MAX_CHARACTERS:]))
@@ -33,8 +33,8 @@ def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) ->
         return False
     links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))
     sentences = [sentence for link in links for sentence in own.read_sentences(link)]
-    is_vast = sum(len(each.text) for each in sentences) > _VAST * max_bytes
-    max_bytes = int(_VAST_SHARE * max_bytes) if is_vast else max_bytes
+    is_vast = sum(len(each.text) for each in sentences) > _VAST * draft.limit
+    max_bytes = int(_VAST_SHARE * draft.limit) if is_vast else draft.limit
     for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")) if sentences else ():
         longest = _describe(own, thread, sentences, len(sentences) - 1, summary)
         if (room := max_bytes - measure_size(longest.text) - _LABEL_BYTES) > draft.size:
@@ -80,14 +80,13 @@ def _measure_naming(thread: ItemState, clauses: Sequence[Wording], *, is_asked: 
 
 def _add_sentences(draft: Draft, thread: ItemState, sentences: Sequence[Sentence], max_bytes: int) -> None:
     """Add the sentences that say most, each with those that change it."""
-    match = Cause(Reason.MATCH)
-    if draft.add(Unit(dict.fromkeys(sentences, match)), max_bytes):
+    if draft.add(Unit(dict.fromkeys(sentences, MATCH)), max_bytes):
         return
     ranking = ThreadSentences(sentences[-_MAX_SENTENCES:], find_words(str(thread.properties.get("title"))).keys())
     quoted, failures = set(draft.sentences), 0
     for sentence in ranking.rank(quoted):
         later = dict.fromkeys(ranking.find_changes(sentence), Cause(Reason.LATER, sentence.message.item.root))
-        failures += not draft.add(Unit({sentence: match} | later), max_bytes)
+        failures += not draft.add(Unit({sentence: MATCH} | later), max_bytes)
         quoted.update(draft.sentences)
         if failures == _MAX_FAILURES:
             return
