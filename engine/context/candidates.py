@@ -12,7 +12,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.context.corpus import Corpus
-from engine.context.document_sentences import add_next_sections, read_document_signals, remove_copies
+from engine.context.document_sentences import read_document_signals, remove_copies
 from engine.context.history import History
 from engine.context.messages import Sentence
 from engine.context.model_notes import add_note_matches, match_notes
@@ -152,7 +152,7 @@ def _score_sections(
 
 
 def _find_sections(corpus: Corpus, request: Request, ranking: Ranking) -> list[ItemState]:
-    """Return the sections among the best hits without their copies, and the next ones after the very best."""
+    """Return the sections among the best hits without their copies."""
     count, hits = _count_hits(request), corpus.select(ranking.dense_ids)
     is_shared = np.isin(hits, corpus.view.scope.shared.granted)
     sections = []
@@ -160,7 +160,7 @@ def _find_sections(corpus: Corpus, request: Request, ranking: Ranking) -> list[I
         if found := list(filter(is_section, corpus.view.items(dense_ids[:count].tolist()))):
             further = filter(is_section, corpus.view.items(dense_ids[count : count * _SECTION_OVERSAMPLING].tolist()))
             sections += remove_copies(corpus, [*found, *further])[: min(len(found), count // 2)]
-    return add_next_sections(corpus, sections)
+    return sections
 
 
 def _count_hits(request: Request) -> int:
@@ -319,7 +319,6 @@ def _read_signals(sentences: Sequence[Sentence], request: Request, needs: Mappin
         "lasting, for advice": needs[Ask.ADVICE] * read_acts(*LASTING),
         "taste, for advice": needs[Ask.ADVICE] * read_acts(Act.TASTE),
         "change": read_acts(Act.CHANGE),
-        "account": (1 - needs[Ask.ADVICE]) * read_acts(Act.EVENT, Act.AMOUNT, *TASKS),
         "about the user": needs[Ask.PROFILE] * read_acts(Act.ABOUT),
         "task": needs[Ask.TASKS] * read_acts(*TASKS),
     }

@@ -121,8 +121,8 @@ class Changes:
     def _load_doubts(self, derivations: Derivations) -> None:
         view = self._view
         doubts = read_doubts(view, [*derivations.messages, *derivations.roots[derivations.is_visible].tolist()])
-        for fact, own in doubts.items():  # The fact itself is a hit, or an insight about it.
-            for sentence in (each for message in derivations.messages.get(fact, ()) for each in message.sentences):
+        for root, own in doubts.items():  # The fact itself is a hit, or an insight about it.
+            for sentence in (each for message in derivations.messages.get(root, ()) for each in message.sentences):
                 self._doubts[sentence] += own[:MAX_SHOWN_DOUBTS]
         for message, fact, link in derivations.read(np.isin(derivations.roots, list(doubts))) if doubts else ():
             if message.item.kind in ("Memory", "Event") and (passage := find_source_spans(view, [link])[0]):

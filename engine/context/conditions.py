@@ -6,6 +6,7 @@
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
+from weakref import WeakKeyDictionary
 
 import numpy as np
 
@@ -26,17 +27,22 @@ class Condition(NamedTuple):
 
 
 VITAL = Condition(vital=1)
+_conditions: WeakKeyDictionary[Sentence, Condition] = WeakKeyDictionary()
 
 
 def classify_condition(corpus: Corpus, sentence: Sentence) -> Condition:
     """Classify a sentence about health. One that the weights can't read counts as vital."""
+    if known := _conditions.get(sentence):
+        return known
     reader, message, embedder = corpus.messages, sentence.message, corpus.view.embedder
     classifiers = _load_classifiers(reader.model) if reader.classifier else []
     if not (classifiers and embedder) or find_language(sentence.text):
         return VITAL
     dense_ids, starts = np.array([[message.item.dense], [message.offset + sentence.start]])
     (vector,) = read_sentence_vectors(corpus.view, reader.model, embedder.width, dense_ids, starts)
-    return Condition(*(each.predict(sentence.text, vector).item() for each in classifiers)) if vector.any() else VITAL
+    if vector.any():
+        _conditions[sentence] = Condition(*(each.predict(sentence.text, vector).item() for each in classifiers))
+    return _conditions.get(sentence, VITAL)
 
 
 @cache

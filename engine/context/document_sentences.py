@@ -1,21 +1,19 @@
 """The sentences of documents as candidates: which compete, and the signals of each.
 
-A sentence of a manual seldom repeats its subject. So it is scored with its passage, its section and its document, and
+A sentence of a manual seldom repeats its subject. So it is scored with its passage and its section, and
 with the sentence before it, which may be the question that it answers.
 """
 
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence, Set
-from itertools import chain, islice, pairwise, takewhile
+from itertools import islice, pairwise, takewhile
 
 from engine.context.corpus import Corpus
 from engine.context.messages import Message, Sentence
-from engine.model.documents import is_section, read_body, read_headings, read_metadata
+from engine.model.documents import read_body, read_headings, read_metadata
 from engine.model.state import ItemState
 
-_FOLLOWED_SECTIONS = 10
-"""The best sections, whose next ones compete too."""
 _MIN_COPY_CHARACTERS = 20
 """A shorter section, such as "Yes, you can.", may answer another question in each document."""
 _MIN_REPEATED_CHARACTERS = 40
@@ -67,23 +65,13 @@ def select_content(section: Message) -> list[Sentence]:
     return [each for each in section.sentences if not _is_link_list(each)]
 
 
-def add_next_sections(corpus: Corpus, sections: Sequence[ItemState]) -> list[ItemState]:
-    """Return the sections, given the best first, and those that follow the best."""
-    best = [item.dense for item in sections[:_FOLLOWED_SECTIONS]]
-    corpus.load_neighbours(best)
-    following = {corpus.find_neighbour_id(dense, is_next=True) for dense in best} - {0}
-    known = {item.dense for item in chain(sections, *corpus.copies.values())}
-    return [*sections, *filter(is_section, corpus.view.items(sorted(following - known)))]
-
-
 def read_document_signals(
     corpus: Corpus, cosines: Mapping[Sentence, float]
 ) -> Iterator[tuple[Sentence, dict[str, float]]]:
     """Yield those of the sentences that can answer something, with their signals."""
-    best_cosines: defaultdict[Message | int, float] = defaultdict(float)
+    best_cosines: defaultdict[Message, float] = defaultdict(float)
     for sentence, cosine in cosines.items():
-        for group in (sentence.message, sentence.message.item.stream):
-            best_cosines[group] = max(best_cosines[group], cosine)
+        best_cosines[sentence.message] = max(best_cosines[sentence.message], cosine)
     sections = {each.message.item.dense: each.message for each in cosines}
     corpus.load_neighbours(list(sections))
     shares = corpus.words.word_shares
@@ -103,7 +91,6 @@ def read_document_signals(
         signals = {"meaning": cosine, "words": match_words(sentence.terms | section.heading_terms)}
         signals["meaning of its section"] = best_cosines[section]
         signals["words of its section"] = section_words[section]
-        signals["meaning of its document"] = best_cosines[section.item.stream]
         signals["meaning before it"] = cosines.get(before, cosine) if before else cosine
         signals["words of its lead-in"] = match_words(before.terms) if before and is_lead_in(before) else 0
         signals["question"] = sentence.is_question

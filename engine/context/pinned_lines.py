@@ -29,6 +29,8 @@ from engine.text.time_expressions import DAY
 from memql.catalog.catalog import PINNED
 
 _NO_CONDITION = Condition()
+_RETOLD_TERMS = 6
+"""Two short sentences may differ only in their allergen, so they never count as the same."""
 _PASSING_DAYS = 60
 """For so long after its last mention, a passing ailment stays pinned."""
 
@@ -104,18 +106,31 @@ def rank_lines(
     ranks = {each.sentence: rank for rank, each in enumerate(candidates) if each.is_relevant}
     health = sorted((line for line in lines if line.condition.vital), key=lambda line: -line.condition.vital)
     others = [line for line in lines if not line.condition.vital][:limit]
-    others.sort(key=lambda line: ranks.get(line.sentences[0], len(candidates)))
-    return {line: _find_priority(line, request) for line in (*health[:limit], *others)}
+    lines = [*health[:limit], *others]
+    priorities = {line: _find_priority(line, lines[:number], request) for number, line in enumerate(lines)}
+
+    def find_rank(line: PinnedLine) -> int:
+        is_vital = priorities[line] is Priority.FIRST and line.condition.vital
+        return -1 if is_vital else ranks.get(line.sentences[0], len(candidates))
+
+    return {line: priorities[line] for line in sorted(lines, key=find_rank)}
 
 
-def _find_priority(line: PinnedLine, request: Request) -> Priority:
+def _find_priority(line: PinnedLine, before: Sequence[PinnedLine], request: Request) -> Priority:
+    # A quotation takes more room than a fact, and people tell of one medicine in several messages.
+    is_vital = line.condition.vital >= (MAY_BE_VITAL if line.fact else SURELY_VITAL)
+    quoted = (each.sentences[0] for each in before if not each.fact)
+    is_retold = not line.fact and any(_shares_wording(line.sentences[0], each) for each in quoted)
     is_name = line.item.properties.get("predicate") == "named"
-    is_vital = line.condition.vital >= (MAY_BE_VITAL if line.fact else SURELY_VITAL)  # A quotation takes more room.
-    if is_vital or line.is_instruction or line.is_chosen or is_name:
+    if (is_vital and not is_retold) or line.is_instruction or line.is_chosen or is_name:
         return Priority.FIRST
     # A diet matters for "What should I cook?", which has none of its words.
     matters = request.is_overview or request.asks_about_user or line.sentences[0].labels.shares_subject(request.labels)
     return Priority.LIKELY if matters or line.condition.vital >= MAY_BE_VITAL else Priority.OTHER
+
+
+def _shares_wording(one: Sentence, other: Sentence) -> bool:
+    return len(one.terms & other.terms) >= max(_RETOLD_TERMS, min(len(one.terms), len(other.terms)) / 2)
 
 
 def describe_fact(corpus: Corpus, fact: ProfileStatement) -> PinnedLine:

@@ -83,7 +83,7 @@ class Portrait:
 
     def _find_outdated(self, sentences: Sequence[Sentence]) -> set[Sentence]:
         current = {each.sentence for each in self._tastes}
-        return (self._own.find_replaced(sentences, Act.TASTE) | {each.sentence for each in self._liked_facts}) - current
+        return self._own.find_replaced(sentences) - current
 
     @cached_property
     def _requested_tastes(self) -> list[OwnStatement]:
@@ -97,21 +97,7 @@ class Portrait:
 
     @cached_property
     def _tastes(self) -> list[OwnStatement]:
-        """A fact only ends when its taste is given up, so a later word on it is looked for here."""
-        if not (self._is_whole or self._subjects):
-            return []
-        both = [*self._own.read([Act.TASTE], self._may_need), *self._liked_facts]
-        both = sorted({each.sentence: each for each in both[::-1]}.values(), key=lambda each: each.order, reverse=True)
-        return [
-            each
-            for number, each in enumerate(both)
-            if each.item.kind != "Fact"
-            or not any(tastes.has_last_word(it.sentence, each.sentence) for it in both[:number])
-        ]
-
-    @cached_property
-    def _liked_facts(self) -> list[OwnStatement]:
-        return self._own.read_facts(Act.TASTE)
+        return self._own.read([Act.TASTE], self._may_need) if self._is_whole or self._subjects else []
 
     def _may_need(self, taste: ItemState) -> bool:
         is_unplaced = taste.properties.get("title") == OTHER_TOPIC
@@ -131,7 +117,7 @@ class Portrait:
             if each and each.message.item.domain != ORGANIZATION and self._own.is_own(each.message.item)
             if is_stated(each, None)
         ]
-        history.corpus.load_neighbours([each.message.item.dense for each in sentences])
+        history.corpus.load_neighbours(sorted({each.message.item.dense for each in sentences}))
         scores = {}
         for each in sentences:
             match = to_signal(float((tastes.read_subjects(each, self._own.find_neighbour) * wanted).max()))

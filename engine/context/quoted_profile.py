@@ -37,7 +37,7 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     corpus = Corpus(view, view.scope.visible_of_kinds("Memory"), NO_PASSAGE_QUERY)
     own, changes = OwnStatements(corpus, profile), Changes(corpus)
     facts, statements = find_profile_statements(corpus, None, profile), own.read(KINDS)
-    changes.load(each.sentence.message for each in (*facts, *statements))
+    changes.load([each.sentence.message for each in facts] + [each.sentence.message for each in statements])
     pinned = find_pinned_lines(own, facts, {})
     pinned_roots = {each.item.root for each in pinned}
     # An instruction that a later one has replaced stays only with a mark.
@@ -89,7 +89,7 @@ def select_describing(
 ) -> list[ProfileStatement]:
     """Leave out the facts that are true to their sentence, but say nothing about the user today, or only half of what
     its statement does. One that a person has written or corrected always stays."""
-    replaced = own.find_replaced((each.sentence for each in facts), Act.TASTE)
+    replaced = own.find_replaced(each.sentence for each in facts)
     by_sentence = {each.sentence: each for each in statements}
 
     def is_needless(fact: ProfileStatement) -> bool:

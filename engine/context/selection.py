@@ -6,8 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import accumulate, count
 
-import numpy as np
-
 from engine.context.candidates import Candidate, measure_length
 from engine.context.changes import read_doubt_sentences
 from engine.context.corpus import Corpus
@@ -23,7 +21,6 @@ from engine.context.surroundings import find_continuation, find_later_correction
 from engine.context.text import MAX_SHOWN_DOUBTS
 from engine.read.doubts import Doubt
 from engine.search.weights import SELECTION_WEIGHTS
-from engine.text.english import cues
 from engine.text.labels.labels import Act
 from engine.text.machine_text import find_log_words
 from engine.text.roles import read_role
@@ -38,7 +35,6 @@ _MAX_FAILURES = 8
 """Units that didn't fit, after which the text counts as full."""
 _MIN_LINE_BYTES = 12
 _MAX_LOG_LINES = 3
-_RELATED = 0.6
 _CONTINUATION_SHARE, _SHARED_SHARE = 0.5, 0.5
 """Shares of the budget that the rest of one list may take, and that shared items may take before the user's own."""
 
@@ -102,11 +98,9 @@ class Selection:
         if sentence.message.is_section:
             needed += find_answer_start(self._corpus, sentence)
             needed += [part for each in needed for part in find_wrapped(each)]
-        if sentence.is_about_speaker and not sentence.has(cues.REFERENCE):  # It is clear without the profile's lines.
-            needed = [each for each in needed if not self._find_restating(each)]
         return draft.add(self._create_unit(needed, cause))
 
-    def add_candidates(self, candidates: Sequence[Candidate]) -> None:
+    def add_candidates(self, candidates: Sequence[Candidate], min_score: float = -math.inf) -> None:
         """Add the relevant candidates that fit, the best first. Shared ones leave room for the user's own."""
         is_shared = self._corpus.view.is_granted
         shared = self._select_relevant([each for each in candidates if is_shared(each.sentence.message.item)])
@@ -114,11 +108,11 @@ class Selection:
         if shared and own:
             draft, limit = self._draft, self._draft.limit
             own_limit = limit - int((limit - draft.size) * _SHARED_SHARE)
-            self._add_best(own[:1])
+            self._add_best(own[:1], min_score)
             draft.limit = own_limit
-            self._add_best(own)
+            self._add_best(own, min_score)
             draft.limit = limit
-        self._add_best([*own, *shared])
+        self._add_best([*own, *shared], min_score)
 
     def complete_replies(self) -> None:
         """If the request asks for a reply, spend what is left on the rest of those at the best matches. The wanted item
@@ -147,7 +141,7 @@ class Selection:
         self.omissions |= dict.fromkeys(messages, Omission.IRRELEVANT)
         return relevant
 
-    def _add_best(self, candidates: Sequence[Candidate]) -> None:
+    def _add_best(self, candidates: Sequence[Candidate], floor: float) -> None:
         draft, ties, failures, match_count = self._draft, count(), 0, 0
         queue = [(-each.score, next(ties), each, MATCH) for each in candidates]
         heapq.heapify(queue)
@@ -156,13 +150,14 @@ class Selection:
             self._corpus.view.check_deadline()
             priority, _, candidate, cause = heapq.heappop(queue)
             sentence, score = candidate.sentence, candidate.score
-            if score < min_score:
+            # What may have changed a line of the text doesn't wait, however low its own score is.
+            if score < min_score or (-priority < floor and cause.reason is Reason.MATCH):
                 continue
             if self._request.min_relevance is None and (omission := self._find_omission(sentence)):
                 self.omissions.setdefault(sentence.message, omission)
             elif (lowered := score - self._find_penalty(sentence)) < -priority:
                 heapq.heappush(queue, (-lowered, next(ties), candidate, cause))
-            elif not self.add_sentence(sentence, cause):
+            elif draft.sentences.get(sentence) != cause and not self.add_sentence(sentence, cause):
                 failures += 1
                 if match_count and self._request.min_relevance is None:
                     min_score = max(min_score, score - SELECTION_WEIGHTS["leftover"])
@@ -203,17 +198,11 @@ class Selection:
         return sentence.message.item.root in covered or (bool(items) and titles.isdisjoint(self._request.terms))
 
     def _find_possible_changes(self, sentence: Sentence) -> Iterator[tuple[Sentence, float]]:
-        """Yield the later statements, each with its odds as a share of the earlier one's. Friends keep returning to
-        their subjects, so theirs need a sign of change. What was corrected at once needs no guess."""
-        needed = find_needed(self._corpus, sentence)
-        if any(each.may_correct and each.message.order > sentence.message.order for each in needed):
-            return
-        for number, (later, share) in enumerate(self._later.find(sentence) if _is_statement(sentence) else ()):
+        """Yield the likeliest later statement, with its odds as a share of the earlier one's. Friends keep returning to
+        their subjects, so theirs need a sign of change."""
+        for later, share in self._later.find(sentence)[:1] if _is_statement(sentence) else ():
             if Act.CHANGE in later.labels or not is_turn_between_people(self._corpus, sentence.message):
-                if number == 0:
-                    yield later, min(1, share * SELECTION_WEIGHTS["missed change"])
-                elif share >= SELECTION_WEIGHTS["further change"] and Act.CHANGE in later.labels:
-                    yield later, share
+                yield later, min(1, share * SELECTION_WEIGHTS["missed change"])
 
     def _add_rest(self, sentence: Sentence, rest: Sequence[Sentence]) -> None:
         """Add what goes with a sentence of the text, if there is room for all of it."""
@@ -232,10 +221,6 @@ class Selection:
         if self._request.asks_for_several and message.item.stream and self._draft.sentences:
             neighbours = sum(each.item.stream == message.item.stream for each in self._draft.entries)
             penalty += weights["same conversation"] * neighbours**0.5
-            if message.is_by_person and not sentence.has(cues.NUMBER):  # Another number is another instance.
-                vectors = np.array([self._corpus.read_vector(each) for each in (sentence, *self._draft.sentences)])
-                similarity = self._corpus.convert_similarities(vectors[1:] @ vectors[0]).max()
-                penalty += weights["near copy"] * max(0, similarity - _RELATED)
         return float(penalty) * (weights["section"] if message.is_section else 1)
 
     def _create_unit(self, sentences: Sequence[Sentence], cause: Cause) -> Unit:

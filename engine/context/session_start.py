@@ -15,7 +15,6 @@ from engine.model.documents import is_section, read_metadata
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.time_zones import to_zone
 from engine.read.edited_messages import sort_memories
-from engine.text.labels.labels import Act
 from engine.text.roles import read_role
 from memql.syntax.quoting import quote_string
 
@@ -26,9 +25,7 @@ _MIN_REQUEST_TERMS, _MIN_REPLY_TERMS = 4, 6
 
 
 def add_decisions(selection: Selection, own: OwnStatements, scope: RequestedScope) -> None:
-    for each in sorted(
-        [*own.read([Act.DECISION]), *own.read_facts(Act.DECISION)], key=lambda it: it.order, reverse=True
-    ):
+    for each in own.read_decisions():
         if is_in_scope(each.sentence.message.item, scope):
             selection.add_sentence(quote_statement(own.corpus, each)[0])
 

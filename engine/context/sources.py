@@ -35,7 +35,9 @@ _LEADING_FACTS, _LEADING_MATCHES = 3, 2
 _PORTRAIT_MATCHES = 5
 """A request that may get fewer matches gets no home, work or tastes for its subject alone."""
 _TOKENS_PER_SUPPLEMENT, _CLEAR_SIGNAL = 150, 0.55
+_CLEAR_MATCH = SELECTION_WEIGHTS["clear match"]
 _TOKENS_PER_LINE = 25
+"""For each so many tokens, one of the best candidates is likely to be quoted."""
 
 
 class Sources:
@@ -102,7 +104,7 @@ class Sources:
         for number, fact in enumerate(self._noted.facts[: _LEADING_FACTS if self._is_answered else self._match_limit]):
             if number == _LEADING_FACTS:
                 close = [each for each in self.candidates[:_LEADING_MATCHES] if each.is_close]
-                self.selection.add_candidates(_select_clear(close))
+                self.selection.add_candidates(close, _CLEAR_MATCH)
             self.selection.add_statement(fact)
 
     def add_circumstances(self) -> None:
@@ -139,7 +141,7 @@ class Sources:
 
     def add_clear_matches(self) -> None:
         if self._list_missing_pins(Priority.OTHER) or self._portrait.wanted_tastes:  # Else they come next anyway.
-            self.selection.add_candidates(_select_clear(self._select_matches()))
+            self.selection.add_candidates(self._select_matches(), _CLEAR_MATCH)
 
     def add_matches(self) -> None:
         matches = self._select_matches()
@@ -199,7 +201,7 @@ SOURCES = (
     Source(Sources.add_first_pins, 0.75),
     Source(Sources.add_first_pins_beside_state, 1),
     Source(Sources.add_likely_pins, 0.33),
-    Source(Sources.add_other_pins, 0.2),
+    Source(Sources.add_other_pins, 0.15),
     Source(Sources.add_noted_tasks, 1),
     Source(Sources.add_noted_facts, 0.85),
     Source(Sources.add_circumstances, 0.6),
@@ -230,7 +232,3 @@ def _keep_best(candidates: Sequence[Candidate], count: int | None) -> list[Candi
     relevant = [each.sentence for each in candidates if each.is_relevant and not each.sentence.message.is_section]
     surplus = set(() if count is None else relevant[count:])
     return [replace(each, is_relevant=False) if each.sentence in surplus else each for each in candidates]
-
-
-def _select_clear(candidates: Sequence[Candidate]) -> list[Candidate]:
-    return [each for each in candidates if each.score >= SELECTION_WEIGHTS["clear match"]]

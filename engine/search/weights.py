@@ -57,7 +57,6 @@ SENTENCE_WEIGHTS = {
     "health, for advice": 3.3,
     "taste, for advice": 3.7,
     "change": 0.5,
-    "account": 0.2,  # Of what happened or is to do, for a request that is not for advice.
     "about the user": 3.0,  # For a request about the user as a whole.
     "task": 2.1,  # For a request about what is still to do.
     "number": 0.9,  # For "how many".
@@ -72,7 +71,6 @@ SECTION_WEIGHTS = {
     "words": 4.0,  # Its share of the request's words, with those of its headings.
     "meaning of its section": 1.5,  # That of the best passage.
     "words of its section": 4.0,
-    "meaning of its document": 1.0,
     "meaning before it": 3.0,  # An answer follows what introduces its subject, also in the next section.
     "words of its lead-in": 2.0,  # Of a question, a heading, or a line that ends in a colon.
     "section": 0.8,  # The z-score of its section in the search.
@@ -104,7 +102,7 @@ LATER_WEIGHTS = {
 SELECTION_WEIGHTS = {
     "standing health": 0.6,  # The probability from which a sentence is in every context.
     "standing instruction": 0.55,
-    "clear match": 1.5,  # Matches with this score go before tastes, and before pinned lines that can wait.
+    "clear match": 0.0,  # Matches with this score go before tastes, and before pinned lines that can wait.
     "style": 0.2,  # Likewise for the style of an instruction. Few of all sentences have one, so it is low.
     "floor": -1.0,  # A sentence with a lower score is left out even if there is room, unless it is close.
     "share": 0.0005,  # So is any with less of all odds than this times its rank.
@@ -115,12 +113,10 @@ SELECTION_WEIGHTS = {
     "reversal": 0.1,  # Likewise for a pinned line, if the later sentence tells of a change in its matter.
     "possible change": 0.03,  # From this on, the likeliest later one competes, with that share of the earlier's odds
     "missed change": 6.0,  # times this, since a needless line costs less than a missed change.
-    "further change": 0.1,  # From this on, other later ones that tell of a change compete too.
     "length": 1.2,  # Of the logarithm of its length beyond a usual one, since it takes more of the budget.
     "same message": 0.7,  # Times the root of the sentences that the text has of the same message.
-    "near copy": 6.0,  # For a request about several things: times its cosine with a line, beyond that of related ones.
-    "same conversation": 0.3,  # Also for those: other instances were told on other days.
-    "section": 0.3,  # The share of these four that a section loses, since its sentences belong together.
+    "same conversation": 0.3,  # For a request about several things: other instances were told on other days.
+    "section": 0.3,  # The share of these three that a section loses, since its sentences belong together.
 }
 """How a context spends its budget."""
 

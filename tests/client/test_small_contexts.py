@@ -44,6 +44,13 @@ def test_allergy_medicine_and_instruction_go_before_the_match(ann, text, word):
     assert all(word in ann.context("When was the boiler serviced?", max_tokens=each).text for each in (45, 60, 80))
 
 
+def test_medicine_that_is_told_three_times_leaves_room_for_the_match(ann):
+    told = "Since my doctor put me on warfarin tablets for the clot in my left leg, {}."
+    say(ann, *map(told.format, ("I bruise", "I take them at six", "I take my dose daily")), BOILER)
+    text = ann.context("When was the boiler serviced?", max_tokens=150).text
+    assert ["warfarin" in text, BOILER in text] == [True, True]
+
+
 @pytest.mark.slow
 def test_diet_goes_first_if_the_request_is_about_food(ann):
     say(ann, "I am vegan.", *(f"Dinner number {number} at the harbour took a long time." for number in range(12)))

@@ -87,33 +87,33 @@ class OwnStatements:
         stored = [each for own in by_kind for each in self._read_stored(own)]
         return self._select_holding([*stored, *self._read_notes(kinds)])
 
-    def read_facts(self, kind: Act) -> list[OwnStatement]:
-        """Return the tastes or decisions that have no statement, since a fact tells them."""
-        view, roots = self._view, self._view.scope.columns.column("root")
-        versions = self.items.select(Trait.PREFERENCE if kind is Act.TASTE else Trait.DECISION)
+    def read_decisions(self) -> list[OwnStatement]:
+        """Return the decisions, with those that have no statement since a fact tells them."""
+        view, roots, kind = self._view, self._view.scope.columns.column("root"), Act.DECISION
+        versions = self.items.select(Trait.DECISION)
         sources = view.expand(roots[versions[-_MAX_STATEMENTS:]], "out", ["DERIVED_FROM"])
         events = view.last_known_items(np.unique(sources.ends)[-_MAX_STATEMENTS:].tolist())
         memories = [view.index.root_by_key(item_scope("Memory", self._owner), each.id) for each in events]
         messages = self._read_messages(dict.fromkeys(memories, 0)).values()
         self.corpus.load_neighbours([each.item.dense for each in messages])
-        facts, statements = SentenceFacts(view, messages), []
+        facts, statements = SentenceFacts(view, messages), self.read([kind])
         for sentence in (each for message in messages for each in message.sentences):
             told = facts.find(sentence, kind)
             if told and not any(each.is_withdrawn(self._time) for each in told):
                 is_told = not find_untold(sentence.text, kind, told)
                 if is_told and (read := read_statement(sentence, self.find_neighbour)) and read.kind is kind:
                     statements.append(OwnStatement(told[0].last, sentence, sentence.text, read.topic, read.tags))
-        return statements
+        return sorted(statements, key=lambda each: each.order, reverse=True)
 
-    def find_replaced(self, sentences: Iterable[Sentence], kind: Act) -> set[Sentence]:
-        """Return those of the sentences whose statements of a kind have ended. Read that kind first."""
+    def find_replaced(self, sentences: Iterable[Sentence]) -> set[Sentence]:
+        """Return those of the sentences whose tastes have ended. Read the tastes first."""
         view, own = self._view, {each for each in sentences if each.message.is_by_person}
         facts = SentenceFacts(view, {each.message for each in own})
-        replaced = {each for each in own if any(it.is_withdrawn(self._time) for it in facts.find(each, kind))}
+        replaced = {each for each in own if any(it.is_withdrawn(self._time) for it in facts.find(each, Act.TASTE))}
         has_ended = view.scope.columns.column("valid_to")[facts.derivations.last_versions] <= self._time
         for message, item, link in facts.derivations.read(has_ended & facts.derivations.is_direct):
             start, end = map(link.properties.get, ("start", "end"))
-            is_statement = read_sort(item) == "statement" and kind in read_tags(item) and not item.retired
+            is_statement = read_sort(item) == "statement" and Act.TASTE in read_tags(item) and not item.retired
             if is_statement and isinstance(start, int) and isinstance(end, int):
                 replaced.update(message.select((start, end)))
         return (replaced | self._replaced) & own

@@ -26,14 +26,23 @@ _MIN_CLAUSE = 0.15
 _PASSING_CATEGORIES = ("event", "plan")
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class SentenceFact:
     """A fact as it was `first` derived from a sentence, and its `last` version, which may be retired."""
 
     first: ItemState
     last: ItemState
-    is_about_other: bool
-    """Whether it is in another profile than the speaker's, as their daughter's allergy is."""
+    view: ReadView
+    speaker: str | None
+    """Who told it; None if that was in an earlier version of an edited message."""
+
+    @property
+    def is_about_other(self) -> bool:
+        """Whether it is in another profile than the speaker's, as their daughter's allergy is."""
+        if self.speaker is None or self.first.properties.get("category") == "relationship":
+            return False
+        names = list_user_names(self.view.index.item(str(self.first.properties.get("subject"))))
+        return not any(name.casefold() == self.speaker.casefold() or is_unnamed_speaker(name) for name in names)
 
     @cached_property
     def terms(self) -> frozenset[str]:
@@ -71,12 +80,12 @@ class SentenceFacts:
         self.derivations = derivations = Derivations(view, messages)
         for message, last, _ in derivations.read(tell_recorded_facts(view, derivations.roots)):
             (first,) = view.items([last.root])
-            self._add(view, message, SentenceFact(first, last, _is_about_other(view, first, message)))
+            self._add(view, message, SentenceFact(first, last, view, find_speaker(message.item) or ""))
         events = derivations.sources.ends
         for edit in events[rank_events(view, events) != events].tolist():
             forgotten = list_forgotten_facts(view, find_replaced_events(view, edit))
             for fact, message in product(forgotten, derivations.messages[edit]):
-                self._add(view, message, SentenceFact(view.items([fact.root])[0], fact, is_about_other=False))
+                self._add(view, message, SentenceFact(view.items([fact.root])[0], fact, view, None))
 
     def _add(self, view: ReadView, message: Message, fact: SentenceFact) -> None:
         item = message.item
@@ -91,14 +100,6 @@ class SentenceFacts:
         # A profile soon loses an event, such as the adoption of a dog.
         is_passing = all(each.first.properties.get("category") in _PASSING_CATEGORIES for each in facts)
         return [] if kind is Act.ABOUT and is_passing else facts
-
-
-def _is_about_other(view: ReadView, fact: ItemState, message: Message) -> bool:
-    if fact.properties.get("category") == "relationship":
-        return False
-    names = list_user_names(view.index.item(str(fact.properties.get("subject"))))
-    speaker = (find_speaker(message.item) or "").casefold()
-    return not any(name.casefold() == speaker or is_unnamed_speaker(name) for name in names)
 
 
 def find_untold(text: str, kind: Act, facts: Sequence[SentenceFact]) -> str:
