@@ -5,16 +5,22 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from itertools import pairwise
 
+from engine.context.changes import Changes
 from engine.context.corpus import Corpus
-from engine.context.doubted_statements import DoubtedStatements
 from engine.context.messages import Message, Sentence
-from engine.context.notes import Note, read_notes
 from engine.context.profile_facts import ProfileStatement
 from engine.context.relative_dates import note_dates
 from engine.context.state_lines import StateLine, format_state
-from engine.context.text import Entry, create_entry, describe_copies, format_entries, format_title
+from engine.context.text import (
+    Entry,
+    Note,
+    create_entry,
+    describe_copies,
+    format_entries,
+    format_title,
+    note_attachments,
+)
 from engine.context.tokens import measure_size
-from engine.context.tracked_changes import TrackedChanges
 from engine.model.state import ItemState
 from engine.profiles.profile import Profile
 from engine.profiles.sections import Section
@@ -40,6 +46,9 @@ class Cause:
     origin: int = 0
 
 
+MATCH = Cause(Reason.MATCH)
+
+
 @dataclass(slots=True)
 class Unit:
     """Sentences, and perhaps a line of the profile with its `later` statements among them. `restated` are messages that
@@ -50,16 +59,21 @@ class Unit:
     later: list[Message] = field(default_factory=list)
     restated: dict[Message, ProfileStatement] = field(default_factory=dict)
 
+    def add_later(self, sentences: Sequence[Sentence], origin: int) -> None:
+        """Add a later statement about the item with the root `origin`, followed by the sentences that it needs."""
+        self.later += [each.message for each in sentences[:1] if each.message not in self.later]
+        for sentence in sentences:
+            self.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
+
 
 class Draft:
     def __init__(
-        self, corpus: Corpus, profile: Profile | None, messages: Sequence[Message], doubts: DoubtedStatements
+        self, corpus: Corpus, profile: Profile | None, budget: int, dated: Mapping[Sentence, Sentence]
     ) -> None:
-        """`messages` are likely to be quoted, so their notes are read at once."""
-        self._corpus, self._view, self._profile, self.doubts = corpus, corpus.view, profile, doubts
-        self._notes = dict(read_notes(self._view, messages))
+        self.budget = self.limit = budget
+        """The size that the text may have in the end, and with the lines that are being added."""
+        self._corpus, self._view, self._profile = corpus, corpus.view, profile
         self._stream_names = {0: ""}
-        self._read_stream_names({message.item.stream for message in messages})
         self._has_links = cues.LINK.search(corpus.query.words.lower()) is not None
         self._title = format_title(profile) if profile else ""
         self.sentences: dict[Sentence, Cause] = {}
@@ -74,19 +88,27 @@ class Draft:
         """The roots of the items whose sentences add nothing to the computed lines."""
         self.outdated: set[Sentence] = set()
         """Those on whose matter a later one in the text has the last word."""
-        self.dated: Mapping[Sentence, Sentence] = {}
+        self.dated = dated
         """Matches, each with the sentence that tells its time. That gets notes with its dates."""
         self.copies = corpus.copies
-        self.changes = TrackedChanges(corpus, messages)
+        self.changes = Changes(corpus)
         self.profile_text = self.state_text = self.text = self._entries_text = ""
         self.size = 0
 
-    def add(self, unit: Unit, max_bytes: int) -> bool:
-        """Add a unit unless the text would be longer than `max_bytes`. Return whether it has the unit now."""
+    def prepare(self, messages: Sequence[Message]) -> None:
+        """Look up at once what the lines of these messages need, since they are likely to be quoted."""
+        self._corpus.load_neighbours(sorted({message.item.dense for message in messages}))
+        self.changes.load(messages)
+        self._read_stream_names({message.item.stream for message in messages})
+
+    def add(self, unit: Unit, max_bytes: int | None = None) -> bool:
+        """Add a unit unless the text would be longer than `max_bytes`, or else its `limit`. Return whether it has the
+        unit now."""
+        max_bytes = self.limit if max_bytes is None else max_bytes
         new = {sentence: cause for sentence, cause in unit.sentences.items() if sentence not in self.sentences}
         if not (new or unit.statement or unit.restated):
             return True
-        if self.size + sum(len(sentence.text) for sentence in new) > max_bytes:
+        if not self.may_fit(new, max_bytes):
             return False
         sentences, entries = self.sentences | new, dict(self.entries)
         for message in {sentence.message for sentence in new}:
@@ -105,6 +127,10 @@ class Draft:
         self.sentences, self.entries, self.statements, self.restated = sentences, entries, statements, restated
         self.profile_text, self._entries_text, self.text, self.size = profile_text, entries_text, text, size
         return True
+
+    def may_fit(self, sentences: Iterable[Sentence], max_bytes: int) -> bool:
+        """Return False if the words of these sentences alone are too long, which is quick to tell."""
+        return self.size + sum(len(each.text) for each in sentences if each not in self.sentences) <= max_bytes
 
     def add_state(self, lines: Sequence[StateLine], max_bytes: int) -> bool:
         """Add computed lines like a unit."""
@@ -125,13 +151,10 @@ class Draft:
 
     def find_notes(self, sentences: Sequence[Sentence]) -> list[Note]:
         """Return the notes on some sentences of one message."""
-        message = sentences[0].message
-        if message not in self._notes:
-            self._notes.update(read_notes(self._view, [message]))
-        notes = [note for note in self._notes[message] if any(each in sentences for each in note.sentences)]
-        dated = (each for each in sentences if each in self.dated.values())
-        notes += (note for each in dated for note in note_dates(each, self._corpus.zone))
-        return notes + self.doubts.find_notes(sentences) + self.changes.find_notes(sentences)
+        dates = (
+            note for each in sentences if each in self.dated.values() for note in note_dates(each, self._corpus.zone)
+        )
+        return [*note_attachments(sentences[0].message), *self.changes.find_notes(sentences), *dates]
 
     def _mark_gaps(self, entries: Mapping[Message, Entry]) -> list[Entry]:
         marked = list(entries.values())

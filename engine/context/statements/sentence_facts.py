@@ -6,8 +6,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import pairwise, product
 
-import numpy as np
-
+from engine.context.derivations import Derivations
 from engine.context.messages import Message, Sentence, find_terms
 from engine.model.state import ItemState
 from engine.profiles.sections import Section, has_clear_object, is_health_claim, read_section
@@ -27,14 +26,23 @@ _MIN_CLAUSE = 0.15
 _PASSING_CATEGORIES = ("event", "plan")
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class SentenceFact:
     """A fact as it was `first` derived from a sentence, and its `last` version, which may be retired."""
 
     first: ItemState
     last: ItemState
-    is_about_other: bool
-    """Whether it is in another profile than the speaker's, as their daughter's allergy is."""
+    view: ReadView
+    speaker: str | None
+    """Who told it; None if that was in an earlier version of an edited message."""
+
+    @property
+    def is_about_other(self) -> bool:
+        """Whether it is in another profile than the speaker's, as their daughter's allergy is."""
+        if self.speaker is None or self.first.properties.get("category") == "relationship":
+            return False
+        names = list_user_names(self.view.index.item(str(self.first.properties.get("subject"))))
+        return not any(name.casefold() == self.speaker.casefold() or is_unnamed_speaker(name) for name in names)
 
     @cached_property
     def terms(self) -> frozenset[str]:
@@ -68,22 +76,16 @@ class SentenceFacts:
     """The facts of some messages, each at the sentence that has most of its words."""
 
     def __init__(self, view: ReadView, messages: Iterable[Message]) -> None:
-        by_root = {each.item.root: each for each in messages}
-        events = view.expand(list(by_root), "out", ["DERIVED_FROM"])
-        # The facts of a transcription come from its memory.
-        by_source = defaultdict(list, {root: [message] for root, message in by_root.items()})
-        for root, event in zip(events.origins.tolist(), events.ends.tolist(), strict=True):
-            by_source[event].append(by_root[root])
-        steps = view.expand(list(by_source), "in", ["DERIVED_FROM"], include_retired_sources=True)
-        rows = np.flatnonzero(tell_recorded_facts(view, steps.ends))
-        last = {each.root: each for each in view.last_known_items(np.unique(steps.ends[rows]).tolist())}
         self._facts: defaultdict[Sentence, list[SentenceFact]] = defaultdict(list)
-        for source, first in zip(steps.origins[rows].tolist(), view.items(steps.ends[rows].tolist()), strict=True):
-            for message in by_source[source] if first.root in last else ():
-                self._add(view, message, SentenceFact(first, last[first.root], _is_about_other(view, first, message)))
-        for edit in events.ends[rank_events(view, events.ends) != events.ends].tolist():
-            for fact, message in product(list_forgotten_facts(view, find_replaced_events(view, edit)), by_source[edit]):
-                self._add(view, message, SentenceFact(view.items([fact.root])[0], fact, is_about_other=False))
+        self.derivations = derivations = Derivations(view, messages)
+        for message, last, _ in derivations.read(tell_recorded_facts(view, derivations.roots)):
+            (first,) = view.items([last.root])
+            self._add(view, message, SentenceFact(first, last, view, find_speaker(message.item) or ""))
+        events = derivations.sources.ends
+        for edit in events[rank_events(view, events) != events].tolist():
+            forgotten = list_forgotten_facts(view, find_replaced_events(view, edit))
+            for fact, message in product(forgotten, derivations.messages[edit]):
+                self._add(view, message, SentenceFact(view.items([fact.root])[0], fact, view, None))
 
     def _add(self, view: ReadView, message: Message, fact: SentenceFact) -> None:
         item = message.item
@@ -98,14 +100,6 @@ class SentenceFacts:
         # A profile soon loses an event, such as the adoption of a dog.
         is_passing = all(each.first.properties.get("category") in _PASSING_CATEGORIES for each in facts)
         return [] if kind is Act.ABOUT and is_passing else facts
-
-
-def _is_about_other(view: ReadView, fact: ItemState, message: Message) -> bool:
-    if fact.properties.get("category") == "relationship":
-        return False
-    names = list_user_names(view.index.item(str(fact.properties.get("subject"))))
-    speaker = (find_speaker(message.item) or "").casefold()
-    return not any(name.casefold() == speaker or is_unnamed_speaker(name) for name in names)
 
 
 def find_untold(text: str, kind: Act, facts: Sequence[SentenceFact]) -> str:
