@@ -33,6 +33,10 @@ STEPS: Mapping[str, Step] = {
     "reader": Step(["train reader"], ["reader.npz"]),
     "pleas": Step(["train pleas --write"], ["PLEA_WEIGHTS", "MATTER_WEIGHTS", "RELATED_WEIGHTS"]),
     "replacements": Step(["train replacements --write"], ["replacement.json"]),
+    "conditions": Step(
+        ["train conditions --write"],
+        ["vital-all-minilm-l6-v2@53aa51172d14.npz", "passing-all-minilm-l6-v2@53aa51172d14.npz"],
+    ),
     "languages": Step(
         [MULTILINGUAL.install_command, "train classifier --embedder multilingual", "train pleas --languages --write"],
         ["paraphrase-multilingual-minilm-l12-v2@eaa086f0ffee.npz", "LOCAL_MATTER_WEIGHTS", "LOCAL_RELATED_WEIGHTS"],
