@@ -74,7 +74,7 @@ class Corpus:
 
     def load_neighbours(self, dense_ids: Sequence[int]) -> None:
         """Look up the neighbours of many versions at once."""
-        if missing := [dense for dense in dense_ids if dense not in self._neighbours]:
+        if missing := sorted({dense for dense in dense_ids if dense not in self._neighbours}):
             view = self.view
             roots = view.scope.columns.column("root")[missing]
             try:

@@ -97,7 +97,7 @@ class Draft:
 
     def prepare(self, messages: Sequence[Message]) -> None:
         """Look up at once what the lines of these messages need, since they are likely to be quoted."""
-        self._corpus.load_neighbours(sorted({message.item.dense for message in messages}))
+        self._corpus.load_neighbours([message.item.dense for message in messages])
         self.changes.load(messages)
         self._read_stream_names({message.item.stream for message in messages})
 

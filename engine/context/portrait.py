@@ -117,7 +117,7 @@ class Portrait:
             if each and each.message.item.domain != ORGANIZATION and self._own.is_own(each.message.item)
             if is_stated(each, None)
         ]
-        history.corpus.load_neighbours(sorted({each.message.item.dense for each in sentences}))
+        history.corpus.load_neighbours([each.message.item.dense for each in sentences])
         scores = {}
         for each in sentences:
             match = to_signal(float((tastes.read_subjects(each, self._own.find_neighbour) * wanted).max()))

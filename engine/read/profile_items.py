@@ -26,7 +26,6 @@ _BATCH_ITEMS = 2_000
 class Trait(IntFlag):
     PINNED = auto()
     STATEMENT = auto()
-    PREFERENCE = auto()
     DECISION = auto()
     MESSAGE = auto()
     """A person's memory from which consolidation derives statements."""
@@ -76,8 +75,8 @@ def _read_traits(view: ReadView, item: ItemState) -> int:
         )
     if item.kind == "Fact" and isinstance(labels := item.properties.get(MODEL_LABELS), list) and Act.HEALTH in labels:
         traits |= Trait.VITAL
-    if item.kind == "Fact" and (category := item.properties.get("category")) in ("preference", "decision"):
-        return traits | (Trait.PREFERENCE if category == "preference" else Trait.DECISION)
+    if item.kind == "Fact" and item.properties.get("category") == "decision":
+        return traits | Trait.DECISION
     return traits | Trait.STATEMENT if read_sort(item) == "statement" else traits
 
 
