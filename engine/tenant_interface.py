@@ -16,11 +16,11 @@ from engine.model.record_format import Receipt, Record
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
 from engine.priorities import Priorities
+from engine.projections.analysis_file import AnalysisFile
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.grants import Grants
 from engine.projections.columns.statistics import StatisticsCollector
 from engine.projections.columns.visibility import Columns
-from engine.read.analysis_file import AnalysisFile
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.search_counts import SearchCounts

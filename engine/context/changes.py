@@ -12,12 +12,12 @@ from engine.context.corpus import Corpus
 from engine.context.derivations import Derivations
 from engine.context.messages import Message, Sentence, find_terms
 from engine.context.text import CORRECTED, MAX_SHOWN_DOUBTS, NO_LONGER_TRUE, Note, describe_doubt
+from engine.memory.reads.doubts import Doubt, read_doubts
+from engine.memory.reads.overrides import find_overrides
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.read.doubts import Doubt, read_doubts
 from engine.read.lineage import find_source_spans
-from engine.read.overrides import find_overrides
 from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.text.time_expressions import has_time_phrase
 from memql.catalog.catalog import FINISHED_STATUSES

@@ -8,10 +8,10 @@ import numpy as np
 
 from engine.context.messages import Message, MessageReader, Sentence, read_sentence_vectors
 from engine.embedding.calibration import REFERENCE
+from engine.memory.reads.overrides import tell_erased_facts
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.projections.vectors.nearest import UnitVectors
-from engine.read.overrides import tell_erased_facts
 from engine.read.read_view import ReadView
 from engine.search.passages import PassageQuery
 from engine.search.signals import Vector

@@ -18,11 +18,11 @@ from engine.model.documents import (
     read_order,
 )
 from engine.model.state import ItemState
+from engine.projections.analysis_file import AnalysisKind
 from engine.projections.columns.visibility import Numbers
 from engine.projections.texts.terms import ANALYZER, normalize_words
 from engine.projections.vectors.nearest import UnitVectors
 from engine.projections.vectors.projection import SENTENCES
-from engine.read.analysis_file import AnalysisKind
 from engine.read.edited_messages import rank_memories
 from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events

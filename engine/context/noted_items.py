@@ -16,11 +16,11 @@ from engine.context.messages import find_terms
 from engine.context.model_notes import locate_note, may_have_readings, search_notes, select_notes
 from engine.context.profile_facts import ProfileStatement, describe_line
 from engine.context.request import Request
+from engine.memory.reads.profile_items import read_pin
 from engine.model.state import ItemState
 from engine.model.time_zones import to_zone
 from engine.profiles.profile import read_lines
 from engine.profiles.sections import read_model_labels
-from engine.read.profile_items import read_pin
 from engine.search.weights import FACT_WEIGHTS
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act, Ask, Subject, to_signal

@@ -14,14 +14,14 @@ from engine.context.profile_facts import ProfileStatement, find_profile_statemen
 from engine.context.request import Request
 from engine.context.statements.instructions import asks_the_opposite, read_styles
 from engine.context.statements.own_statements import OwnStatement, OwnStatements
+from engine.memory.reads.fiction import tell_fiction
+from engine.memory.reads.overrides import find_overrides
+from engine.memory.reads.profile_items import Trait, find_profile_items, read_pin
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.profiles.own_profile import read_own_profile
 from engine.profiles.sections import Section, is_health_claim
-from engine.read.fiction import tell_fiction
-from engine.read.overrides import find_overrides
-from engine.read.profile_items import Trait, find_profile_items, read_pin
 from engine.read.read_view import ReadView
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.text.labels.labels import Act

@@ -8,12 +8,12 @@ from engine.context.corpus import Corpus
 from engine.context.messages import Message, Sentence, find_terms
 from engine.context.request import Request
 from engine.context.text import format_dated_line
+from engine.memory.reads.profile_items import read_pin
 from engine.model.key_scopes import item_scope
 from engine.model.time_zones import shown_offset
 from engine.profiles.pins import PREDICATE_SUBJECTS, propose_pin
 from engine.profiles.profile import Profile, ProfileLine
 from engine.profiles.sections import Section
-from engine.read.profile_items import read_pin
 from engine.text.event_attachments import TRANSCRIPTION, read_reading_category
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act, Ask, Subject

@@ -19,7 +19,7 @@ from engine.context.profile_facts import ProfileStatement
 from engine.context.request import Request
 from engine.context.surroundings import find_continuation, find_later_correction, find_needed
 from engine.context.text import MAX_SHOWN_DOUBTS
-from engine.read.doubts import Doubt
+from engine.memory.reads.doubts import Doubt
 from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.labels.labels import Act
 from engine.text.machine_text import find_log_words

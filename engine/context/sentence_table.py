@@ -13,8 +13,8 @@ from numpy.typing import NDArray
 
 from engine.context.corpus import Corpus
 from engine.context.messages import Message, MessageReader, Sentence
+from engine.projections.analysis_file import AnalysisKind
 from engine.projections.columns.visibility import Numbers
-from engine.read.analysis_file import AnalysisKind
 from engine.read.read_view import ReadView
 from engine.text.english import cues
 from engine.text.labels.labels import LASTING, MIN_PROBABILITY, SUBJECT_COLUMNS, Act

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import engine.text
 import memql.text
-from engine.read.analysis_file import AnalysisKind
+from engine.projections.analysis_file import AnalysisKind
 from engine.read.read_view import ReadView
 
 

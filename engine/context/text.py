@@ -21,6 +21,7 @@ from itertools import count, groupby
 from typing import NamedTuple
 
 from engine.context.messages import Message, Sentence
+from engine.memory.reads.doubts import Doubt
 from engine.model.documents import (
     SEPARATOR,
     read_headings,
@@ -31,7 +32,6 @@ from engine.model.state import ItemState
 from engine.model.time_zones import shown_offset
 from engine.profiles.profile import Profile, ProfileLine, Quotation
 from engine.profiles.sections import Section
-from engine.read.doubts import Doubt
 from engine.text.annotation import Attribution
 from engine.text.control_characters import remove_control_characters
 from engine.text.english import cues

@@ -11,11 +11,11 @@ import numpy as np
 
 from engine.lifecycle.batch import Batch, StepContext
 from engine.lifecycle.proposals.proposal_writer import write_planned
+from engine.memory.reads.overrides import find_overrides, has_overridden_end, is_untouched
 from engine.model.commands import EDITS_ID, Curate, Principal, ReviseItem
 from engine.model.state import ItemState
 from engine.model.tracked_items import quotes_event
 from engine.read.edited_messages import find_replaced_events
-from engine.read.overrides import find_overrides, has_overridden_end, is_untouched
 from engine.read.read_view import ReadView
 from engine.text.corrections import differ_by_typos, join_words, repeat_correction
 from memql.catalog.catalog import ANNOTATION_PROPERTY

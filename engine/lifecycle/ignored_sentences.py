@@ -8,9 +8,9 @@ import numpy as np
 
 from engine.lifecycle.annotation_step import read_stored_annotation
 from engine.lifecycle.batch import WORKER, Batch, StepContext, write_state
+from engine.memory.reads.fiction import tell_fiction
 from engine.model.commands import StateInput
 from engine.model.state import ItemState
-from engine.read.fiction import tell_fiction
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.text.annotated_text import AnnotatedText

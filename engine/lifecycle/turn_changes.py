@@ -14,6 +14,7 @@ import numpy as np
 
 from engine.context.messages import find_terms
 from engine.lifecycle.forgetting.commands import find_proposals
+from engine.memory.reads.overrides import find_overrides
 from engine.model.commands import UNDO_CHANGE_STATEMENT, Command, Curate, RetireItem, RetireRelation, ReviseItem, Undo
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import read_erased_ids
@@ -21,7 +22,6 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import read_first_memory, read_sort
 from engine.projections.columns.adjacency import Direction
 from engine.read.lookup import find_last_items
-from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.text.labels.labels import Act

@@ -591,7 +591,7 @@ class Principal:
     is_end_user: bool = False
     receives_grants: bool = True
     reads_for_model: bool = False
-    """Whether what it reads goes to a language model: see engine/read/model_view.py."""
+    """Whether what it reads goes to a language model: see engine/memory/reads/model_view.py."""
 
     def owns(self, owner: str) -> bool:
         return owner == self.id or owner in self.owners

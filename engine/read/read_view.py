@@ -19,6 +19,7 @@ from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.label_changes import omit_label_changes
 from engine.model.state import ItemState, RelationState
+from engine.projections.analysis_file import AnalysisFile
 from engine.projections.columns.adjacency import Adjacency, Direction, RelationSteps
 from engine.projections.columns.grants import Grants
 from engine.projections.columns.key_index import KeyIndexes
@@ -27,7 +28,6 @@ from engine.projections.columns.visibility import Mask, Numbers, Scope, visible_
 from engine.projections.stores import Stores
 from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.texts.word_query import WordQuery
-from engine.read.analysis_file import AnalysisFile
 from engine.read.screening_cache import ScreeningCache
 from engine.read.version_cache import VersionCache
 from engine.refusals import RefusedError

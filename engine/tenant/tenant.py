@@ -29,10 +29,12 @@ from engine.lifecycle.batch import WORKER
 from engine.lifecycle.retention.unfinished_runs import UnfinishedRuns
 from engine.lifecycle.workers.lifecycle_workers import LifecycleWorkers
 from engine.live.live_queries import LiveQueries
+from engine.memory.reads.model_view import withhold_hidden
 from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState, RelationState
 from engine.model.write_budget import WriteBudget
+from engine.projections.analysis_file import AnalysisFile
 from engine.projections.columns.checkpoint import open_columns
 from engine.projections.columns.checkpoint_writer import CheckpointWriter
 from engine.projections.columns.column_file import ColumnFile
@@ -45,8 +47,6 @@ from engine.projections.contract import Projection, StoreDamagedError
 from engine.projections.stores import STORES, Stores
 from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.worker import ProjectionWorker
-from engine.read.analysis_file import AnalysisFile
-from engine.read.model_view import withhold_hidden
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.request_times import RequestTimes

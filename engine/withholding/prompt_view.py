@@ -12,13 +12,13 @@ from itertools import takewhile
 import numpy as np
 
 from engine.context.messages import MessageReader
+from engine.memory.reads.fiction import may_have_fiction, tell_fiction
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tombstones import WITHHELD_STATE
 from engine.model.tracked_items import TRACKED_KINDS, read_sort
 from engine.projections.columns.shared_access import NO_SHARED_ACCESS, unite
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
-from engine.read.fiction import may_have_fiction, tell_fiction
 from engine.read.read_view import ReadView
 from engine.read.screening_cache import Screening, Verdict
 from engine.read.tracked_items import read_sentence_links

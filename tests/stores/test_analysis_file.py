@@ -11,7 +11,7 @@ from engine.context import stored_analyses
 from engine.context.messages import Message, MessageReader
 from engine.context.sentence_table import load_rows
 from engine.model.commands import EraseItem, EventInput, RecordEvents
-from engine.read.analysis_file import FILE_NAME, AnalysisKind
+from engine.projections.analysis_file import FILE_NAME, AnalysisKind
 from engine.read.read_options import ReadOptions
 from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import HashEmbedder

@@ -10,8 +10,8 @@ from engine.context.noted_items import is_unreadable
 from engine.context.request import Request
 from engine.context.state.own_items import OwnItems
 from engine.context.state_lines import StateLine
+from engine.memory.reads.amounts import read_amounts
 from engine.model.state import ItemState
-from engine.read.amounts import read_amounts
 from engine.read.tracked_items import read_tags
 from engine.text.english.amounts import SPENDING, SUMMING
 from engine.text.labels.labels import Ask

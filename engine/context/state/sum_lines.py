@@ -8,10 +8,10 @@ from engine.context.request import Request
 from engine.context.state.occasion_sums import find_occasion_lines
 from engine.context.state.own_items import OwnItems, quote_strings
 from engine.context.state_lines import StateLine
+from engine.memory.reads.amounts import read_amounts, read_target
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_first_memory
-from engine.read.amounts import read_amounts, read_target
 from engine.tracking.amounts.sums import StoredGoal, Sum, summarize_amounts
 from memql.catalog.catalog import READING_KIND
 from memql.syntax.quoting import quote_string

@@ -18,14 +18,14 @@ from engine.context.statements.reading import read_statement
 from engine.context.statements.sentence_facts import SentenceFacts, find_untold
 from engine.context.statements.sequence import StatementReader
 from engine.context.statements.statement import GIVEN_UP, KINDS, Statement
+from engine.memory.reads.overrides import find_overrides
+from engine.memory.reads.profile_items import ProfileItems, Trait, find_profile_items, find_statements_start, read_pin
 from engine.model.key_scopes import item_scope
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.profiles.profile import Profile
 from engine.projections.columns.visibility import Numbers
-from engine.read.overrides import find_overrides
-from engine.read.profile_items import ProfileItems, Trait, find_profile_items, find_statements_start, read_pin
 from engine.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.text.speakers import Authorship, judge_authorship, list_user_names

@@ -8,10 +8,10 @@ from itertools import pairwise, product
 
 from engine.context.derivations import Derivations
 from engine.context.messages import Message, Sentence, find_terms
+from engine.memory.reads.overrides import list_forgotten_facts, tell_recorded_facts
 from engine.model.state import ItemState
 from engine.profiles.sections import Section, has_clear_object, is_health_claim, read_section
 from engine.read.edited_messages import find_replaced_events, rank_events
-from engine.read.overrides import list_forgotten_facts, tell_recorded_facts
 from engine.read.read_view import ReadView
 from engine.text.english.circumstances import UNCLEAR_OBJECT
 from engine.text.english.grammar import BETWEEN_CLAUSES, FIRST_PERSON

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.proposals.proposal_writer import write_proposal
+from engine.memory.reads.overrides import find_overrides
 from engine.model.commands import Propose, ReviseItem, SupersedeItem
 from engine.model.state import ItemState
 from engine.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
-from engine.read.overrides import find_overrides
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.text.speakers import is_from_other, is_from_owner, is_unnamed_speaker

@@ -19,6 +19,7 @@ from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.runs import read_run
 from engine.lifecycle.tracking.earlier_readings import select_annotation
 from engine.llm.grounding import find_stems
+from engine.memory.reads.overrides import find_overrides, is_derived, is_untouched, still_tells_erased_fact
 from engine.model.commands import (
     CONSOLIDATION_ID,
     IGNORED_REASON,
@@ -38,7 +39,6 @@ from engine.model.item_names import normalize_name
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.profiles.sections import read_model_labels
 from engine.projections.columns.adjacency import Direction
-from engine.read.overrides import find_overrides, is_derived, is_untouched, still_tells_erased_fact
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_tags
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Attribution, SentenceAnnotation, format_annotation

@@ -23,11 +23,11 @@ from engine.llm.background import (
     KnownFact,
 )
 from engine.llm.grounding import find_stems
+from engine.memory.reads.model_view import withhold_hidden
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
 from engine.projections.columns.visibility import Numbers
 from engine.projections.vectors.nearest import UnitVectors
-from engine.read.model_view import withhold_hidden
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.text.event_text import read_content

@@ -18,11 +18,11 @@ from engine.llm.findings import ModelExtraction, ModelFact
 from engine.llm.model_annotation import create_annotation
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
+from engine.memory.reads.overrides import drop_removed_facts, is_unpinned, tell_recorded_facts
 from engine.model.documents import is_section
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState, RelationState
 from engine.model.transcript import is_transcript_only
-from engine.read.overrides import drop_removed_facts, is_unpinned, tell_recorded_facts
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap

@@ -7,11 +7,11 @@ from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.proposals.proposal_writer import write_once
 from engine.lifecycle.proposals.verdicts import find_fact, find_memory, is_open
 from engine.llm.findings import FoundPlan, ModelFact, Source
+from engine.memory.reads.overrides import find_overrides, is_derived
 from engine.model.commands import MODEL_READING_REASON, AddItem, Command, Curate, ReviseItem, Values
 from engine.model.key_scopes import item_scope
 from engine.model.state import NEVER, ItemState
 from engine.projections.vectors.nearest import UnitVectors
-from engine.read.overrides import find_overrides, is_derived
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.text.event_text import read_content

@@ -10,11 +10,11 @@ import numpy as np
 
 from engine.lifecycle.themes.memory_graph import Numbers, Vectors
 from engine.lifecycle.themes.theme import GroupMemory, MemoryGroup
+from engine.memory.reads.fiction import tell_fiction
 from engine.model.local_time import utc_offset
 from engine.model.references import DOMAINS, Domain
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Scope
-from engine.read.fiction import tell_fiction
 from engine.read.read_view import ReadView
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY

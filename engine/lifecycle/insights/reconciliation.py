@@ -11,6 +11,7 @@ from typing import Any, Literal
 
 from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.lifecycle.insights.insight import SUCCESSOR_MARK, ActorLookup, Category, DerivedInsight
+from engine.memory.reads.overrides import is_forgotten
 from engine.model.commands import (
     CONSOLIDATION_ID,
     Command,
@@ -26,7 +27,6 @@ from engine.model.commands import (
 from engine.model.key_scopes import item_scope
 from engine.model.label_changes import is_label_change
 from engine.model.state import ItemState, RelationState
-from engine.read.overrides import is_forgotten
 from engine.read.read_view import ReadView
 from memql.types.values import instant
 

@@ -12,8 +12,8 @@ from hashlib import sha256
 from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.lifecycle.insights.insight import DerivedInsight
 from engine.lifecycle.insights.reconciliation import InsightChange, Reconciler
+from engine.memory.reads.doubts import read_doubts
 from engine.model.state import ItemState
-from engine.read.doubts import read_doubts
 from engine.read.read_view import ReadView
 from engine.write.decide.dependents import SUMMARY_METHOD
 from memql.text.cleaning import clean_text

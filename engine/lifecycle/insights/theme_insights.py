@@ -7,9 +7,9 @@ import numpy as np
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.insights.insight import DerivedInsight
 from engine.lifecycle.themes.theme import Theme
+from engine.memory.reads.overrides import is_forgotten
 from engine.model.key_scopes import item_scope
 from engine.model.references import DOMAINS
-from engine.read.overrides import is_forgotten
 from engine.read.read_view import ReadView
 
 

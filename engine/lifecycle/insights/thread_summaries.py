@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.insights.reconciliation import STATEMENT, InsightChange
+from engine.memory.reads.overrides import find_overrides
 from engine.model.commands import Curate, ReviseItem
 from engine.model.state import ItemState
-from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_sentence_links, read_tags, read_tracked_items, select_sources
 from memql.text.cleaning import clean_message

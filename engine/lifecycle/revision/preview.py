@@ -8,9 +8,9 @@ from engine.context.messages import MessageReader
 from engine.lifecycle.batch import Batch
 from engine.lifecycle.facts.comparison import Comparison, find_new_pin
 from engine.lifecycle.ignored_sentences import IGNORED_STATE, digest_spans, find_ignored
+from engine.memory.reads.overrides import find_overrides
 from engine.model.state import ItemState
 from engine.model.tracked_items import TRACKED_KINDS, read_sort
-from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
 from engine.read.screening_cache import Screening, Verdict
 from engine.read.tracked_items import read_sentence_links, select_sources

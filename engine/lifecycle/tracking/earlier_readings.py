@@ -13,11 +13,11 @@ import numpy as np
 
 from engine.context.messages import MessageReader
 from engine.lifecycle.tracking.derived_item import read_origin
+from engine.memory.reads.amounts import read_amounts, read_target
+from engine.memory.reads.overrides import find_overrides
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import read_sort
-from engine.read.amounts import read_amounts, read_target
 from engine.read.edited_messages import sort_memories
-from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
 from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotation import Annotation, SentenceAnnotation

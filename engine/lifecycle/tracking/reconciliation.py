@@ -16,6 +16,7 @@ from engine.lifecycle.tracking.predecessors import (
     find_predecessors,
     read_earlier_items,
 )
+from engine.memory.reads.overrides import find_overrides, has_overridden_end, is_forgotten
 from engine.model.commands import (
     NO_END,
     AddTask,
@@ -33,7 +34,6 @@ from engine.model.commands import (
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import METHOD
-from engine.read.overrides import find_overrides, has_overridden_end, is_forgotten
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import SentenceLink, read_sentence_links
 from engine.text.corrections import has_similar_phrase

@@ -15,11 +15,11 @@ from engine.context.statements.statement import Statement
 from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.tracking.derived_item import DerivedItem
 from engine.lifecycle.tracking.update import Update
+from engine.memory.reads.overrides import find_overrides, has_recorded_link, tell_erased_facts
 from engine.model.commands import SupersedeItem
 from engine.model.events import REPLACED_BY_STATEMENT
 from engine.model.instruction_scope import holds_elsewhere, read_scope
 from engine.model.state import ItemState
-from engine.read.overrides import find_overrides, has_recorded_link, tell_erased_facts
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import list_own_versions, read_tags
 from engine.search.weights import SELECTION_WEIGHTS

@@ -10,8 +10,8 @@ from engine.lifecycle.tracking.derived_item import DerivedItem, describe_task, r
 from engine.lifecycle.tracking.kept_values import find_expired_report
 from engine.lifecycle.tracking.predecessors import find_erased_siblings, read_earlier_items
 from engine.lifecycle.tracking.update import Update
+from engine.memory.reads.overrides import find_overrides
 from engine.model.state import ItemState
-from engine.read.overrides import find_overrides
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_sentence_links
 from engine.tracking.tasks.tracker import Ending, track_tasks

@@ -16,10 +16,10 @@ from engine.lifecycle.tracking.derived_item import (
 from engine.lifecycle.tracking.statements import derive_statements, may_concern_statements, select_statements
 from engine.lifecycle.tracking.tasks import derive_tasks
 from engine.lifecycle.tracking.update import Update
+from engine.memory.reads.amounts import read_amounts
 from engine.model.commands import Command
 from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
-from engine.read.amounts import read_amounts
 from engine.read.tracked_items import read_sentence_links, read_tags
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
 from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts

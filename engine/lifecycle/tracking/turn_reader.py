@@ -18,6 +18,7 @@ from engine.lifecycle.runs import find_steps_version, read_annotated_through, re
 from engine.lifecycle.tracking.earlier_readings import list_item_links, recall_reading
 from engine.lifecycle.tracking.progress import list_lasting_memories
 from engine.lifecycle.tracking.stored_readings import find_reading
+from engine.memory.reads.fiction import tell_fiction
 from engine.model.local_time import local_time
 from engine.model.pleas import create_plea_key
 from engine.model.state import ItemState
@@ -26,7 +27,6 @@ from engine.model.tracked_items import quotes_event
 from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
 from engine.read.edited_messages import sort_memories
-from engine.read.fiction import tell_fiction
 from engine.read.read_view import ReadView
 from engine.read.time_zones import read_time_zone
 from engine.refusals import unwrap

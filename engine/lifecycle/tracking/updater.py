@@ -18,11 +18,11 @@ from engine.lifecycle.tracking.reconciliation import Reconciler
 from engine.lifecycle.tracking.trackers import STATEMENTS, TRACKERS, Tracker
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.lifecycle.tracking.update import Update
+from engine.memory.reads.profile_items import STATEMENTS_STATE, find_statements_start
 from engine.model.commands import Command, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
-from engine.read.profile_items import STATEMENTS_STATE, find_statements_start
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import find_linked_memories, read_tracked_items

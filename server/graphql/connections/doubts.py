@@ -5,8 +5,8 @@ from typing import cast
 
 import strawberry
 
+from engine.memory.reads.doubts import read_doubts
 from engine.model.state import ItemState
-from engine.read.doubts import read_doubts
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
 from server.graphql.types.items import LaterSentence

@@ -8,9 +8,9 @@ from hashlib import sha256
 import numpy as np
 
 from engine.lifecycle.insights.groups import GroupKey, group_versions
+from engine.memory.reads.doubts import read_doubts
+from engine.memory.reads.overrides import tell_erased_facts
 from engine.projections.columns.visibility import Numbers
-from engine.read.doubts import read_doubts
-from engine.read.overrides import tell_erased_facts
 from engine.read.read_view import ReadView
 from memql.types.values import FOREVER
 

@@ -13,6 +13,7 @@ from engine.context.draft import Reason
 from engine.context.omissions import Omission
 from engine.context.request import Request, complete_request, read_request
 from engine.context.tokens import estimate_prompt_tokens
+from engine.memory.reads.model_view import withhold_hidden
 from engine.model.instruction_scope import RequestedScope
 from engine.model.local_time import to_local
 from engine.model.reference_resolution import ReferenceContext
@@ -21,7 +22,6 @@ from engine.profiles import profile as profiles
 from engine.profiles.own_profile import read_own_profile
 from engine.query.read_times import early_read_notice, future_events_notice
 from engine.read.lookup import find_visible_item
-from engine.read.model_view import withhold_hidden
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.search.ranking import Ranking

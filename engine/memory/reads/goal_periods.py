@@ -10,9 +10,9 @@ from math import fsum
 
 import numpy as np
 
+from engine.memory.reads.amounts import read_amounts, read_target
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
-from engine.read.amounts import read_amounts, read_target
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import list_own_versions, read_tracked_items
 from engine.tracking.amounts.amount import Period

@@ -1,0 +1,1 @@
+"""Read what the memory has derived, and what people have decided about it."""
