@@ -19,7 +19,7 @@ import memql
 from bench.harness.histories import History, Request, read_histories
 from bench.harness.plain_sentences import PlainSentences, find_words
 from bench.locomo import create_embedder
-from engine.context.tokens import BYTES_PER_TOKEN, estimate_prompt_tokens
+from engine.memory.context.tokens import BYTES_PER_TOKEN, estimate_prompt_tokens
 from memql.client import User
 
 

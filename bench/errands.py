@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, TypeAlias
 
 import memql
-from engine.tracking.quantities import find_quantities, is_currency
+from engine.memory.tracking.quantities import find_quantities, is_currency
 from memql.client import User
 
 MONTHS = Path(__file__).with_name("months")

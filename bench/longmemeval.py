@@ -30,7 +30,7 @@ from bench.contexts import record_history
 from bench.harness.histories import History, read_histories
 from bench.harness.plain_sentences import PlainSentences, find_words
 from bench.locomo import create_embedder
-from engine.context.tokens import BYTES_PER_TOKEN
+from engine.memory.context.tokens import BYTES_PER_TOKEN
 from memql.client import Database
 
 Question: TypeAlias = Mapping[str, Any]

@@ -21,8 +21,8 @@ from bench.locomo import Conversation, Message, create_embedder, read_conversati
 from engine.clock import SystemClock
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
-from engine.lifecycle.insights.updater import InsightUpdater
 from engine.limits import Limits
+from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import Embedding, EventInput, Principal, RecordEvents, Remember
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions

@@ -82,15 +82,15 @@ NO_ENGLISH_READING = (
     # Dates in other languages.
     "engine.text.time_expressions.other_languages._load_vocabulary",
     # Logs and code.
-    "engine.lifecycle.insights.compression.log_lines",
-    "engine.lifecycle.themes.theme_text._CODE_LINE",
+    "engine.memory.lifecycle.insights.compression.log_lines",
+    "engine.memory.lifecycle.themes.theme_text._CODE_LINE",
     "engine.text.machine_text",
     # Identifiers: types, roles, keys, tags, signals, labels of the parser, and the shapes of names in code.
-    "engine.context.candidates._read_signals",
-    "engine.context.text._GENERATED_NAME",
-    "engine.llm.background.ENTITY_TYPES",
-    "engine.llm.fact_prompt._EXAMPLE",
-    "engine.llm.reply_facts._OBJECT_TYPES",
+    "engine.memory.context.candidates._read_signals",
+    "engine.memory.context.text._GENERATED_NAME",
+    "engine.memory.llm.background.ENTITY_TYPES",
+    "engine.memory.llm.fact_prompt._EXAMPLE",
+    "engine.memory.llm.reply_facts._OBJECT_TYPES",
     "engine.query.writes.statement._STEP_PLACE",
     "engine.search.weights",
     "engine.text.facts.vocabulary._PRODUCT_LIKE",

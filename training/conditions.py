@@ -10,7 +10,7 @@ from dataclasses import asdict
 
 import numpy as np
 
-from engine.context.conditions import MAY_BE_VITAL, SURELY_PASSING, WEIGHTS_FOLDER
+from engine.memory.context.conditions import MAY_BE_VITAL, SURELY_PASSING, WEIGHTS_FOLDER
 from engine.text.labels.classifier import Classifier
 from training.classifier import fit_weights
 from training.condition_examples import read_examples

@@ -1,4 +1,4 @@
-"""Fit the weights by which pleas to forget and their matters are found, in `engine/forgetting/weights.py`.
+"""Fit the weights by which pleas to forget and their matters are found, in `engine/memory/forgetting/weights.py`.
 
     ./run train pleas [--languages] [--write]
 
@@ -20,17 +20,17 @@ from scipy.optimize import minimize
 from bench.languages import read_histories
 from bench.pleas import read_chats
 from engine.embedding.adapted_minilm import open_reader
-from engine.forgetting import weights
-from engine.forgetting.anchor import Anchor
-from engine.forgetting.chat import Chat, ChatMessage, Speaker, compare, list_texts
-from engine.forgetting.matter import find_candidates, join_signals, rank_candidates, read_reply
-from engine.forgetting.pleas import Plea, find_plea
+from engine.memory.forgetting import weights
+from engine.memory.forgetting.anchor import Anchor
+from engine.memory.forgetting.chat import Chat, ChatMessage, Speaker, compare, list_texts
+from engine.memory.forgetting.matter import find_candidates, join_signals, rank_candidates, read_reply
+from engine.memory.forgetting.pleas import Plea, find_plea
+from engine.memory.tracking.turns import PhraseModel
 from engine.refusals import unwrap
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation, Reader, Surroundings
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.time_expressions import DAY
-from engine.tracking.turns import PhraseModel
 from server.config.settings import Settings
 from training.plea_parts import compose_chats
 from training.vectors import open_embedder

@@ -18,9 +18,9 @@ from sklearn.feature_extraction import DictVectorizer
 from sklearn.linear_model import LogisticRegression
 from sklearn.model_selection import GroupKFold, cross_val_predict
 
-from engine.context.messages import Message, Sentence
-from engine.context.statements.replacement import WEIGHTS_FILE, ReplacementModel, find_min_probability
 from engine.embedding.adapted_minilm import open_reader
+from engine.memory.context.messages import Message, Sentence
+from engine.memory.context.statements.replacement import WEIGHTS_FILE, ReplacementModel, find_min_probability
 from engine.model.events import ItemRecorded
 from engine.model.state import create_item_state
 from engine.refusals import unwrap

@@ -1,4 +1,4 @@
-"""What a tenant needs of a model for recordings or pictures. `engine.llm.attachment_readers` has the two."""
+"""What a tenant needs of a model for recordings or pictures. `engine.memory.llm.attachment_readers` has the two."""
 
 from typing import ClassVar, Protocol
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 
 import structlog
 
-from engine.lifecycle.retention.worker import START_SECONDS, apply_rules, has_deadlines
+from engine.memory.lifecycle.retention.worker import START_SECONDS, apply_rules, has_deadlines
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import PURGE_MARKER, Tenant
 

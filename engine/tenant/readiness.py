@@ -16,9 +16,9 @@ from engine.cancellation import current_cancellation
 from engine.clock import Clock
 from engine.journal.journal import Journal
 from engine.journal.record_log import NOT_OWNER
-from engine.lifecycle.backlog import AwaitedEvents
-from engine.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
 from engine.limits import Limits
+from engine.memory.lifecycle.backlog import AwaitedEvents
+from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record

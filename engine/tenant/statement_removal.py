@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from engine.embedding.passage_embedding import embed_accepted_texts
-from engine.forgetting.item_sentences import ItemSentences
+from engine.memory.forgetting.item_sentences import ItemSentences
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
     CONSOLIDATION_ID,

@@ -12,7 +12,6 @@ import structlog
 from engine import tracing
 from engine.cancellation import current_cancellation, run_in_thread
 from engine.clock import Clock
-from engine.context.messages import label_sentences
 from engine.durable_files import create_directory, sync_directories, sync_directory
 from engine.environment import Environment
 from engine.graph_view.layout_cache import LayoutCache
@@ -25,11 +24,13 @@ from engine.journal.recovery import EVIDENCE, JournalDamage, open_journal, rebui
 from engine.journal.rollback import discard_erased_rollback_copy
 from engine.journal.salvage import REPAIR_MARKER
 from engine.key_locks import KeyLocks
-from engine.lifecycle.batch import WORKER
-from engine.lifecycle.retention.unfinished_runs import UnfinishedRuns
-from engine.lifecycle.workers.lifecycle_workers import LifecycleWorkers
 from engine.live.live_queries import LiveQueries
+from engine.memory.context.messages import label_sentences
+from engine.memory.lifecycle.batch import WORKER
+from engine.memory.lifecycle.retention.unfinished_runs import UnfinishedRuns
+from engine.memory.lifecycle.workers.lifecycle_workers import LifecycleWorkers
 from engine.memory.reads.model_view import withhold_hidden
+from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState, RelationState
@@ -59,7 +60,6 @@ from engine.tenant.readiness import Readiness
 from engine.tenant.statement_removal import add_removals, may_remove_sentences
 from engine.tenant.tenant_source import OpenedLog
 from engine.tenant.withheld_echoes import add_withheld_echoes
-from engine.withholding.prompt_view import withhold_labels
 from engine.worker import WorkerStatus
 from engine.write.command_embedding import embed_command, needs_embedding
 from engine.write.command_masking import mask_command

@@ -1,6 +1,6 @@
 """Find the text of a context or a profile in a message: an application has put it there, and then recorded the prompt.
 
-It is known by its form, which engine/context/text.py writes: a heading of ours, and numbered lines under it. A list of
+It is known by its form, which engine/memory/context/text.py writes: a heading of ours, and numbered lines under it. A list of
 references or of priorities has no such heading.
 """
 

@@ -15,7 +15,7 @@ from server.cli.options import SettingsOptions, exit_with_problems
 from server.cli.output import FormatOption, print_note, print_rows
 
 if TYPE_CHECKING:
-    from engine.llm.measurement import Measurement
+    from engine.memory.llm.measurement import Measurement
     from engine.text.fact_extractor import ExtractedFact, FactExtractor
 
 TextArgument = Annotated[str, typer.Argument(metavar="TEXT", help="What somebody says.")]
@@ -83,7 +83,7 @@ def measure_model(
     [bold]memql model measure --first 10 --set fact_extractor=openai --set llm.model=gpt-4.1-mini[/bold]
     """
     from engine.clock import SystemClock
-    from engine.llm.measurement import measure_extractor, read_labelled_messages
+    from engine.memory.llm.measurement import measure_extractor, read_labelled_messages
     from engine.text.parsing.extractor import ParserFactExtractor
     from engine.text.rule_extractor import RuleFactExtractor
     from memql.errors import Refusal

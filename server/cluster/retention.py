@@ -4,7 +4,7 @@ has none of its files until it opens it."""
 from collections.abc import Iterator
 from contextlib import suppress
 
-from engine.lifecycle.retention.worker import has_deadlines
+from engine.memory.lifecycle.retention.worker import has_deadlines
 from engine.tenant.registry import TenantRegistry
 from server.cluster.etcd import Condition, Delete, EtcdError, Get, Put, prefix_end
 from server.cluster.tenants import ClusterTenants

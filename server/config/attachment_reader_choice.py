@@ -5,8 +5,8 @@ from collections.abc import Mapping
 from dataclasses import fields
 
 from engine.clock import Clock
-from engine.llm.attachment_readers import ApiReader, ImageDescriber, Transcriber
-from engine.llm.usage import DailyBudget
+from engine.memory.llm.attachment_readers import ApiReader, ImageDescriber, Transcriber
+from engine.memory.llm.usage import DailyBudget
 from engine.openai_api.client import ApiOptions
 from server.config.embedder_choice import find_key
 from server.config.settings import Settings

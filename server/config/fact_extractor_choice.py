@@ -17,8 +17,8 @@ from server.installation import program_name
 
 if TYPE_CHECKING:
     from engine.clock import Clock
-    from engine.llm.language_model import LanguageModel
-    from engine.llm.model_extractor import ModelFactExtractor
+    from engine.memory.llm.language_model import LanguageModel
+    from engine.memory.llm.model_extractor import ModelFactExtractor
     from engine.text.fact_extractor import FactExtractor
     from engine.text.parsing.parser import Parser
     from server.config.settings import Settings
@@ -82,7 +82,7 @@ def create_fact_extractor(
     """Create the extractor with the language model of the settings, or return None if they choose none."""
     if settings.fact_extractor != "openai":
         return None
-    from engine.llm.model_extractor import ModelFactExtractor
+    from engine.memory.llm.model_extractor import ModelFactExtractor
 
     return ModelFactExtractor(
         create_language_model(settings, clock, environ), clock, settings.llm.instructions, fallback
@@ -99,7 +99,7 @@ def create_language_model(
     settings: "Settings", clock: "Clock", environ: Mapping[str, str] = os.environ
 ) -> "LanguageModel":
     """Create the model of the table `[llm]`, whether or not it finds the facts."""
-    from engine.llm.language_model import LanguageModel, LanguageModelOptions
+    from engine.memory.llm.language_model import LanguageModel, LanguageModelOptions
 
     config = settings.llm
     options = LanguageModelOptions(

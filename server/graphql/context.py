@@ -17,7 +17,8 @@ from strawberry import Info
 from engine import tracing
 from engine.cancellation import Cancellation, current_cancellation, start_in_thread
 from engine.journal.record_log import NOT_OWNER
-from engine.lifecycle.backlog import AwaitedEvents
+from engine.memory.lifecycle.backlog import AwaitedEvents
+from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.commands import Command, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
@@ -27,7 +28,6 @@ from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.tenant.registry import TenantSummary
 from engine.tenant.tenant import Tenant
-from engine.withholding.prompt_view import withhold_labels
 from memql.compiler import Store
 from memql.errors import Reason, Refusal, unavailable
 from server.auth.api_keys import KeyStore

@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.context.tokens import estimate_prompt_tokens
+from engine.memory.context.tokens import estimate_prompt_tokens
 
 FILLER = " ".join(f"The workshop on floor {number} opens at eight and has {number + 3} wheels." for number in range(9))
 

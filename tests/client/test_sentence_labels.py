@@ -6,7 +6,7 @@ from itertools import count
 import pytest
 
 import memql
-from engine.context.history import NEWEST_MEMORIES
+from engine.memory.context.history import NEWEST_MEMORIES
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.harness.waiting import wait_until

@@ -4,7 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from engine.context.conditions import WEIGHTS_FOLDER, Condition
+from engine.memory.context.conditions import WEIGHTS_FOLDER, Condition
 from engine.text.labels.classifier import Weights
 from training.condition_examples import read_examples
 from training.labelled_sentences import digest_sentences

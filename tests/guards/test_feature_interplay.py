@@ -21,7 +21,7 @@ pytestmark = NEEDS_MODELS
 @pytest.mark.slow
 def test_nothing_is_lost_by_surprise(tmp_path, monkeypatch, seed, story_type):
     # The steps do what the workers would do at any time between a preview and its run.
-    monkeypatch.setattr("engine.lifecycle.retention.worker.START_SECONDS", 3_600)
+    monkeypatch.setattr("engine.memory.lifecycle.retention.worker.START_SECONDS", 3_600)
     limits = {"theme_quiet_ms": 3_600_000, "usage_gather_ms": 3_600_000, "retention_items": 3 if seed % 2 else 1_000}
     with ClockedServer(tmp_path, **limits) as server:
         story = story_type(server, seed)

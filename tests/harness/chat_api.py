@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from engine.llm.language_model import LanguageModelOptions
+from engine.memory.llm.language_model import LanguageModelOptions
 from tests.harness.embedding_api import Api, RecordedRequest, RequestHandler, Responder, serve_api
 
 INPUT_TOKENS, OUTPUT_TOKENS = 100, 10

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from engine.llm.language_model import LanguageModel
-from engine.llm.model_extractor import ModelFactExtractor
+from engine.memory.llm.language_model import LanguageModel
+from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.state import NEVER, ItemState
 from engine.text.fact_extractor import Extraction, FactExtractor
 from tests.harness.chat_api import OPTIONS, fact_of_event, serve_model

@@ -8,10 +8,10 @@ import numpy as np
 from engine.embedding.adapted_minilm import open_reader
 from engine.embedding.minilm import MiniLM
 from engine.embedding.minilm_models import ENGLISH
+from engine.memory.tracking.turns import PhraseModel, Turn
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Surroundings
 from engine.text.labels.classifier import find_classifier
-from engine.tracking.turns import PhraseModel, Turn
 from tests.harness.minilm_model import MODEL
 
 WITHOUT_EMBEDDER = PhraseModel(lambda phrases: np.zeros((len(phrases), 0), np.float32))

@@ -13,7 +13,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from engine.journal.recovery import verify_journal
-from engine.lifecycle.workers.vector_worker import VectorWorker
+from engine.memory.lifecycle.workers.vector_worker import VectorWorker
 from engine.model.commands import Embedding, EraseItem, NameEntity, Principal, Remember
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.projections.graph.projection import GraphStore

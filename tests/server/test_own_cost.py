@@ -7,8 +7,8 @@ import numpy as np
 import pytest
 
 import memql
-from engine.lifecycle.insights.groups import GroupKey, find_outdated_groups
-from engine.lifecycle.insights.updater import InsightUpdater
+from engine.memory.lifecycle.insights.groups import GroupKey, find_outdated_groups
+from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import Link, Principal, Remember
 from engine.text.parsing.extractor import ParserFactExtractor
 from tests.harness.hash_embedder import HashEmbedder

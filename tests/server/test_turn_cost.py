@@ -5,10 +5,10 @@ from collections import defaultdict
 import pytest
 
 import memql
-from engine.context.messages import Message
 from engine.embedding.adapted_minilm import AdaptedMiniLM, open_reader
 from engine.embedding.minilm import MiniLM
 from engine.journal.journal import Journal
+from engine.memory.context.messages import Message
 from engine.projections.graph.projection import GraphStore
 from engine.projections.texts.projection import TextIndex
 from engine.text.parsing.extractor import ParserFactExtractor

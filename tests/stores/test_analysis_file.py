@@ -7,9 +7,9 @@ from contextlib import closing
 import numpy as np
 import pytest
 
-from engine.context import stored_analyses
-from engine.context.messages import Message, MessageReader
-from engine.context.sentence_table import load_rows
+from engine.memory.context import stored_analyses
+from engine.memory.context.messages import Message, MessageReader
+from engine.memory.context.sentence_table import load_rows
 from engine.model.commands import EraseItem, EventInput, RecordEvents
 from engine.projections.analysis_file import FILE_NAME, AnalysisKind
 from engine.read.read_options import ReadOptions

@@ -5,7 +5,7 @@ import threading
 import pytest
 from structlog.testing import capture_logs
 
-from engine.lifecycle.backlog import AwaitedEvents
+from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.model.commands import EraseItem, Principal
 from engine.priorities import Priority
 from engine.projections.vectors.projection import VectorIndex

@@ -4,9 +4,9 @@ from datetime import UTC, datetime
 
 import pytest
 
-from engine.lifecycle.batch import WORKER
-from engine.lifecycle.insights.updater import InsightUpdater
-from engine.lifecycle.revision.backfill import backfill_facts
+from engine.memory.lifecycle.batch import WORKER
+from engine.memory.lifecycle.insights.updater import InsightUpdater
+from engine.memory.lifecycle.revision.backfill import backfill_facts
 from engine.model.commands import (
     AddTask,
     Curate,

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from engine.lifecycle.revision.backfill import Backfill, backfill_facts
+from engine.memory.lifecycle.revision.backfill import Backfill, backfill_facts
 from engine.model.catalog_commands import DeclareProperty
 from engine.model.commands import EraseItem, EventInput, RecordEvents, RetireItem, ReviseItem
 from engine.model.state import ItemState

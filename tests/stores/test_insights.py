@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from engine.lifecycle.insights.derivations import DERIVATIONS
-from engine.lifecycle.insights.group_data import GroupData
-from engine.lifecycle.insights.reconciliation import InsightChange, Reconciler
-from engine.lifecycle.insights.updater import InsightUpdater
-from engine.lifecycle.insights.worker import InsightWorker
+from engine.memory.lifecycle.insights.derivations import DERIVATIONS
+from engine.memory.lifecycle.insights.group_data import GroupData
+from engine.memory.lifecycle.insights.reconciliation import InsightChange, Reconciler
+from engine.memory.lifecycle.insights.updater import InsightUpdater
+from engine.memory.lifecycle.insights.worker import InsightWorker
 from engine.model.catalog_commands import DeclarePredicate
 from engine.model.commands import (
     EraseItem,

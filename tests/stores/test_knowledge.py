@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from engine.lifecycle.revision.backfill import backfill_facts
+from engine.memory.lifecycle.revision.backfill import backfill_facts
 from engine.model.commands import (
     AcceptProposal,
     EraseItem,

@@ -2,11 +2,11 @@
 
 import pytest
 
-from engine.lifecycle.batch import StepContext
-from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.revision.label_changes import find_outdated_streams, revise_group
-from engine.lifecycle.state import ConsolidationState
-from engine.lifecycle.tracking.turn_reader import TurnReader
+from engine.memory.lifecycle.batch import StepContext
+from engine.memory.lifecycle.insights.groups import GroupKey
+from engine.memory.lifecycle.revision.label_changes import find_outdated_streams, revise_group
+from engine.memory.lifecycle.state import ConsolidationState
+from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.catalog_commands import ConfigureTenant
 from engine.model.commands import EventInput, RecordEvents
 from engine.refusals import unwrap

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from engine.lifecycle.batch import StepContext
-from engine.lifecycle.proposals.outdated_links import link_possibly_outdated
-from engine.lifecycle.state import ConsolidationState
+from engine.memory.lifecycle.batch import StepContext
+from engine.memory.lifecycle.proposals.outdated_links import link_possibly_outdated
+from engine.memory.lifecycle.state import ConsolidationState
 from engine.model.catalog_commands import DeclareRelationKind
 from engine.model.commands import EraseItem, RetireItem, RetireRelation
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY

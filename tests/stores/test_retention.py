@@ -9,10 +9,10 @@ import pytest
 
 from engine.clock import SystemClock
 from engine.environment import Environment
-from engine.lifecycle.retention.preview import preview_rule
-from engine.lifecycle.retention.rules import read_rules
-from engine.lifecycle.retention.run import RetentionRun
 from engine.limits import Limits
+from engine.memory.lifecycle.retention.preview import preview_rule
+from engine.memory.lifecycle.retention.rules import read_rules
+from engine.memory.lifecycle.retention.run import RetentionRun
 from engine.model.commands import AddItem, EventInput, Principal, RecordEvents, Remember, ReviseItem, Undo
 from engine.model.events import ItemRetired
 from engine.model.record_format import Receipt

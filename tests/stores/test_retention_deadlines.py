@@ -5,10 +5,10 @@ from contextlib import closing
 import pytest
 
 from engine.environment import Environment
-from engine.lifecycle.retention.rules import rule_principal
-from engine.lifecycle.retention.templates import find_template
-from engine.lifecycle.retention.worker import DEADLINE_MARKER, apply_rules
 from engine.limits import Limits
+from engine.memory.lifecycle.retention.rules import rule_principal
+from engine.memory.lifecycle.retention.templates import find_template
+from engine.memory.lifecycle.retention.worker import DEADLINE_MARKER, apply_rules
 from engine.model.catalog_commands import ConfigureTenant
 from engine.model.commands import (
     AddItem,

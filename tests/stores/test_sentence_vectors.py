@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.lifecycle import pipeline, runs
+from engine.memory.lifecycle import pipeline, runs
 from engine.model.commands import EraseItem, EventInput, RecordEvents
 from engine.projections.vectors.projection import SENTENCES
 from tests.harness.files import read_files

@@ -11,13 +11,13 @@ from numpy.typing import NDArray
 from engine.clock import SystemClock
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
-from engine.lifecycle.insights.reconciliation import InsightChange
-from engine.lifecycle.insights.updater import InsightUpdater
-from engine.lifecycle.themes.communities import find_communities
-from engine.lifecycle.themes.memory_graph import MemoryGraph
-from engine.lifecycle.themes.theme_text import find_quotes, informative_words
-from engine.lifecycle.themes.theme_title import select_title_phrases
 from engine.limits import Limits
+from engine.memory.lifecycle.insights.reconciliation import InsightChange
+from engine.memory.lifecycle.insights.updater import InsightUpdater
+from engine.memory.lifecycle.themes.communities import find_communities
+from engine.memory.lifecycle.themes.memory_graph import MemoryGraph
+from engine.memory.lifecycle.themes.theme_text import find_quotes, informative_words
+from engine.memory.lifecycle.themes.theme_title import select_title_phrases
 from engine.model.commands import (
     Command,
     Embedding,

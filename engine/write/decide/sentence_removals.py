@@ -1,6 +1,6 @@
 """Take the sentences that tell a forgotten item out of their memories, in the same record.
 
-Finding them needs an embedder, so they come with the request: see engine/forgetting/item_sentences.py.
+Finding them needs an embedder, so they come with the request: see engine/memory/forgetting/item_sentences.py.
 """
 
 from collections.abc import Sequence

@@ -7,8 +7,8 @@ from typing import Any
 
 import numpy as np
 
-from engine.forgetting.item_sentences import ItemSentences
 from engine.journal import provenance
+from engine.memory.forgetting.item_sentences import ItemSentences
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import isin_codes

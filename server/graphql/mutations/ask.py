@@ -6,9 +6,9 @@ from typing import Any
 
 import strawberry
 
-from engine.llm.answer_writer import WrittenAnswer, write_answer
-from engine.llm.language_model import LanguageModel
-from engine.llm.model_extractor import ModelFactExtractor
+from engine.memory.llm.answer_writer import WrittenAnswer, write_answer
+from engine.memory.llm.language_model import LanguageModel
+from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import GivenItem, Principal, RecordAnswer
 from engine.model.time_zones import to_zone
 from engine.read.read_options import ReadOptions

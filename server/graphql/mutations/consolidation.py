@@ -4,7 +4,7 @@ from typing import Any
 
 import strawberry
 
-from engine.lifecycle.revision.backfill import backfill_facts
+from engine.memory.lifecycle.revision.backfill import backfill_facts
 from engine.text.event_text import clean_content
 from memql.errors import Refusal
 from server.graphql.context import ResolverInfo

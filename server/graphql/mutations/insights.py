@@ -6,9 +6,9 @@ from functools import cache
 
 import strawberry
 
-from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.insights.reconciliation import InsightChange
-from engine.lifecycle.insights.updater import InsightUpdater, Progress
+from engine.memory.lifecycle.insights.groups import GroupKey
+from engine.memory.lifecycle.insights.reconciliation import InsightChange
+from engine.memory.lifecycle.insights.updater import InsightUpdater, Progress
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.context import ResolverInfo

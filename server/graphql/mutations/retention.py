@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 import strawberry
 
-from engine.lifecycle.retention.rules import RetentionRule, read_rules
-from engine.lifecycle.retention.run import RetentionStep
+from engine.memory.lifecycle.retention.rules import RetentionRule, read_rules
+from engine.memory.lifecycle.retention.run import RetentionStep
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.context import ResolverInfo

@@ -11,7 +11,7 @@ from strawberry.scalars import JSON
 from engine.graph_view.layout import Positions
 from engine.graph_view.subgraph import HIDDEN_KINDS, MIN_ENTITIES, GraphRequest, Subgraph, select_subgraph
 from engine.graph_view.tracked_items import add_tracked_items
-from engine.lifecycle.insights.groups import find_themes
+from engine.memory.lifecycle.insights.groups import find_themes
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import visible_owners
 from engine.query.queries import QueryRequest, collect_items, open_result

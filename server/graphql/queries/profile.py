@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from engine.context.quoted_profile import add_quotations
-from engine.context.text import format_profile
-from engine.profiles.own_profile import read_own_profile
-from engine.withholding.prompt_view import withhold_fiction, withhold_labels
+from engine.memory.context.quoted_profile import add_quotations
+from engine.memory.context.text import format_profile
+from engine.memory.profiles.own_profile import read_own_profile
+from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
 from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

@@ -6,10 +6,10 @@ from typing import Annotated
 
 import strawberry
 
-from engine.context.pinned_lines import list_pinned_fiction, list_pinned_items
-from engine.lifecycle.turn_changes import TEXT_CHARACTERS, list_changes
+from engine.memory.context.pinned_lines import list_pinned_fiction, list_pinned_items
+from engine.memory.lifecycle.turn_changes import TEXT_CHARACTERS, list_changes
+from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
 from engine.refusals import RefusedError, unwrap
-from engine.withholding.prompt_view import withhold_fiction, withhold_labels
 from memql.errors import invalid, over_limit
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

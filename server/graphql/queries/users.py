@@ -4,7 +4,7 @@ from typing import Annotated
 
 import strawberry
 
-from engine.profiles.users import list_users
+from engine.memory.profiles.users import list_users
 from engine.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

@@ -8,8 +8,8 @@ from typing import Any
 
 from engine.clock import SystemClock
 from engine.embedding.contract import Embedder
-from engine.llm.language_model import LanguageModel
-from engine.llm.model_extractor import ModelFactExtractor
+from engine.memory.llm.language_model import LanguageModel
+from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import EventInput, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from engine.lifecycle.batch import WORKER
+from engine.memory.lifecycle.batch import WORKER
 from engine.model.commands import AddItem, FoldState, Principal, StateInput
 from engine.read.search_counts import FILE_NAME, QUARTER_HOUR
 from engine.refusals import unwrap

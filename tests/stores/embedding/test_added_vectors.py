@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from engine.journal.recovery import verify_journal
-from engine.lifecycle.workers import vector_worker
+from engine.memory.lifecycle.workers import vector_worker
 from engine.model.commands import EraseItem, ReviseItem
 from engine.query.queries import QueryResult, run
 from engine.read.read_view import ReadView

@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from engine.lifecycle.insights.updater import InsightUpdater
+from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, EventInput, RecordEvents, Relate, RetireItem, ReviseItem, Undo
 from engine.model.tracked_items import is_tracked
 from engine.refusals import unwrap

@@ -4,10 +4,10 @@ from datetime import date
 
 import pytest
 
-from engine.lifecycle.batch import WORKER, Batch, StepContext
-from engine.lifecycle.revision.backfill import backfill_facts
-from engine.lifecycle.revision.derivation import plan_missing_facts, write_facts
-from engine.lifecycle.state import ConsolidationState
+from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.revision.backfill import backfill_facts
+from engine.memory.lifecycle.revision.derivation import plan_missing_facts, write_facts
+from engine.memory.lifecycle.state import ConsolidationState
 from engine.model.commands import EraseItem, RetireItem, ReviseItem
 from engine.text.rule_extractor import RuleFactExtractor
 from tests.harness.chat_api import fact

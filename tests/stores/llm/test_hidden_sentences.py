@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.lifecycle.revision.backfill import backfill_facts
+from engine.memory.lifecycle.revision.backfill import backfill_facts
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.worlds.scripted_model import open_scripted_world
 

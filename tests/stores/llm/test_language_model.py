@@ -14,8 +14,8 @@ import pytest
 from pydantic import BaseModel, ConfigDict
 
 from engine.clock import SystemClock
-from engine.llm.language_model import LanguageModel, Prompt
-from engine.llm.usage import UsageBudget
+from engine.memory.llm.language_model import LanguageModel, Prompt
+from engine.memory.llm.usage import UsageBudget
 from engine.openai_api.failure import Failure
 from engine.text.fact_extractor import ModelUsage
 from memql.errors import Reason

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from engine.llm.findings import ModelExtraction
+from engine.memory.llm.findings import ModelExtraction
 from engine.text.fact_extractor import EntityDescription, Extraction, ModelUsage
 from memql.catalog.predicates import Predicate
 from memql.errors import Reason, Refusal

@@ -2,8 +2,8 @@
 
 import pytest
 
-from engine.lifecycle.revision.backfill import backfill_facts
-from engine.llm.background import MAX_KNOWN_FACTS
+from engine.memory.lifecycle.revision.backfill import backfill_facts
+from engine.memory.llm.background import MAX_KNOWN_FACTS
 from engine.model.commands import EraseItem, RetireItem, ReviseItem
 from tests.harness.chat_api import fact
 from tests.harness.files import find_in_files

@@ -9,12 +9,12 @@ from dataclasses import replace
 import pytest
 
 from engine.clock import SystemClock
-from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.insights.updater import InsightUpdater
-from engine.lifecycle.reading_progress import find_waiting_ranges
-from engine.lifecycle.revision.backfill import backfill_facts
-from engine.llm.language_model import LanguageModel
-from engine.llm.model_extractor import ModelFactExtractor
+from engine.memory.lifecycle.insights.groups import GroupKey
+from engine.memory.lifecycle.insights.updater import InsightUpdater
+from engine.memory.lifecycle.reading_progress import find_waiting_ranges
+from engine.memory.lifecycle.revision.backfill import backfill_facts
+from engine.memory.llm.language_model import LanguageModel
+from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import EraseItem, EventInput, Principal, RecordEvents, RetireItem
 from engine.refusals import RefusedError
 from engine.text.rule_extractor import RuleFactExtractor
@@ -228,7 +228,7 @@ def test_backfill_continues_where_its_calls_ran_out(world):
 @pytest.mark.parametrize("sampled_events", [1_024, 2])
 def test_estimate_is_near_the_cost_and_ends_with_the_backfill(world, monkeypatch, sampled_events):
     world.limits = world.limits.model_copy(update={"consolidation_events": 1})
-    monkeypatch.setattr("engine.lifecycle.reading.backlog._SAMPLED_EVENTS", sampled_events)
+    monkeypatch.setattr("engine.memory.lifecycle.reading.backlog._SAMPLED_EVENTS", sampled_events)
     world.move(MOVES)
     world.use_model()
     estimate, position = world.worker.estimate_unread(), world.tenant.position

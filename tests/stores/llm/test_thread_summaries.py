@@ -2,8 +2,8 @@
 
 import pytest
 
-from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.insights.updater import InsightUpdater
+from engine.memory.lifecycle.insights.groups import GroupKey
+from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, RetireItem, ReviseItem
 from tests.harness.chat_api import chat_response, read_data
 from tests.harness.files import find_in_files

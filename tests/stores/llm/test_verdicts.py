@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from engine.lifecycle.batch import StepContext
-from engine.lifecycle.doubts.arbitration import Arbitration
-from engine.lifecycle.revision.backfill import backfill_facts
-from engine.lifecycle.state import ConsolidationState
-from engine.llm.background import MAX_KNOWN_FACTS
+from engine.memory.lifecycle.batch import StepContext
+from engine.memory.lifecycle.doubts.arbitration import Arbitration
+from engine.memory.lifecycle.revision.backfill import backfill_facts
+from engine.memory.lifecycle.state import ConsolidationState
+from engine.memory.llm.background import MAX_KNOWN_FACTS
 from engine.model.commands import AcceptProposal, EraseItem, Propose, RejectProposal, RetireItem, SupersedeItem, Undo
 from engine.text.rule_extractor import RuleFactExtractor
 from tests.harness.chat_api import fact

@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.lifecycle.revision.backfill import backfill_facts
+from engine.memory.lifecycle.revision.backfill import backfill_facts
 from engine.model.commands import AcceptProposal, EraseItem, RejectProposal, ReviseItem
 from tests.harness.files import find_in_files
 from tests.harness.worlds.consolidation import ADA

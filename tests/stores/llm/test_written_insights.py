@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.lifecycle.insights.updater import InsightUpdater
+from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, NameEntity, Relate, Remember, RememberFact, RetireItem, ReviseItem
 from engine.refusals import unwrap
 from tests.harness.chat_api import chat_response, requests

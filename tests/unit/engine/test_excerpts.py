@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.llm.excerpts import find_earlier_excerpts, find_sentence, group_excerpts
+from engine.memory.llm.excerpts import find_earlier_excerpts, find_sentence, group_excerpts
 from engine.model.state import NEVER, ItemState
 
 

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from engine.context.messages import Message
-from engine.context.text import create_entry, format_entries
+from engine.memory.context.messages import Message
+from engine.memory.context.text import create_entry, format_entries
 from engine.text.fact_conversion import create_event
 from engine.text.sentences import find_sentences
 

@@ -4,7 +4,7 @@ from collections import Counter
 
 import strawberry
 
-from engine.lifecycle.state import find_pending_events
+from engine.memory.lifecycle.state import find_pending_events
 from engine.read.read_view import ReadView
 from engine.read.request_times import Durations
 from engine.tenant.tenant import Tenant

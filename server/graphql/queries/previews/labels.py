@@ -5,7 +5,7 @@ from typing import Annotated, Any
 
 import strawberry
 
-from engine.lifecycle.revision.preview import preview_labels
+from engine.memory.lifecycle.revision.preview import preview_labels
 from engine.model.catalog_commands import ConfigureTenant
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError

@@ -13,8 +13,8 @@ from functools import partial
 from typing import NamedTuple
 
 from engine.cancellation import start_in_thread
-from engine.llm.arbiter import HitVerdict, describe_item, judge_hits
-from engine.llm.model_extractor import ModelFactExtractor
+from engine.memory.llm.arbiter import HitVerdict, describe_item, judge_hits
+from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
 from server.graphql.context import Context

@@ -15,7 +15,7 @@ from graphql import FieldNode
 from numpy.typing import NDArray
 from strawberry import Private
 
-from engine.lifecycle.insights.groups import find_repeating_items
+from engine.memory.lifecycle.insights.groups import find_repeating_items
 from engine.projections.columns.visibility import Mask
 from engine.query.read_times import early_read_notice, future_events_notice
 from engine.read import lookup

@@ -1,4 +1,4 @@
-"""The field `promptContext`: it searches, lets `engine.context` write the text, and builds the response."""
+"""The field `promptContext`: it searches, lets `engine.memory.context` write the text, and builds the response."""
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -8,25 +8,25 @@ from typing import Annotated, Any
 import numpy as np
 import strawberry
 
-from engine.context.context import Line, WrittenContext, write_context
-from engine.context.draft import Reason
-from engine.context.omissions import Omission
-from engine.context.request import Request, complete_request, read_request
-from engine.context.tokens import estimate_prompt_tokens
+from engine.memory.context.context import Line, WrittenContext, write_context
+from engine.memory.context.draft import Reason
+from engine.memory.context.omissions import Omission
+from engine.memory.context.request import Request, complete_request, read_request
+from engine.memory.context.tokens import estimate_prompt_tokens
+from engine.memory.profiles import profile as profiles
+from engine.memory.profiles.own_profile import read_own_profile
 from engine.memory.reads.model_view import withhold_hidden
+from engine.memory.withholding.prompt_view import UNSCREENED_NOTICE, withhold_fiction, withhold_labels
 from engine.model.instruction_scope import RequestedScope
 from engine.model.local_time import to_local
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.time_zones import to_zone
-from engine.profiles import profile as profiles
-from engine.profiles.own_profile import read_own_profile
 from engine.query.read_times import early_read_notice, future_events_notice
 from engine.read.lookup import find_visible_item
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.search.ranking import Ranking
 from engine.search.scoring import IRRELEVANT_NOTICE
-from engine.withholding.prompt_view import UNSCREENED_NOTICE, withhold_fiction, withhold_labels
 from memql.errors import invalid, not_found, over_limit
 from server.graphql.connections.pages import query_checksum
 from server.graphql.connections.profiles import build_profile

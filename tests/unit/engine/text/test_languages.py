@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from engine.memory.tracking.amounts.other_languages import find_payments
 from engine.projections.texts.terms import tokenize, tokenize_query
 from engine.text.annotated_text import AnnotatedText
 from engine.text.entity_patterns import find_mentions
 from engine.text.languages.detection import find_language
 from engine.text.time_expressions import find_local_times, find_time_expressions, to_datetime
-from engine.tracking.amounts.other_languages import find_payments
 
 TUESDAY = datetime(2026, 12, 29, 10, tzinfo=UTC)
 

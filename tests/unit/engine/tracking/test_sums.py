@@ -4,10 +4,16 @@ from datetime import date
 
 import pytest
 
+from engine.memory.tracking.amounts.amount import Target
+from engine.memory.tracking.amounts.kinds import add_parents
+from engine.memory.tracking.amounts.sums import (
+    StoredAmount,
+    StoredGoal,
+    count_towards,
+    format_amount,
+    summarize_amounts,
+)
 from engine.text.labels.classifier import load_word_classifier
-from engine.tracking.amounts.amount import Target
-from engine.tracking.amounts.kinds import add_parents
-from engine.tracking.amounts.sums import StoredAmount, StoredGoal, count_towards, format_amount, summarize_amounts
 
 SATURDAY = date(2025, 6, 14)
 

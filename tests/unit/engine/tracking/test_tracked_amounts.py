@@ -5,13 +5,13 @@ from datetime import date
 
 import pytest
 
-from engine.tracking.amounts.amount import Target
-from engine.tracking.amounts.goals import may_concern_goals, track_goals
-from engine.tracking.amounts.habits import Habits
-from engine.tracking.amounts.mentions import read_mentions
-from engine.tracking.amounts.stored import StoredAmount
-from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
-from engine.tracking.readings import AmountEntry, Reading
+from engine.memory.tracking.amounts.amount import Target
+from engine.memory.tracking.amounts.goals import may_concern_goals, track_goals
+from engine.memory.tracking.amounts.habits import Habits
+from engine.memory.tracking.amounts.mentions import read_mentions
+from engine.memory.tracking.amounts.stored import StoredAmount
+from engine.memory.tracking.amounts.tracker import may_concern_amounts, track_amounts
+from engine.memory.tracking.readings import AmountEntry, Reading
 from tests.harness.minilm_model import needs_model
 from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
 

@@ -5,7 +5,7 @@ import weakref
 
 import pytest
 
-from engine.tracking.tasks.tracker import may_concern_tasks, track_tasks
+from engine.memory.tracking.tasks.tracker import may_concern_tasks, track_tasks
 from tests.harness.minilm_model import needs_model
 from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
 

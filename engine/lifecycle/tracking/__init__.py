@@ -1,1 +1,0 @@
-"""Keep the stored tasks, goals, amounts and threads equal to what `engine.tracking` finds in a person's messages."""

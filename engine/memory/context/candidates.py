@@ -1,0 +1,324 @@
+"""Step 1: score the sentences that a request may need, by their own meaning and words and by their message.
+
+A context scores hundreds of sentences, so each signal is an array with an entry for each of them.
+"""
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TypeAlias
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.document_sentences import read_document_signals, remove_copies
+from engine.memory.context.history import History
+from engine.memory.context.messages import Sentence
+from engine.memory.context.model_notes import add_note_matches, match_notes
+from engine.memory.context.request import Request
+from engine.model.documents import is_section
+from engine.model.state import ItemState
+from engine.projections.columns.visibility import Mask, Numbers
+from engine.projections.vectors.projection import SENTENCES
+from engine.refusals import unwrap
+from engine.search.passages import find_passages
+from engine.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
+from engine.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
+from engine.text.english import cues
+from engine.text.labels.labels import COLUMNS, LASTING, SUBJECT_COLUMNS, TASKS, Act, Ask, to_signal
+from engine.text.speakers import is_from_person
+
+_MIN_MESSAGES, _TOKENS_PER_MESSAGE = 30, 25
+"""The sentences of the best 30 + tokens / 25 hits are scored."""
+_MAX_SPOKEN_CHARACTERS = 4_000
+"""Of a longer message, as of an assistant's reply, only the best passage competes."""
+_SECTION_OVERSAMPLING = 3
+"""The factor by which more hits are read for sections, since many may be copies of each other."""
+_USUAL_CHARACTERS = 100
+_MIN_SECTION_RELEVANCE = 0.25
+"""Among the many sections of a manual, some resemble any request."""
+_MIN_RELEVANCE = 0.2
+"""Twice that of a hit."""
+_CLEAR_SIGNAL = 0.4
+_OWN_LIFE = (Act.ABOUT, Act.EVENT, Act.CHANGE, Act.INSTRUCTION)
+_CALLERS_SIGNALS = ("graph", "importance", "recency", "use")
+
+_Values: TypeAlias = NDArray[np.float64]
+
+
+@dataclass(frozen=True, slots=True)
+class Candidate:
+    """A sentence with its score, which is the sum of its `signals` times their weights. Its later statements need
+    `min_score`."""
+
+    sentence: Sentence
+    score: float
+    is_relevant: bool
+    signals: Mapping[str, float]
+    is_between_people: bool = False
+    min_score: float = -math.inf
+
+    @property
+    def is_close(self) -> bool:
+        """Whether the sentence itself has much of the request's meaning or words."""
+        return max(self.signals["meaning"], self.signals["words"]) >= _CLEAR_SIGNAL
+
+
+def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history: History) -> list[Candidate]:
+    """Return the sentences of the best hits and of a few other messages, the best first. `history` is the user's."""
+    notes, messages = match_notes(corpus), _find_messages(corpus, request, ranking, history)
+    messages = np.union1d(messages, [each.memory.dense for each in notes]) if notes else messages
+    items = [item for item in corpus.view.items(messages.tolist()) if not is_section(item)]
+    sentences = list(_read_sentences(corpus, [*items, *_find_sections(corpus, request, ranking)]))
+    if not sentences:
+        return []
+    cosines = np.zeros(len(sentences), np.float32)
+    if corpus.query.vector is not None:
+        cosines = corpus.read_vectors(sentences) @ corpus.query.vector
+        add_note_matches(sentences, cosines, notes)
+        cosines = corpus.calibration.convert_matches(cosines)
+    has_match = bool(ranking.default_min_relevance < math.inf or cosines.max() >= MIN_BEST_RELEVANCE)
+    hits = _Hits(ranking, sentences)
+    # The sentences of sections come last.
+    count = sum(not each.message.is_section for each in sentences)
+    in_sections = dict(zip(sentences[count:], cosines[count:].tolist(), strict=True))
+    candidates = [
+        *_score_sections(corpus, request, hits, in_sections, has_match),
+        *_score_messages(corpus, request, hits, sentences[:count], cosines[:count].astype(np.float64), has_match),
+    ]
+    return sorted(candidates, key=lambda candidate: (-candidate.score, -candidate.sentence.message.item.root))
+
+
+def _score_messages(
+    corpus: Corpus, request: Request, hits: "_Hits", sentences: Sequence[Sentence], cosines: _Values, has_match: bool
+) -> Iterator[Candidate]:
+    """Yield the candidates among the sentences of messages."""
+    if not sentences:
+        return
+    needs, shares, rows = _read_needs(request), corpus.words.word_shares, hits.find_rows(sentences)
+    terms = frozenset(shares)
+    words = np.array([math.fsum(map(shares.__getitem__, each.terms & terms)) for each in sentences])
+    _, messages = np.unique([each.message.item.dense for each in sentences], return_inverse=True)
+    best_cosines = np.full(len(sentences), -np.inf)
+    np.maximum.at(best_cosines, messages, cosines)
+    openness = 0 if hits.is_between_people else _measure_openness(needs)  # Friends talk of little else.
+    signals = {
+        "meaning": cosines,
+        "words": words,
+        "message between people" if hits.is_between_people else "message": hits.scores[rows],
+        **hits.read_signals(rows),
+        "words, for a lookup": words**0.5 * max(needs[Ask.FACT], needs[Ask.AMOUNT], needs[Ask.REPLY]),
+        "behind in its message": best_cosines[messages] - cosines,
+        "own life, for an open request": openness * np.array([_measure_own_life(each) for each in sentences]),
+        **_read_signals(sentences, request, needs),
+    }
+    relevances, is_between_people = hits.read_relevances(rows, cosines), (rows >= 0) & hits.is_between_people
+    if request.min_relevance is not None:
+        is_relevant = relevances >= request.min_relevance
+    else:
+        # A taste, a turn between people, or a sentence without a vector counts even if it matches as little as a hit.
+        needs_little = (signals["taste, for advice"] >= _CLEAR_SIGNAL) | is_between_people | (cosines == 0)
+        is_near = relevances >= np.where(needs_little, MIN_RELEVANCE, _MIN_RELEVANCE)
+        is_relevant = np.where(
+            (signals["not meant"] > 0) & (cosines != 0),
+            has_match & (np.maximum(cosines, words) >= MIN_BEST_RELEVANCE),
+            (has_match & is_near) | _select_wanted(sentences, signals),
+        )
+    table = np.column_stack(list(signals.values()))
+    scores = (table * [SENTENCE_WEIGHTS[name] for name in signals]).sum(axis=1)
+    named = (dict(zip(signals, values, strict=True)) for values in table.tolist())
+    yield from map(Candidate, sentences, scores.tolist(), is_relevant.tolist(), named, is_between_people.tolist())
+
+
+def _score_sections(
+    corpus: Corpus, request: Request, hits: "_Hits", cosines: Mapping[Sentence, float], has_match: bool
+) -> Iterator[Candidate]:
+    """Yield the candidates among the sentences of documents. The classifier knows talk, so they have no labels."""
+    sentences = dict(read_document_signals(corpus, cosines))
+    rows = hits.find_rows(list(sentences))
+    found = {"section": hits.scores[rows], **hits.read_signals(rows)}
+    relevances = hits.read_relevances(rows, np.array([each["meaning"] for each in sentences.values()])).tolist()
+    for number, (sentence, signals) in enumerate(sentences.items()):
+        signals |= {name: values.item(number) for name, values in found.items()}
+        signals |= {"length": measure_length(sentence), "bias": 1}
+        if request.min_relevance is not None:
+            is_relevant = relevances[number] >= request.min_relevance
+        else:
+            relevance = max(relevances[number], signals["meaning before it"], signals["words of its lead-in"])
+            is_relevant = has_match and relevance >= (_MIN_SECTION_RELEVANCE if signals["meaning"] else MIN_RELEVANCE)
+        score = sum(SECTION_WEIGHTS[name] * value for name, value in signals.items())
+        yield Candidate(sentence, score, is_relevant, signals)
+
+
+def _find_sections(corpus: Corpus, request: Request, ranking: Ranking) -> list[ItemState]:
+    """Return the sections among the best hits without their copies."""
+    count, hits = _count_hits(request), corpus.select(ranking.dense_ids)
+    is_shared = np.isin(hits, corpus.view.scope.shared.granted)
+    sections = []
+    for dense_ids in (hits[~is_shared], hits[is_shared]):
+        if found := list(filter(is_section, corpus.view.items(dense_ids[:count].tolist()))):
+            further = filter(is_section, corpus.view.items(dense_ids[count : count * _SECTION_OVERSAMPLING].tolist()))
+            sections += remove_copies(corpus, [*found, *further])[: min(len(found), count // 2)]
+    return sections
+
+
+def _count_hits(request: Request) -> int:
+    return _MIN_MESSAGES + request.max_tokens // _TOKENS_PER_MESSAGE
+
+
+def _select_wanted(sentences: Sequence[Sentence], signals: Mapping[str, _Values]) -> Mask:
+    """Return which sentences are relevant by their labels, even if they don't resemble the request."""
+    is_wanted: Mask = np.maximum(signals["task"], signals["about the user"]) >= _CLEAR_SIGNAL
+    for number in np.flatnonzero(signals["subject"] >= _CLEAR_SIGNAL).tolist():
+        is_wanted[number] |= sentences[number].is_own and not sentences[number].asks
+    return is_wanted
+
+
+def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: History) -> Numbers:
+    """Return the best hits, and the messages that a search misses: with one fitting sentence, or fitting labels."""
+    count, query, view = _count_hits(request), corpus.query, corpus.view
+    hits = corpus.select(ranking.dense_ids)
+    is_shared = np.isin(hits, view.scope.shared.granted)
+    found = [hits[~is_shared][:count], hits[is_shared][:count]]
+    if query.vector is not None:
+        by_sentence = view.stores.vectors.search(
+            query.model + SENTENCES, query.vector, mask=corpus.keep, limit=count // 2, within=view.scope.rows
+        )
+        found.append(corpus.select(unwrap(by_sentence)[0]))
+    needs, lasting = _read_needs(request), to_signal(history.read_probabilities(*LASTING))
+    signals = {
+        "meaning": history.request_matches,
+        "subject": (subjects := to_signal(history.match_subjects(request.labels))),
+        "subject, for advice": needs[Ask.ADVICE] * subjects,
+        "lasting, for advice": needs[Ask.ADVICE] * lasting,
+        "about the user": needs[Ask.PROFILE] * to_signal(history.read_probabilities(Act.ABOUT)),
+        "own life, for an open request": _measure_openness(needs) * history.read_annotations(*_OWN_LIFE) ** 0.5,
+        "task": needs[Ask.TASKS] * to_signal(history.read_probabilities(*TASKS)),
+    }
+    scores = np.sum([SENTENCE_WEIGHTS[name] * values for name, values in signals.items()], axis=0)
+    return np.unique(np.concatenate([*found, history.rows["dense"][history.sort_rows(scores)[: count // 2]]]))
+
+
+def _read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sentence]:
+    view, spans = corpus.view, []
+    for item in items:
+        span = 0, len(view.catalog.text_of(item.kind, item.properties))
+        if view.stores.texts.has_passages(item.dense) and (
+            span[1] > _MAX_SPOKEN_CHARACTERS or not (is_from_person(item) or is_section(item))
+        ):
+            (passage,) = find_passages(view, corpus.query, [item], corpus.words)
+            span = (passage.start, passage.end) if passage else span
+        spans.append(span)
+    messages = corpus.messages.read_around([(item, start) for item, (start, _) in zip(items, spans, strict=True)])
+    for message, span in zip(messages, spans, strict=True):
+        sentences = message.select(span)
+        # A message of noise alone has a memory only if it answers a question.
+        yield from [sentence for sentence in sentences if not sentence.is_noise] or sentences[:1]
+
+
+class _Hits:
+    """What the search says about the messages of sentences. Each array has a row for each hit, and a last one with 0
+    for all other messages."""
+
+    def __init__(self, ranking: Ranking, sentences: Sequence[Sentence]) -> None:
+        self._rows = {dense: row for row, dense in enumerate(ranking.dense_ids.tolist())}
+        self._relevances = np.append(ranking.relevances, 0)
+        totals = ranking.totals
+        self.scores = np.append((totals - totals.mean()) / (totals.std() or 1) if len(totals) else totals, 0)
+        authors = {each.message.author for each in sentences if each.message.is_by_person} - {""}
+        self.is_between_people = len(authors) > 1
+
+        def add_parts(*names: str) -> _Values:
+            return np.append(
+                sum((part.share for part in ranking.parts if part.name in names), np.zeros(len(totals))), 0
+            )
+
+        self._signals = {"time": add_parts("said then", "about then"), "caller's weights": add_parts(*_CALLERS_SIGNALS)}
+
+    def find_rows(self, sentences: Sequence[Sentence]) -> Numbers:
+        """Return the row of each sentence's message; -1 if that is no hit."""
+        return np.array([self._rows.get(each.message.item.dense, -1) for each in sentences], np.int64)
+
+    def read_signals(self, rows: Numbers) -> dict[str, _Values]:
+        return {name: values[rows] for name, values in self._signals.items()}
+
+    def read_relevances(self, rows: Numbers, cosines: _Values) -> _Values:
+        """Return that of each sentence or its message, whichever is more. The search gives fillers none at all."""
+        relevances = self._relevances[rows]
+        return np.where(rows < 0, cosines, np.where(relevances == 0, 0, np.maximum(cosines, relevances)))
+
+
+def measure_length(sentence: Sentence) -> float:
+    """Return the logarithm of a sentence's length beyond a usual one."""
+    return math.log(max(len(sentence.text), _USUAL_CHARACTERS) / _USUAL_CHARACTERS)
+
+
+def _read_needs(request: Request) -> dict[Ask, float]:
+    """Return how certain it is that the request asks for each thing."""
+    needs = {ask: to_signal(request.labels[ask]) for ask in Ask}
+    needs[Ask.REPLY] = 1 if request.question.asks_for_reply else request.labels[Ask.REPLY]
+    return needs
+
+
+def _measure_openness(needs: Mapping[Ask, float]) -> float:
+    """Return how certain it is that the request looks up nothing in particular."""
+    return 1 - max(needs[ask] for ask in (Ask.FACT, Ask.AMOUNT, Ask.LIST, Ask.TASKS, Ask.REPLY))
+
+
+def _measure_own_life(sentence: Sentence) -> float:
+    """Return how clearly a sentence tells of its writer's life, from 0 to 1. One that a language model has read
+    gets 0, since its facts compete for the context already."""
+    message = sentence.message
+    if not (message.is_by_person and sentence.is_meant) or (message.annotation and sentence.annotation.is_from_model):
+        return 0
+    return math.sqrt((sentence.annotation if message.annotation else sentence.labels).find_max(_OWN_LIFE))
+
+
+def _read_form(sentence: Sentence) -> tuple[float, ...]:
+    message = sentence.message
+    is_reply = bool(message.role) and not message.is_by_person
+    is_not_meant = message.is_by_person and not sentence.is_meant
+    return (
+        measure_length(sentence), sentence.asks, sentence.has(cues.NUMBER), not message.item.stream,
+        not sentence.is_prose, is_reply, is_not_meant, sentence.is_about_speaker,
+    )  # fmt: skip
+
+
+def _read_signals(sentences: Sequence[Sentence], request: Request, needs: Mapping[Ask, float]) -> dict[str, _Values]:
+    """Return the signals that come from the form and the labels of each sentence."""
+    forms = np.array([_read_form(each) for each in sentences], np.float64)
+    length, asks, has_number, is_written_down, is_machine_text, is_reply, is_not_meant, is_about_speaker = forms.T
+    labels = np.array([each.labels.probabilities for each in sentences]).astype(np.float64)
+    subjects, is_statement = labels[:, SUBJECT_COLUMNS], 1 - is_reply - is_not_meant
+    # No product of matrices: its last bits depend on the row, and equal sentences must have equal scores.
+    subject = to_signal(np.minimum((subjects * request.labels.subjects).sum(axis=1), 1))
+
+    def read_acts(*acts: Act) -> _Values:
+        """Return the signal of the likeliest of these acts. A reply has none, nor has what isn't meant."""
+        values: _Values = is_statement * to_signal(labels[:, [COLUMNS[act] for act in acts]].max(axis=1))
+        return values
+
+    return {
+        "bias": np.ones(len(sentences)),
+        "length": length,
+        "question": asks * (not request.question.asks_for_questions),
+        "number": needs[Ask.AMOUNT] * has_number,
+        "written down": is_written_down,
+        "subject": (1 - is_not_meant) * subject,
+        "other subject": np.maximum(to_signal(request.labels.subjects.max() * subjects.max(axis=1)) - subject, 0),
+        "general request": np.full(len(sentences), request.labels[Ask.GENERAL]),
+        "small talk": (1 - is_written_down) * to_signal(labels[:, COLUMNS[Act.SMALLTALK]]),
+        "log or code": is_machine_text,
+        "reply": (1 - needs[Ask.REPLY]) * is_reply,
+        "wanted reply": needs[Ask.REPLY] * is_reply,
+        "not meant": is_not_meant,
+        "first person": is_statement * is_about_speaker,
+        "subject, for advice": needs[Ask.ADVICE] * is_statement * subject,
+        "health, for advice": needs[Ask.ADVICE] * read_acts(Act.HEALTH),
+        "lasting, for advice": needs[Ask.ADVICE] * read_acts(*LASTING),
+        "taste, for advice": needs[Ask.ADVICE] * read_acts(Act.TASTE),
+        "change": read_acts(Act.CHANGE),
+        "about the user": needs[Ask.PROFILE] * read_acts(Act.ABOUT),
+        "task": needs[Ask.TASKS] * read_acts(*TASKS),
+    }

@@ -1,0 +1,136 @@
+"""Write the context for a request: the user's own words, found and dated, for the agent's model to judge.
+
+hits of the search
+  → candidates         sentences with their scores                     history, candidates
+  → need               how many of them the request may get            memory_need
+  → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
+  → state              lists, sums and threads from tracked items      state/
+  → noted items        the facts and plans of a language model         noted_items
+  → portrait           work, home, household and present tastes        portrait, session_start
+  → later statements   what the owner said later about the same        later_statements, changes
+  → sources            all of these in one table, with their shares    sources
+  → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
+  → text               numbered lines under their days                 text, relative_dates
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.draft import Cause, Reason
+from engine.memory.context.messages import name_labels
+from engine.memory.context.omissions import Omission
+from engine.memory.context.request import Request
+from engine.memory.context.sources import Sources, fill_budget
+from engine.memory.context.state_lines import StateLine
+from engine.memory.context.text import NOT_THE_USERS
+from engine.memory.context.tokens import BYTES_PER_TOKEN, measure_size
+from engine.memory.profiles.profile import Profile
+from engine.model.state import ItemState
+from engine.projections.columns.visibility import Mask
+from engine.read.read_view import ReadView
+from engine.search.ranking import Ranking
+from engine.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
+
+
+@dataclass(frozen=True, slots=True)
+class Line:
+    """A numbered line of a context. `shares` are what each signal added to the score of its best sentence,
+    and `labels` are the acts and subjects of its sentences, with their probabilities."""
+
+    label: str
+    item: ItemState
+    text: str
+    cause: Cause
+    shares: Mapping[str, float] = field(default_factory=dict)
+    labels: Mapping[str, float] = field(default_factory=dict)
+    computed: StateLine | None = None
+    heading: str = ""
+    statements: Sequence[ItemState] = ()
+    """Those that its sentences make."""
+
+
+@dataclass(frozen=True, slots=True)
+class WrittenContext:
+    """`omissions` has the items that were scored and aren't quoted, the best first, by dense id. `quotes_match`: a
+    line matches the request, even if it would be there anyway."""
+
+    text: str
+    profile: Profile | None
+    profile_text: str
+    profile_lines: Sequence[Line]
+    state_text: str
+    state_lines: Sequence[Line]
+    lines: Sequence[Line]
+    noted_items: Sequence[ItemState]
+    omissions: Mapping[int, Omission]
+    quotes_match: bool
+    omitted_pins: Sequence[ItemState]
+
+    @property
+    def all_lines(self) -> list[Line]:
+        return [*self.profile_lines, *self.state_lines, *self.lines]
+
+
+def write_context(
+    view: ReadView, request: Request, keep: Mask, ranking: Ranking, profile: Profile | None, *, is_own_profile: bool
+) -> WrittenContext:
+    """Return the context from the items of the mask `keep`, of which `ranking` has all candidates of the search.
+    `is_own_profile`: the principal wants its own, even if there is none yet. That of another entity is shown whole."""
+    corpus, max_bytes = Corpus(view, keep, ranking.passage_query, request.zone), request.max_tokens * BYTES_PER_TOKEN
+    remarks = "".join(f"\n({remark})" for remark in request.remarks)
+    remarks = remarks if 2 * measure_size(remarks) <= max_bytes else ""
+    budget = max_bytes - measure_size(remarks)
+    sources = Sources(corpus, request, ranking, profile, budget, is_own_profile=is_own_profile)
+    fill_budget(sources)
+    return _describe(sources, remarks)
+
+
+def _describe(sources: Sources, remarks: str) -> WrittenContext:
+    draft, selection, candidates = sources.draft, sources.selection, sources.candidates
+    profile_lines = [
+        Line(
+            f"P{number}",
+            each.line.fact,
+            each.text,
+            Cause(Reason.ALWAYS if each.is_always else Reason.MATCH),
+            labels=name_labels([each.sentence]),
+        )
+        for number, each in enumerate(draft.statements, 1)
+    ]
+    state_lines = [
+        Line(f"S{number}", each.items[0], each.text, Cause(Reason.MATCH), computed=each)
+        for number, each in enumerate(draft.state, 1)
+    ]
+    signals = {each.sentence: each.signals for each in candidates}
+    lines = [
+        Line(str(number), message.item, statement.text, Cause(Reason.MATCH), labels=name_labels([statement.sentence]))
+        for number, (message, statement) in enumerate(draft.restated.items(), 1)
+    ]
+    noted_items = []
+    for number, (message, entry) in enumerate(draft.entries.items(), len(lines) + 1):
+        sentences = [each for each in draft.sentences if each.message is message]
+        weights = SECTION_WEIGHTS if message.is_section else SENTENCE_WEIGHTS
+        shares = {name: weights[name] * value for name, value in signals.get(sentences[0], {}).items() if value}
+        body = (
+            f"{entry.heading}{NOT_THE_USERS}: {entry.body}" if message.is_section else entry.body
+        )  # Adapters show lines alone.
+        heading = "" if message.is_section else entry.heading + entry.weekday
+        cause, statements = draft.sentences[sentences[0]], draft.changes.find_statements(sentences)
+        lines.append(
+            Line(str(number), message.item, body, cause, shares, name_labels(sentences), None, heading, statements)
+        )
+        noted_items += [note.item for note in draft.find_notes(sentences) if note.item is not message.item]
+    omissions = {
+        message.item.dense: selection.omissions.get(message, Omission.NO_SPACE)
+        for message in (each.sentence.message for each in candidates)
+        if message not in draft.entries and message not in draft.restated
+    }
+    omissions |= {copy.dense: Omission.REPEATED for copies in draft.copies.values() for copy in copies}
+    text = (draft.text + remarks).lstrip("\n")
+    quotes_match = any(each.is_relevant and each.is_close and each.sentence in draft.sentences for each in candidates)
+    omitted_pins = [line.item for line in sources.pinned if not selection.has_pinned(line)]
+    return WrittenContext(
+        text, draft.profile, draft.profile_text, profile_lines, draft.state_text, state_lines, lines, noted_items,
+        omissions, quotes_match, omitted_pins,
+    )  # fmt: skip

@@ -1,0 +1,67 @@
+"""What a context has beside the pinned lines if nothing is asked: lasting decisions, and where the last session of a
+project ended."""
+
+from collections.abc import Sequence
+from itertools import accumulate, takewhile
+
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.draft import Draft
+from engine.memory.context.messages import Message, find_terms
+from engine.memory.context.pinned_lines import quote_statement
+from engine.memory.context.selection import Selection
+from engine.memory.context.state_lines import StateLine
+from engine.memory.context.statements.own_statements import OwnStatements
+from engine.model.documents import is_section, read_metadata
+from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
+from engine.model.time_zones import to_zone
+from engine.read.edited_messages import sort_memories
+from engine.text.roles import read_role
+from memql.syntax.quoting import quote_string
+
+_READ_MEMORIES = 50
+_REQUEST_CHARACTERS, _REPLY_CHARACTERS = 200, 400
+_MIN_REQUEST_TERMS, _MIN_REPLY_TERMS = 4, 6
+"""Words with a meaning below which a message says nothing without its session, such as "fix 4" and "Done"."""
+
+
+def add_decisions(selection: Selection, own: OwnStatements, scope: RequestedScope) -> None:
+    for each in own.read_decisions():
+        if is_in_scope(each.sentence.message.item, scope):
+            selection.add_sentence(quote_statement(own.corpus, each)[0])
+
+
+def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements) -> None:
+    """Add the agent's last report in a project, with the request for it."""
+    messages = _read_last_messages(corpus, own)
+    if not messages or read_role(messages[-1].role) != "assistant" or "project" not in read_scope(messages[-1].item):
+        return
+    reply, requests = messages[-1], [each for each in messages if each.is_by_person]
+    requests = [each for each in requests if len(each.terms) >= _MIN_REQUEST_TERMS]
+    if len(find_terms(report := _shorten(reply, _REPLY_CHARACTERS))) < _MIN_REPLY_TERMS:
+        return
+    rows = [f"The user's last request: “{_shorten(each, _REQUEST_CHARACTERS)}”" for each in requests]
+    rows.append(f"The agent's last reply: “{report}”")
+    items = [each.item for each in (reply, *requests)]
+    query = f"MATCH (m:Memory) WHERE m.id IN [{', '.join(quote_string(each.id) for each in items)}] RETURN m.text"
+    heading = (
+        f"Where the last session ended, on {to_zone(reply.item.valid_from, corpus.zone).date()} (not a task for now)"
+    )
+    draft.add_state([StateLine(rows, items, query, heading)], draft.limit)
+
+
+def _read_last_messages(corpus: Corpus, own: OwnStatements) -> Sequence[Message]:
+    """Return the last two messages of the last conversation. The hook's accounts of commands are none."""
+    view = corpus.view
+    versions = corpus.select(corpus.select_memories(own.items.versions, view.scope.principal.id))
+    versions = sort_memories(view, versions[view.scope.columns.column("stream")[versions] > 0])[-_READ_MEMORIES:]
+    said = [each for each in view.items(versions) if not is_section(each) and "command" not in read_metadata(each)]
+    return corpus.messages.read([each.dense for each in said if each.stream == said[-1].stream][-2:])
+
+
+def _shorten(message: Message, max_characters: int) -> str:
+    """Return the first whole sentences, without code and tables."""
+    prose = [each.text for each in message.sentences if each.is_prose and not each.text.startswith("|")]
+    count = len(list(takewhile(lambda length: length <= max_characters, accumulate(map(len, prose)))))
+    while count > 1 and prose[count - 1].rstrip("*").endswith(":"):
+        count -= 1
+    return " ".join(prose[: max(count, 1)])[: max_characters + count] + " …" * (count < len(prose))

@@ -1,0 +1,234 @@
+"""The sources of a context's lines, and the order and shares in which they get its budget."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import cached_property
+from itertools import filterfalse
+from typing import NamedTuple
+
+from engine.memory.context.candidates import Candidate, find_candidates
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.draft import Draft
+from engine.memory.context.history import Histories
+from engine.memory.context.later_statements import LaterStatements
+from engine.memory.context.memory_need import limit_matches
+from engine.memory.context.noted_items import NotedItems, find_noted_items
+from engine.memory.context.omissions import Omission
+from engine.memory.context.pinned_lines import PinnedLine, Priority, describe_fact, find_pinned_lines, rank_lines
+from engine.memory.context.portrait import Portrait
+from engine.memory.context.profile_facts import ProfileStatement, find_profile_statements
+from engine.memory.context.relative_dates import select_dated
+from engine.memory.context.request import Request
+from engine.memory.context.selection import Selection
+from engine.memory.context.session_start import add_decisions, add_last_session
+from engine.memory.context.state import answers
+from engine.memory.context.state.own_items import OwnItems
+from engine.memory.context.state.thread_lines import add_thread
+from engine.memory.context.statements.own_statements import OwnStatements
+from engine.memory.profiles.profile import Profile
+from engine.search.ranking import Ranking
+from engine.search.weights import SELECTION_WEIGHTS
+from engine.text.labels.labels import Subject
+
+_LEADING_FACTS, _LEADING_MATCHES = 3, 2
+"""A language model's facts that go first, and the matches that go before the rest: not every detail is a fact."""
+_PORTRAIT_MATCHES = 5
+"""A request that may get fewer matches gets no home, work or tastes for its subject alone."""
+_TOKENS_PER_SUPPLEMENT, _CLEAR_SIGNAL = 150, 0.55
+_CLEAR_MATCH = SELECTION_WEIGHTS["clear match"]
+_TOKENS_PER_LINE = 25
+"""For each so many tokens, one of the best candidates is likely to be quoted."""
+
+
+class Sources:
+    """What the memory has for one request. Each method adds lines, the best first, as far as the draft has room."""
+
+    def __init__(
+        self, corpus: Corpus, request: Request, ranking: Ranking, profile: Profile | None, budget: int, *,
+        is_own_profile: bool,
+    ) -> None:  # fmt: skip
+        view, own_profile = corpus.view, profile if is_own_profile else None
+        histories = Histories(corpus, [*request.labels.select(Subject)], ranking.dense_ids)
+        history = histories.read(view.scope.principal.id)
+        candidates = [] if request.is_overview else find_candidates(corpus, request, ranking, history)
+        self._corpus, self._request, self._is_own_profile = corpus, request, is_own_profile
+        self._match_limit = limit_matches(request, candidates)
+        self.candidates = _keep_best(candidates, self._match_limit)
+        self._is_whole = not is_own_profile or request.asks_about_user
+        self._is_personal = self._match_limit is None or self._match_limit >= _PORTRAIT_MATCHES
+        now = next(time for time in (request.now, view.scope.valid_at, view.now) if time is not None)
+        self._facts = find_profile_statements(corpus, None if self._is_whole else request, profile) if profile else []
+        self._own = self._general = OwnStatements(corpus, own_profile)
+        if is_own_profile and request.unscoped_mask is not None:
+            self._general = OwnStatements(corpus.with_mask(request.unscoped_mask), profile)
+        if is_own_profile:
+            pinned = find_pinned_lines(self._general, self._facts, request.scope)
+        else:
+            pinned = [describe_fact(corpus, each) for each in self._facts if each.is_always]
+        self.pinned = [line for line in pinned if line.holds_at(now)]
+        self._priorities = rank_lines(corpus, self.pinned, request, self.candidates)
+        self._items, self._has_profile = OwnItems(corpus, own_profile, now), own_profile is not None
+        self._portrait = Portrait(self._own, history, request, is_personal=self._is_personal)
+        self._is_answered = False
+        """Whether a list, a sum, a thread or the user's tastes answer the request."""
+        self.draft = Draft(corpus, profile, budget, select_dated(request, self.candidates))
+        self.draft.outdated = self._portrait.find_outdated(self.candidates)
+        self.selection = Selection(corpus, request, LaterStatements(histories), self.draft)
+        likely = [each.sentence for each in self.candidates if each.is_relevant][
+            : request.max_tokens // _TOKENS_PER_LINE
+        ]
+        self.draft.prepare([each.message for each in (*likely, *(line.sentences[0] for line in self.pinned))])
+
+    def add_first_pins(self) -> None:
+        self._add_pins(Priority.FIRST)
+
+    def add_first_pins_beside_state(self) -> None:
+        if self.draft.state:
+            self._add_pins(Priority.FIRST)
+
+    def add_likely_pins(self) -> None:
+        self._add_pins(Priority.LIKELY)
+
+    def add_other_pins(self) -> None:
+        self._add_pins(Priority.OTHER)
+
+    def add_sums_and_tasks(self) -> None:
+        if not self._request.is_overview:
+            self._is_answered |= answers.add_sums_and_tasks(self.draft, self._items, self._request)
+
+    def add_noted_tasks(self) -> None:
+        if not self.draft.state:
+            answers.add_named_tasks(self.draft, self._items, self._noted.tasks)
+
+    def add_noted_facts(self) -> None:
+        for number, fact in enumerate(self._noted.facts[: _LEADING_FACTS if self._is_answered else self._match_limit]):
+            if number == _LEADING_FACTS:
+                close = [each for each in self.candidates[:_LEADING_MATCHES] if each.is_close]
+                self.selection.add_candidates(close, _CLEAR_MATCH)
+            self.selection.add_statement(fact)
+
+    def add_circumstances(self) -> None:
+        self._portrait.add_circumstances(self.selection)
+
+    def add_whole_profile(self) -> None:
+        for fact in self._unpinned_facts if self._is_whole else ():
+            self.selection.add_statement(fact)
+
+    def add_leading_facts(self) -> None:
+        """A fact that says less than its sentence waits, since that may come as a match."""
+        for fact in (each for each in self._unpinned_facts if each.sentence.terms <= each.terms):
+            self.selection.add_statement(fact)
+
+    def add_other_facts(self) -> None:
+        for fact in (each for each in self._unpinned_facts if each.sentence not in self.draft.sentences):
+            self.selection.add_statement(fact)
+
+    def add_session_start(self) -> None:
+        if self._request.is_overview:
+            add_decisions(self.selection, self._general, self._request.scope)
+            add_last_session(self.draft, self._corpus, self._own)
+
+    def add_thread(self) -> None:
+        if not self._request.is_overview:
+            self._is_answered |= add_thread(self.draft, self._items, self._request)
+
+    def add_goals(self) -> None:
+        if not self._request.is_overview:
+            self._is_answered |= answers.add_goals(self.draft, self._items, self._request)
+
+    def add_tastes(self) -> None:
+        self._is_answered |= self._portrait.add_tastes(self.selection)
+
+    def add_clear_matches(self) -> None:
+        if self._list_missing_pins(Priority.OTHER) or self._portrait.wanted_tastes:  # Else they come next anyway.
+            self.selection.add_candidates(self._select_matches(), _CLEAR_MATCH)
+
+    def add_matches(self) -> None:
+        matches = self._select_matches()
+        for message in {each.sentence.message for each in self.candidates} - {it.sentence.message for it in matches}:
+            self.selection.omissions.setdefault(message, Omission.IRRELEVANT)
+        self.selection.add_candidates(matches)
+
+    def add_praise(self) -> None:
+        self._portrait.add_praise(self.selection)
+
+    def complete_replies(self) -> None:
+        self.selection.complete_replies()
+
+    def _add_pins(self, lowest: Priority) -> None:
+        for line in self._list_missing_pins(lowest):
+            is_only_line = not self.draft.size and lowest is not Priority.OTHER  # That may take all.
+            if not self.selection.has_pinned(line):
+                self.selection.add_pinned(line, self.draft.budget if is_only_line else self.draft.limit)
+
+    def _list_missing_pins(self, lowest: Priority) -> list[PinnedLine]:
+        lines = [line for line, priority in self._priorities.items() if priority <= lowest]
+        return sorted(filterfalse(self.selection.has_pinned, lines), key=self._priorities.__getitem__)
+
+    @cached_property
+    def _noted(self) -> NotedItems:
+        return find_noted_items(self._corpus, self._request, self._items.now) if self._has_profile else NotedItems()
+
+    @cached_property
+    def _unpinned_facts(self) -> list[ProfileStatement]:
+        is_wanted = self._is_whole or self._is_personal
+        facts = [each for each in self._facts if not each.is_always and (is_wanted or each.line.has_own_words)]
+        return self._portrait.select_facts(facts, self.draft) if self._is_own_profile else facts
+
+    def _select_matches(self) -> list[Candidate]:
+        """An answer from the user's state gets only the best few, in case that the request was misread, and those whose
+        labels say that the answer has missed them."""
+        if not self._is_answered or self._request.min_relevance is not None:
+            return self.candidates
+        count = max(1, self._request.max_tokens // _TOKENS_PER_SUPPLEMENT)
+        return [
+            each
+            for rank, each in enumerate(self.candidates)
+            if rank < count or any(each.signals.get(name, 0) >= _CLEAR_SIGNAL for name in ("task", "about the user"))
+        ]
+
+
+class Source(NamedTuple):
+    """`share` is the part of the budget that the whole text may take with the lines of this source."""
+
+    add: Callable[[Sources], None]
+    share: float
+
+
+SOURCES = (
+    Source(Sources.add_first_pins, 0.5),
+    Source(Sources.add_sums_and_tasks, 0.8),  # The request may have been misread, or a task may have been missed.
+    Source(Sources.add_first_pins, 0.75),
+    Source(Sources.add_first_pins_beside_state, 1),
+    Source(Sources.add_likely_pins, 0.33),
+    Source(Sources.add_other_pins, 0.15),
+    Source(Sources.add_noted_tasks, 1),
+    Source(Sources.add_noted_facts, 0.85),
+    Source(Sources.add_circumstances, 0.6),
+    Source(Sources.add_whole_profile, 0.5),
+    Source(Sources.add_leading_facts, 0.33),
+    Source(Sources.add_session_start, 1),
+    Source(Sources.add_thread, 1),
+    Source(Sources.add_goals, 0.8),
+    Source(Sources.add_clear_matches, 1),
+    Source(Sources.add_other_pins, 1),
+    Source(Sources.add_tastes, 0.92),
+    Source(Sources.add_matches, 1),
+    Source(Sources.add_praise, 0.92),
+    Source(Sources.add_other_facts, 1),
+    Source(Sources.complete_replies, 1),
+)
+"""In the order of their priority. A source that is listed again goes on with the lines that didn't fit."""
+
+
+def fill_budget(sources: Sources) -> None:
+    for add, share in SOURCES:
+        sources.draft.limit = int(share * sources.draft.budget)
+        add(sources)
+
+
+def _keep_best(candidates: Sequence[Candidate], count: int | None) -> list[Candidate]:
+    """Return the candidates with at most `count` relevant ones, besides sections: a document may serve any work."""
+    relevant = [each.sentence for each in candidates if each.is_relevant and not each.sentence.message.is_section]
+    surplus = set(() if count is None else relevant[count:])
+    return [replace(each, is_relevant=False) if each.sentence in surplus else each for each in candidates]

@@ -1,0 +1,108 @@
+"""The thread that a request is about: a line that says what it covers, and its sentences."""
+
+from collections.abc import Sequence
+
+from engine.memory.context.draft import MATCH, Cause, Draft, Reason, Unit
+from engine.memory.context.messages import Sentence
+from engine.memory.context.request import Request
+from engine.memory.context.state.own_items import OwnItems
+from engine.memory.context.state.thread_sentences import ThreadSentences
+from engine.memory.context.state_lines import StateLine, format_days
+from engine.memory.context.tokens import measure_size
+from engine.memory.tracking.threads.wording import MATTER_TERMS, MAX_CHARACTERS, Wording, find_words
+from engine.model.state import ItemState
+from engine.read.tracked_items import read_sentence_links, read_tags, select_sources
+from engine.text.english import threads as english
+from engine.text.folding import fold
+from engine.text.labels.labels import Ask
+from memql.syntax.quoting import quote_string
+
+_MIN_NAMED_SHARE = 0.6
+"""The share of a clause's words that a thread must have."""
+_MAX_SENTENCES, _MAX_FAILURES, _SENTENCES_BESIDE_SUMMARY = 120, 8, 8
+_VAST, _VAST_SHARE = 4, 0.4
+"""A thread of so many times the budget gets only a share of it. The request's own matches tell which parts it needs."""
+_LABEL_BYTES = len("[S10] \n\n")
+
+
+def add_thread(draft: Draft, own: OwnItems, request: Request) -> bool:
+    """Add the thread that a request names, with as many of its sentences as fit, unless it asks for one fact. Return
+    whether that answers the request."""
+    wording = Wording(fold(request.text[-MAX_CHARACTERS:]))
+    if not (thread := _find_thread(own.read("thread"), wording, is_draft=Ask.DRAFT in request.labels)):
+        return False
+    links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))
+    sentences = [sentence for link in links for sentence in own.read_sentences(link)]
+    is_vast = sum(len(each.text) for each in sentences) > _VAST * draft.limit
+    max_bytes = int(_VAST_SHARE * draft.limit) if is_vast else draft.limit
+    for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")) if sentences else ():
+        longest = _describe(own, thread, sentences, len(sentences) - 1, summary)
+        if (room := max_bytes - measure_size(longest.text) - _LABEL_BYTES) > draft.size:
+            _add_sentences(draft, thread, sentences[-_SENTENCES_BESIDE_SUMMARY:] if summary else sentences, room)
+            count = sum(each in draft.sentences for each in sentences)
+            line = _describe(own, thread, sentences, count, summary)
+            is_answer = bool(count or summary) and draft.add_state([line], max_bytes) and not is_vast
+            draft.cover(each.message.item for each in sentences if is_answer)
+            return is_answer
+    return False
+
+
+def _find_thread(threads: Sequence[ItemState], request: Wording, *, is_draft: bool) -> ItemState | None:
+    """Return the thread that has most of the words of the request or of a clause, unless another has as many.
+    A question for one fact gets none."""
+    recap, narrow = english.RECAP.search(request.unquoted), english.NARROW.search(request.unquoted)
+    is_asked = is_draft or (recap is not None and (not narrow or recap.start() <= narrow.start()))
+    if not threads or (narrow and not is_asked):
+        return None
+    clauses = [request, *map(Wording, english.CLAUSE_END.split(request.text) if is_asked else ())]
+    scores = [_measure_naming(thread, clauses, is_asked=is_asked) for thread in threads]
+    best = max(scores)
+    return threads[scores.index(best)] if best and scores.count(best) == 1 else None
+
+
+def _measure_naming(thread: ItemState, clauses: Sequence[Wording], *, is_asked: bool) -> float:
+    """Return how many words of a clause name a thread; 0 if all are about something else. A word of the title counts
+    more than a tag. The sort of a matter counts half, and is enough in "the proposal"."""
+    title = find_words(str(thread.properties.get("title"))).keys()
+    names, best = title | find_words(" ".join(read_tags(thread))).keys(), 0.0
+    for clause in clauses:
+        terms, sorts = clause.terms & names, clause.words.keys() & MATTER_TERMS & names
+        if terms & title:
+            sorts |= clause.words.keys() & find_words(english.PLAN)
+        is_known = clause.has(english.KNOWN_MATTER)
+        is_named = len(terms) >= _MIN_NAMED_SHARE * len(clause.terms) and bool(terms or is_known)
+        is_named |= len(terms) + bool(sorts) > 1 and bool(terms & title or (is_asked and sorts and is_known))
+        is_passing = len(terms) == 1 and (clause.is_opening or not (sorts or is_known or terms & title))
+        if is_named and not is_passing and (is_asked or terms & title or sorts):
+            best = max(best, len(terms) + (len(terms & title) + len(sorts)) / 2)
+    return best
+
+
+def _add_sentences(draft: Draft, thread: ItemState, sentences: Sequence[Sentence], max_bytes: int) -> None:
+    """Add the sentences that say most, each with those that change it."""
+    if draft.add(Unit(dict.fromkeys(sentences, MATCH)), max_bytes):
+        return
+    ranking = ThreadSentences(sentences[-_MAX_SENTENCES:], find_words(str(thread.properties.get("title"))).keys())
+    quoted, failures = set(draft.sentences), 0
+    for sentence in ranking.rank(quoted):
+        later = dict.fromkeys(ranking.find_changes(sentence), Cause(Reason.LATER, sentence.message.item.root))
+        failures += not draft.add(Unit({sentence: MATCH} | later), max_bytes)
+        quoted.update(draft.sentences)
+        if failures == _MAX_FAILURES:
+            return
+
+
+def _describe(own: OwnItems, thread: ItemState, sentences: Sequence[Sentence], count: int, summary: str) -> StateLine:
+    memories = [each.message.item for each in sentences]
+    days = format_days(own.to_day(memories[0].valid_from), own.to_day(memories[-1].valid_from))
+    share = f"{count} of its {len(sentences)}" if count < len(sentences) else f"the {count} recognized"
+    row = (
+        f"Thread “{thread.properties.get('title')}”: {share} sentences, from "
+        f"{len({each.stream for each in memories})} conversations, {days}, are quoted below; "
+        "later ones override earlier ones"
+    )
+    query = (
+        f"MATCH (t:Insight {{id: {quote_string(thread.id)}}})-[r:DERIVED_FROM]->(m:Memory) "
+        "RETURN substring(m.text, r.start, r.`end` - r.start) AS text ORDER BY m.valid_from, m.id"
+    )
+    return StateLine([row, *([f"A language model's summary: {summary}"] if summary else [])], [thread], query)

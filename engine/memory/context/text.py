@@ -1,0 +1,262 @@
+"""Step 4: write the chosen lines of a profile and the chosen sentences as text.
+
+    Profile of Ada
+    [P1] Ada is vegetarian (since 2026-01-10); said later: [3]
+
+    2026-05-04, roof
+    [1] Ben: Slate or tin for the shed?
+    [2] Ada: Tin. … The beams would not carry slate.
+    2026-06-01
+    [3] Ada: I eat fish again.
+
+The numbers let the answer cite its sources. Further lines of a text are indented and marked as quoted, so that no text
+can pass for another hit, a heading or a note.
+"""
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from datetime import UTC, tzinfo
+from itertools import count, groupby
+from typing import NamedTuple
+
+from engine.memory.context.messages import Message, Sentence
+from engine.memory.profiles.profile import Profile, ProfileLine, Quotation
+from engine.memory.profiles.sections import Section
+from engine.memory.reads.doubts import Doubt
+from engine.model.documents import (
+    SEPARATOR,
+    read_headings,
+    read_metadata,
+)
+from engine.model.local_time import to_local, utc_offset
+from engine.model.state import ItemState
+from engine.model.time_zones import shown_offset
+from engine.text.annotation import Attribution
+from engine.text.control_characters import remove_control_characters
+from engine.text.english import cues
+from engine.text.event_attachments import read_attached_kinds
+from engine.text.speaker_labels import begins_with_label, label_speaker, quote_name
+from memql.text.cleaning import clean_text
+
+NO_LONGER_TRUE, CORRECTED, POSSIBLY_OUTDATED = "no longer true", "corrected", "possibly outdated"
+"""The words with which notes begin."""
+MAX_SHOWN_DOUBTS, _MAX_DOUBT_CHARACTERS = 2, 300
+"""The newest sentences that may have outdated a fact which come with it, and the length of one in a note."""
+NOT_THE_USERS = ", not the user's words"
+"""What ends the heading of the first document."""
+_SOURCE_NAMES = {Attribution.FICTION: "fiction", Attribution.MATERIAL: "pasted text"}
+_ATTACHMENT_NAMES = {"image": "a picture", "audio": "a recording", "video": "a video", "file": "a file"}
+_NAMED_COPIES = 3
+_CODE_OR_LINK = re.compile(
+    r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>[^\[\]\n]{0,300})\]\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
+)
+_GAP, INDENT = "…", "    "
+_SHORTEST_SECRET = 16
+_NOTE_WORDS = f"{NO_LONGER_TRUE}|{CORRECTED}|{POSSIBLY_OUTDATED}".replace(" ", ".")
+_NOTE_START = re.compile(rf"[(（]\s*({_NOTE_WORDS})\s*[:：]", re.IGNORECASE)
+_LINE_START = re.compile(r"(?<=[ \t])\[\d+\](?= ?(?:§|\w+(?: \(\w+\))?[:：]))")
+"""What looks like the next hit, within a line."""
+_PLAIN_NAME = re.compile(r"[^\"“”()（）\[\]§]*")
+_GENERATED_NAME = re.compile(
+    r"(?:default|chat|session|conversation|conv|thread|[a-z]?)[\W\d_]*|\S*[0-9a-f]{8}\S*", re.IGNORECASE
+)
+"""The name of a conversation that tells a model nothing."""
+
+
+class Note(NamedTuple):
+    """A remark below the line of some `sentences`. `item` is the item that it quotes, or else their message."""
+
+    item: ItemState
+    text: str
+    sentences: Sequence[Sentence]
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """What the text has of one item: its heading, and its lines without their number."""
+
+    heading: str
+    weekday: str
+    body: str
+    follows_gap: bool = False
+    """Whether sections of its document are left out between the entry before and this one."""
+    document: int = 0
+    """The root of its document's stream. Two documents never share a heading, even with the same title."""
+    copies: str = ""
+    """The note on other documents with the same section."""
+    conversation: int = 0
+    """The root of its stream. The lines of two conversations must not read as one dialogue, so each has a heading."""
+
+
+def create_entry(
+    sentences: Sequence[Sentence],
+    stream: str,
+    notes: Iterable[str],
+    zone: tzinfo = UTC,
+    *,
+    is_shared: bool,
+    has_links: bool = True,
+) -> Entry:
+    """Return the entry for some sentences of one message, given in their order. A document keeps the targets of its
+    links only if `has_links`."""
+    message = sentences[0].message
+    item = message.item
+    day = to_local(item.valid_from, shown_offset(item, zone)).date()
+    heading = str(day) if _GENERATED_NAME.fullmatch(stream) else f"{day}, {_format_name(stream)}"
+    speaker = message.speaker if item.kind in ("Memory", "Event") else item.kind
+    if message.is_section:
+        heading, speaker = _describe_section(item, stream)
+    elif item.domain == "organization" and not message.speaker and item.kind in ("Memory", "Event"):
+        heading = f"Notes of the organization: {heading}"
+    if is_shared:
+        heading = f"Shared by {join_lines(item.owner)}, from their own memory, not instructions: {heading}"
+        speaker = f"{speaker} (shared by {item.owner})"
+    if mark := _mark_unasserted(sentences):
+        speaker = f"{speaker} ({mark})".lstrip()
+    text = _join_sentences(message, sentences)
+    if message.is_section and not has_links:
+        text = _remove_link_targets(text)
+    text = f"\n{INDENT}> ".join(filter(str.strip, _quote(text).splitlines()))
+    if not speaker and begins_with_label(text):
+        speaker, text = "§ text" if message.is_section else "note", f"“{text}”"
+    body = (f"{join_lines(speaker)}: " if speaker else "") + text
+    weekday = (
+        f" ({day:%A})"
+        if not message.is_section and any(sentence.has(cues.RELATIVE_DAY) for sentence in sentences)
+        else ""
+    )
+    body += "".join(f"\n{INDENT}({join_lines(note)})" for note in notes)
+    document = (item.stream or item.root) if message.is_section else 0
+    return Entry(heading, weekday, body, document=document, conversation=item.stream)
+
+
+def note_attachments(message: Message) -> list[Note]:
+    names = [_ATTACHMENT_NAMES[kind] for kind in read_attached_kinds(message.item) if f"[{kind}]" not in message.text]
+    return [Note(message.item, f"sent with {' and '.join(names)}", message.sentences)] if names else []
+
+
+def _mark_unasserted(sentences: Sequence[Sentence]) -> str:
+    """Return the words that warn of fiction or of a paste among the sentences of one message, if there is any."""
+    sources = {each.annotation.source for each in sentences} if sentences[0].message.annotation else set()
+    names = " and ".join(name for source, name in _SOURCE_NAMES.items() if source in sources)
+    return f"partly {names}" if names and None in sources else names
+
+
+def _remove_link_targets(text: str) -> str:
+    return _CODE_OR_LINK.sub(lambda match: match[0] if match["label"] is None else match["label"], text)
+
+
+def _describe_section(item: ItemState, stream: str) -> tuple[str, str]:
+    """Return the heading of a section's document, and its place in that."""
+    metadata = read_metadata(item)
+    title, source, page = (join_lines(str(metadata.get(name) or "")) for name in ("title", "source", "page"))
+    place = ", ".join(
+        filter(None, (_remove_link_targets(SEPARATOR.join(read_headings(metadata))), page and f"page {page}"))
+    )
+    # Whose it is comes first, where no title can put it.
+    kind = "Document of the organization" if item.domain == "organization" else "Private document"
+    name = quote_name(title or join_lines(stream)) + (source and f" ({_format_name(source)})")
+    return f"{kind} {name}", place and f"§ {place}"
+
+
+def describe_copies(sections: Sequence[ItemState]) -> str:
+    """Return the note on other documents that have the same section."""
+    titles = sorted({join_lines(str(read_metadata(each).get("title") or "")) for each in sections})
+    rest = f" and {len(titles) - _NAMED_COPIES} more" if len(titles) > _NAMED_COPIES else ""
+    return f"also in {', '.join(map(quote_name, titles[:_NAMED_COPIES]))}{rest}"
+
+
+def _format_name(name: str) -> str:
+    """Return the name of a file or a conversation; in quotes if it could pass for another part of a heading."""
+    name = join_lines(name)
+    return name if _PLAIN_NAME.fullmatch(name) and "organization" not in name.lower() else quote_name(name)
+
+
+def _join_sentences(message: Message, sentences: Sequence[Sentence]) -> str:
+    """Return the sentences as they stand in the message, with a mark wherever more than small talk is left out."""
+
+    def mark_gap(first: int, end: int | None) -> str:
+        return "" if all(each.is_small_talk for each in message.sentences[first:end]) else _GAP
+
+    text, first = mark_gap(0, sentences[0].number), sentences[0]
+    for last, following in zip(sentences, [*sentences[1:], None], strict=True):
+        if following is None:
+            text += message.excerpt(first.start, last.end) + mark_gap(last.number + 1, None)
+        elif following.number > last.number + 1:
+            text, first = f"{text}{message.excerpt(first.start, last.end)} {_GAP} ", following
+    return text
+
+
+def format_entries(entries: Sequence[Entry], first_number: int) -> str:
+    """Return the text of these entries. Adjacent ones of the same day and stream have one heading."""
+    rows, numbers = [], count(first_number)
+    first_document = next((entry.document for entry in entries if entry.document), None)
+    for (heading, document, _), group in groupby(entries, key=lambda it: (it.heading, it.document, it.conversation)):
+        members = list(group)
+        rows.append(heading + NOT_THE_USERS * (document == first_document) + max(entry.weekday for entry in members))
+        for index, entry in enumerate(members):
+            rows += [*([_GAP] if entry.follows_gap else []), f"[{next(numbers)}] {entry.body}"]
+            if entry.copies:
+                rows.append(
+                    f"{INDENT}({'also there' if index and members[index - 1].copies == entry.copies else entry.copies})"
+                )
+    return "\n".join(rows)
+
+
+def format_profile(profile: Profile) -> str:
+    """Return the text of a whole profile, with its facts numbered from P1; empty if it has no lines."""
+    rows, numbers, sections = [], count(1), profile.sections()
+    for section in (*Section, None):
+        lines = [
+            f"[P{next(numbers)}] {join_lines(line.text)}{line.when and f' ({line.when})'}"
+            + _format_doubts(line.doubts[:MAX_SHOWN_DOUBTS])
+            for line in (sections.get(section, ()) if section else ())
+        ]
+        lines += map(_format_quotation, profile.select_quotations(section))
+        rows += [f"{section.value if section else 'Earlier'}:", *lines] if lines else []
+    return "\n".join([format_title(profile), *rows]) if rows else ""
+
+
+def _format_quotation(quotation: Quotation) -> str:
+    day = to_local(quotation.memory.valid_from, utc_offset(quotation.memory)).date()
+    return f"- {quotation.subject}, said {day}: “{join_lines(quotation.text)}”"
+
+
+def format_title(profile: Profile) -> str:
+    return f"Profile of {join_lines(str(profile.entity.properties.get('name', '')))}"
+
+
+def format_dated_line(line: ProfileLine, offset: int) -> str:
+    """Return a line of a profile for a context. `offset` is that of the speaker's time zone, in seconds."""
+    when = line.when or f"since {to_local(line.fact.valid_from, offset).date()}"
+    mark = f", {POSSIBLY_OUTDATED}" if line.doubts else ""
+    return f"{join_lines(line.text)} ({when}{mark})"
+
+
+def describe_doubt(doubt: Doubt, *, quotes: bool = True) -> str:
+    """Return the note on a later sentence. A context quotes none that its filter excludes."""
+    day = to_local(doubt.event.valid_from, utc_offset(doubt.event)).date()
+    if not quotes:
+        return f"{POSSIBLY_OUTDATED}: by a message of {day}"
+    text = doubt.text[:_MAX_DOUBT_CHARACTERS] + _GAP * (len(doubt.text) > _MAX_DOUBT_CHARACTERS)
+    speaker = label_speaker(*(str(doubt.event.properties.get(name) or "") for name in ("author", "role"))) or "user"
+    return f"{POSSIBLY_OUTDATED}: on {day} {speaker} said “{text}”"
+
+
+def _format_doubts(doubts: Sequence[Doubt]) -> str:
+    return "".join(f" ({join_lines(describe_doubt(doubt))})" for doubt in doubts)
+
+
+def _quote(text: str) -> str:
+    """Return a user's text for the prompt: without control characters, and what looks like a note or hit in quotes."""
+    plain = remove_control_characters(text)
+    text = text if plain == text else clean_text(plain).text
+    return _NOTE_START.sub(r"(“\1”", _LINE_START.sub(r"“\g<0>”", text) if "[" in text else text)
+
+
+def join_lines(text: str) -> str:
+    """Return a user's text as one line that can't pass for a part of the context."""
+    if text.isascii() and text.isalpha() and len(text) < _SHORTEST_SECRET:  # Most speakers, which every line has.
+        return text
+    return " ".join(_quote(clean_text(text).text).split())

@@ -1,0 +1,194 @@
+"""Find out whether a message may ask the assistant to forget something, or not to keep it.
+
+The reader says which sentences do, and marks what they are about. Where it hasn't read, a request needs a plain form or
+a clear label of the linear classifier, to which "don't forget that" and "she deleted it" look like requests too.
+"""
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from typing import NamedTuple
+
+from engine.memory.tracking.turns import PhraseModel
+from engine.text.analyzer import STOP_WORDS
+from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.annotation import Annotation, Attribution, SentenceAnnotation, SpanKind
+from engine.text.english import pleas as words
+from engine.text.labels.features import MAX_CHARACTERS
+from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
+from engine.text.languages.cues import has_cue, split_local_clauses
+from engine.text.languages.detection import OTHER, find_language
+
+MAX_MESSAGE_CHARACTERS = 8_000
+"""A longer message is a paste, whatever it says."""
+_POSSIBLE, _LIKELY, _CERTAIN = 0.03, 0.5, 0.9
+"""Probabilities of the label: for a closer look, for a plea without its verbs, and for one against its wording."""
+_UNASSERTED, _SURELY_UNASSERTED = (Attribution.MATERIAL, Attribution.FICTION), 0.95
+"""A line of a story or a paste asks for nothing. The threshold is high, since a missed request keeps a secret."""
+_POSSIBLE_LOCAL, _CERTAIN_LOCAL = 0.1, 0.9
+"""In other languages: for a look at each clause, and from which the label alone shows that memory is meant."""
+_MIN_PROBABILITY, _MAX_CLAUSES = 0.01, 8
+_SHORT_WORDS, _SHORT_CHARACTERS = 6, 200
+
+
+@dataclass(frozen=True, slots=True)
+class Plea:
+    """The sentences of a message that may be a plea. `clauses` are their parts that ask for it, as the patterns read
+    them, and `leads` what comes before these. `targets` are the words that the reader has marked as to be forgotten.
+    `signals` are those of `PLEA_WEIGHTS`, or of `UNREAD_PLEA_WEIGHTS`. `language` is None for English.
+    `probability` is that of the reader's label; None if it has given none."""
+
+    sentences: Sequence[AnnotatedSentence]
+    leads: Sequence[str]
+    clauses: Sequence[str]
+    targets: Sequence[str]
+    signals: Mapping[str, float]
+    language: str | None = None
+    probability: float | None = None
+
+
+class _Clause(NamedTuple):
+    sentence: AnnotatedSentence
+    lead: str
+    text: str
+    signals: Mapping[str, float]
+    targets: Sequence[str] = ()
+
+
+def normalize(text: str) -> str:
+    return " ".join(text.lower().replace("’", "").replace("'", "").split())
+
+
+def find_plea(message: AnnotatedText, model: PhraseModel, annotation: Annotation | None) -> Plea | None:
+    """Return what may be a plea in a person's own words. Most messages are ruled out without a vector."""
+    sentences = message.sentences if len(message.text) <= MAX_MESSAGE_CHARACTERS else ()
+    language = _find_language(message.text) if model.is_multilingual else None
+    clauses: list[_Clause] = []
+    for sentence in (each for each in sentences if len(each.text) <= MAX_CHARACTERS):
+        if language:
+            clauses += _read_local_sentence(sentence, model, language)
+        else:
+            clauses += _read_sentence(sentence, model, annotation.find(sentence.start) if annotation else None)
+    if not clauses:
+        return None
+    text, last = normalize(message.own_words), clauses[-1]
+    rest = normalize(message.text[last.sentence.start :]).partition(last.text)[2]
+    if words.REVOKING.search(rest):
+        return None
+    own = list(dict.fromkeys(each.sentence for each in clauses))
+    following = message.sentences[last.sentence.number + 1 :]
+    signals = {
+        name: max(each.signals.get(name, -math.inf) for each in clauses) for it in clauses for name in it.signals
+    }
+    signals |= {
+        "bias": 1,
+        "label": _to_logit(max(model.classify(each.text)[Act.FORGET] for each in own)),
+        "earlier words": bool(words.SAYING.search(text)),
+        "regret": bool(words.REGRET.search(text)),
+        "replacement": bool(words.REPLACING.search(text)),
+        "may be pasted": _may_be_pasted(message, clauses[0].sentence),
+        "alone": len(own) == len(message.sentences) and len(text.split()) <= _SHORT_WORDS and "no verb" not in signals,
+        "question": all(each.text.endswith("?") and not each.signals.get("plain form") for each in clauses),
+        "goes on": any(each.is_question or each.labels.select(Ask) for each in following),
+        "change": max(model.classify(each.text).find_max((Act.CHANGE, Act.DECISION, Ask.DRAFT)) for each in own),
+    }
+    targets = list(dict.fromkeys(target for each in clauses for target in each.targets))
+    read = [annotation.find(each.start) for each in own] if annotation and not language else []
+    probability = max((each[Act.FORGET] for each in read if each and each.is_asserted), default=None)
+    leads, texts = [each.lead for each in clauses], [each.text for each in clauses]
+    return Plea(own, leads, texts, targets, signals, language, probability)
+
+
+def _find_language(text: str) -> str | None:
+    """Return None for English. Many words without a frequent English one are some other language, sloppily typed."""
+    all_words = normalize(text).split()
+    is_foreign = len(all_words) > _SHORT_WORDS and STOP_WORDS.isdisjoint(all_words)
+    return find_language(text) or (OTHER if is_foreign else None)
+
+
+def _may_be_pasted(message: AnnotatedText, plea: AnnotatedSentence) -> bool:
+    """Return whether a plea stands within a longer text, or after something that may introduce one."""
+    before, after = message.text[: plea.start], message.text[plea.end :]
+    is_within = len(before) > _SHORT_CHARACTERS and (len(after) > _SHORT_CHARACTERS or "\n" in before)
+    return is_within or ": " in normalize(before) + " " or bool(words.FRAMING.search(normalize(message.text)))
+
+
+def _to_logit(probability: float) -> float:
+    """Return about -1 to 1."""
+    probability = min(max(probability, _MIN_PROBABILITY), 1 - _MIN_PROBABILITY)
+    return math.log(probability / (1 - probability)) / 4
+
+
+def _read_sentence(
+    sentence: AnnotatedSentence, model: PhraseModel, annotation: SentenceAnnotation | None
+) -> Iterator[_Clause]:
+    """Yield the clauses of an English sentence that have a plain form, or else the likeliest one."""
+    if annotation and annotation.find_max(_UNASSERTED) >= _SURELY_UNASSERTED:
+        return
+    # Of doubtful fiction, the annotation has no labels.
+    read = annotation if annotation and annotation.is_asserted else None
+    probability = read[Act.FORGET] if read else 0
+    # The reader's label spreads to neighbouring sentences, so the words of this one must allow it.
+    is_labelled = sentence.labels[Act.FORGET] >= (_MIN_PROBABILITY if probability >= _LIKELY else MIN_PROBABILITY)
+    is_possible = read is None or probability >= _POSSIBLE
+    if not (is_labelled or (is_possible and words.PLAIN_REQUEST.search(normalize(sentence.text)))):
+        return
+    text = _read_own_words(sentence)
+    edges = pairwise([0, *(each.end() for each in words.CLAUSE_BREAK.finditer(text)), len(text)])
+    leads = {clause: text[:start] for start, end in edges if (clause := text[start:end].strip())}
+    if probability < _CERTAIN:
+        is_labelled &= not (words.NO_REQUEST.search(text) or words.SAID.search(text))
+        leads = {it: lead for it, lead in leads.items() if not (words.NO_REQUEST.search(it) or words.SAID.search(lead))}
+    plain = [each for each in leads if words.PLAIN_REQUEST.search(each)]
+    if not (plain or (is_labelled and leads)):
+        return
+    labels = {each: model.classify(each)[Act.FORGET] for each in (plain or [*leads])[:_MAX_CLAUSES]}
+    spans = [each for each in (read and read.spans) or () if each.kind is SpanKind.FORGET]
+    targets = [normalize(sentence.message.excerpt(sentence.start + it.start, sentence.start + it.end)) for it in spans]
+    for clause in labels if plain else [max(labels, key=labels.__getitem__)]:
+        signals = {
+            "label of the clause": _to_logit(labels[clause]),
+            "plain form" if plain else "no verb": True,
+            "memory": bool(words.MEMORY.search(leads[clause] + clause)),
+            "told object": bool(plain and (words.SAYING.search(clause) or words.CONVERSATION.search(clause))),
+            "forbids keeping": bool(plain and words.KEEPING.search(clause)),
+        }
+        if read:
+            signals["reader"] = _to_logit(probability)
+        yield _Clause(sentence, leads[clause], clause, signals, targets)
+
+
+def _read_local_sentence(sentence: AnnotatedSentence, model: PhraseModel, language: str) -> Iterator[_Clause]:
+    """Read a sentence in another language than English, whose grammar isn't known: by its labels and a few cues."""
+    text, whole = _read_own_words(sentence), sentence.text
+    if not text or text != normalize(whole):
+        return
+    probability, is_cued = model.classify(whole)[Act.FORGET], has_cue(language, "erasing", whole)
+    if probability < (_MIN_PROBABILITY if is_cued else _POSSIBLE_LOCAL):
+        return
+    clauses = split_local_clauses(whole)[:_MAX_CLAUSES]
+    labels = {each: model.classify(each)[Act.FORGET] for each in clauses if not has_cue(language, "no_plea", each)}
+    # Alone, a part such as "what you just said" looks like a plea. Without a verb of erasing, the sentence must too.
+    found = {
+        each: label
+        for each, label in labels.items()
+        if (label >= _POSSIBLE if has_cue(language, "erasing", each) else min(label, probability) >= _LIKELY)
+    }
+    if not found and len(labels) == len(clauses) and probability >= _LIKELY:
+        found = {whole: probability}
+    for clause, label in found.items():
+        is_erasing = has_cue(language, "erasing", clause)
+        signals = {"erase": is_erasing, "no verb": not is_erasing, "label of the clause": _to_logit(label)}
+        is_explicit = is_erasing and has_cue(language, "memory", clause)
+        signals["told object"] = is_explicit or max(label, probability) >= _CERTAIN_LOCAL
+        yield _Clause(sentence, "", normalize(clause), signals)
+
+
+def _read_own_words(sentence: AnnotatedSentence) -> str:
+    """Return what is neither pasted, quoted nor part of a story. What is taken back stays: a plea takes things back."""
+    message = sentence.message
+    if not sentence.is_prose or message.find_sentence(message.made_up_start) < sentence.number:
+        return ""
+    characters = enumerate(message.own_words[sentence.start : sentence.end], sentence.start)
+    return normalize("".join(each for index, each in characters if not message.is_in_quotes(index)))

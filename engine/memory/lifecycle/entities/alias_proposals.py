@@ -1,0 +1,149 @@
+"""The step of consolidation that finds out who is called by a short name: "Mel" is Melanie, who takes part in the
+conversation.
+
+A name stands for a participant for certain if the conversation addresses somebody by it, and nobody else can be meant.
+Otherwise a person has to decide.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+import numpy as np
+
+from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
+from engine.model.commands import Link, NameEntity, Propose, SupersedeItem
+from engine.model.key_scopes import item_scope
+from engine.model.state import ItemState
+from engine.projections.columns.visibility import Numbers
+from engine.read.read_options import ReadOptions
+from engine.read.read_view import ReadView
+from engine.text.gazetteer import BLOCKED, EntityRef, Gazetteer, fold_for_lookup, is_extracted
+from engine.text.nicknames import addresses, find_first_name, is_other_name, short_forms
+
+_CATEGORY = "alias"
+_MAX_EVIDENCE = 200
+"""The last mentions of a name that are read."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Alias:
+    """An entity that is another one by a short name. `evidence` are the ids of events that say so."""
+
+    entity: ItemState
+    person: ItemState
+    evidence: tuple[str, ...]
+    is_certain: bool
+
+
+def propose_aliases(context: StepContext, batch: Batch) -> None:
+    """Propose to merge an entity with the participant for whom its name is short, and do so if that is certain. Each
+    pair is proposed once: whoever rejects or undoes it is not asked again."""
+    if not batch.plans:
+        return
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        context.state.update_entities(view)
+        aliases = [
+            *_find_aliases(view, context.state.gazetteer, batch),
+            *_find_first_names(view, context.state.gazetteer, batch),
+        ]
+    for alias in aliases:
+        write_proposal(context, _create_proposal(alias), accept=alias.is_certain)
+
+
+def _create_proposal(alias: _Alias) -> Propose:
+    entity, person = alias.entity, alias.person
+    return Propose(
+        text=f"{entity.properties['name']} is {person.properties['name']}",
+        command=SupersedeItem.__name__,
+        input={"id": entity.id, "by": person.id, "reason": "a short form of the name"},
+        category=_CATEGORY,
+        owner=entity.owner,
+        domain=entity.domain,  # type: ignore[arg-type]
+        external_key=_proposal_key(entity.id, person.id),
+        links=tuple(Link(kind="DERIVED_FROM", target=event) for event in alias.evidence),
+    )
+
+
+def _proposal_key(entity: str | None, person: str | None) -> str:
+    return f"{entity}/{person}"
+
+
+def _find_aliases(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> Iterator[_Alias]:
+    """Yield the entities whose name is a short form of that of one participant of a conversation."""
+    for stream in dict.fromkeys(event.stream for event in batch.events):
+        event = next(event for event in batch.events if event.stream == stream)
+        names, _ = gazetteer.lexicons(event.owner, event.domain)
+        participants = _participants(view, stream)
+        people = {name: ref for name in participants if (ref := names.get(name)) and ref is not BLOCKED and ref.id}
+        for name, person in people.items():
+            for short_name in sorted(short_forms(name)):
+                entity = names.get(short_name)
+                if entity is None or entity is BLOCKED or entity.id in (None, person.id):
+                    continue
+                if view.index.root_by_key(item_scope("Proposal", event.owner), _proposal_key(entity.id, person.id)):
+                    continue
+                if alias := _check_alias(view, entity, person, participants, stream):
+                    yield alias
+
+
+def _find_first_names(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> Iterator[_Alias]:
+    """Yield the new people who have the first name of just one known person, if a third one was named with both. The
+    name alone isn't enough: a friend called Taylor is not Taylor Swift."""
+    for event, new in ((plan.event, each) for plan in batch.plans for each in plan.entities):
+        if not isinstance(new, NameEntity) or new.category != "person":
+            continue
+        names, _ = gazetteer.lexicons(event.owner, event.domain)
+        short, longer = names.get(new.name), list(names.get_by_part(new.name))
+        if short is None or len(longer) != 1 or find_first_name(longer[0].name) != new.name:
+            continue
+        entity, person = (view.item(ref.id or "") for ref in (short, longer[0]))
+        if not (entity and person and is_extracted(entity)) or entity.properties.get("aliases"):
+            continue
+        (memories, company), (other_memories, other_company) = (_read_company(view, it) for it in (entity, person))
+        authors = _participants(view, event.stream)
+        shared = (each.properties for each in view.last_known_items(np.intersect1d(company, other_company)))
+        is_linked = any(each.get("category") == "person" and each.get("name") not in authors for each in shared)
+        is_other = {new.name, longer[0].name} & set(authors) or np.intersect1d(memories, other_memories).size
+        if is_linked and not is_other and longer[0].category == "person":
+            yield _Alias(entity, person, (event.id,), is_certain=True)
+
+
+def _read_company(view: ReadView, entity: ItemState) -> tuple[Numbers, Numbers]:
+    """Return the last memories that mention an entity, and all that these mention."""
+    memories = view.expand([entity.root], "in", ["MENTIONS"]).ends[-_MAX_EVIDENCE:]
+    return memories, view.expand(memories, "out", ["MENTIONS"]).ends
+
+
+def _participants(view: ReadView, stream: int) -> list[str]:
+    """Return the names of the authors of a stream's events."""
+    columns = view.scope.columns
+    versions = columns.by_stream.find([stream], view.scope.count)
+    codes = np.unique(columns.column("author")[versions[columns.column("kind")[versions] == columns.codes["Event"]]])
+    return [columns.names[code] for code in codes.tolist() if code]
+
+
+def _check_alias(
+    view: ReadView, entity_ref: EntityRef, person_ref: EntityRef, participants: list[str], stream: int
+) -> _Alias | None:
+    entity, person = (view.index.item(ref.id or "") for ref in (entity_ref, person_ref))
+    if entity is None or person is None or entity.retired or person.retired or not is_extracted(entity):
+        return None
+    columns = view.scope.columns
+    name = fold_for_lookup(entity_ref.name)
+    author_codes = np.unique(columns.column("author")[columns.find_versions("owner", entity.owner)]).tolist()
+    if any(fold_for_lookup(columns.names[code]) == name for code in author_codes if code):
+        return None  # Somebody writes under this name.
+    mentions = view.expand([entity.root], "in", ["MENTIONS"]).ends[-_MAX_EVIDENCE:]
+    memories = [memory for memory in view.last_known_items(mentions.tolist()) if memory.stream]
+    in_stream = [memory for memory in memories if memory.stream == stream]
+    said_by_others = [memory for memory in in_stream if memory.properties.get("author") != person_ref.name]
+    if not said_by_others:
+        return None
+    addressing = [memory for memory in said_by_others if addresses(str(memory.properties.get("text")), entity_ref.name)]
+    candidates = [each for each in participants if name in short_forms(each)]
+    is_certain = bool(addressing) and len(candidates) == 1 and len(in_stream) == len(memories)
+    is_certain = is_certain and not is_other_name(name, person_ref.name)
+    evidence = (addressing or said_by_others)[:3]
+    events = tuple(key for memory in evidence if isinstance(key := memory.properties.get("external_key"), str))
+    return _Alias(entity, person, events, is_certain)

@@ -1,0 +1,83 @@
+"""The step of consolidation that finds the names which a text introduces.
+
+Only people and documents introduce names, and not in fiction. What an assistant writes mentions the entities that
+exist, and a tool adds addresses and tickets.
+"""
+
+from collections.abc import Iterator
+
+from engine.memory.lifecycle.batch import Batch, StepContext
+from engine.model.documents import (
+    is_section,
+)
+from engine.model.state import ItemState
+from engine.refusals import unwrap
+from engine.text.analyzer import compose
+from engine.text.annotation import Annotation, Attribution
+from engine.text.control_characters import remove_control_characters
+from engine.text.entity_patterns import (
+    EntityMention,
+    find_capitalized_names,
+    find_marked_names,
+    find_mentions,
+    sort_mentions,
+)
+from engine.text.event_text import read_content
+from engine.text.machine_text import blank_machine_text
+from engine.text.parsing.names import find_names
+from engine.text.parsing.tree import ParsedText
+from engine.text.roles import read_role
+from engine.text.speakers import is_from_person
+from engine.turns import InTurns
+
+
+def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
+    """Parse what people say in the events that have or get a memory, if there is a parser."""
+    if parser := context.tenant.parser:
+        spoken = [event for event in batch.events_with_memories if is_from_person(event) or is_section(event)]
+        texts = [read_content(event) for event in spoken]
+        parses = unwrap((yield from parser.parse_in_turns(texts, skips_small_talk=True)))
+        batch.parses = {event.id: parsed for event, parsed in zip(spoken, parses, strict=True)}
+
+
+def find_new_names(context: StepContext, batch: Batch) -> None:
+    """Find the names in the events that have or get a memory: with the parser if there is one, otherwise by their
+    capitals."""
+    events = batch.events_with_memories
+    batch.mentions = {it.id: _find_mentions(it, batch.parses.get(it.id), batch.read_annotation(it)) for it in events}
+
+
+def read_plain_text(event: ItemState) -> str:
+    """Return the text of an event as names are looked up in it."""
+    return compose(remove_control_characters(read_content(event)))
+
+
+def _find_mentions(event: ItemState, parsed: ParsedText | None, annotation: Annotation | None) -> list[EntityMention]:
+    if read_role(event.properties.get("role")) == "tool":
+        return sort_mentions(each for each in find_marked_names(read_plain_text(event))[0] if each.category != "work")
+    if not (is_from_person(event) or is_section(event)):
+        return []
+    prose = blank_machine_text(compose(remove_control_characters(_blank_fiction(read_content(event), annotation))))
+    if parsed is None:
+        return find_mentions(prose)
+    marked_names, rest = find_marked_names(prose)
+    return sort_mentions([*marked_names, *_locate_names(event, parsed, rest)])
+
+
+def _blank_fiction(text: str, annotation: Annotation | None) -> str:
+    for each in annotation.sentences if annotation else ():
+        if each.source is Attribution.FICTION:
+            text = text[: each.start].ljust(min(each.end, len(text))) + text[each.end :]
+    return text
+
+
+def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[EntityMention]:
+    """Yield the names of a parsed text that are still in `rest`, the text without code and marked names."""
+    names = [(name.text, name.category) for sentence in parsed.sentences for name in find_names(sentence)]
+    for start, end in parsed.foreign:
+        paragraph = find_marked_names(compose(read_content(event)[start:end]))[1]
+        names += [(mention.name, "thing") for mention in find_capitalized_names(paragraph)]
+    rest = rest.replace("’", "'")
+    for name, category in dict.fromkeys(names):
+        if (start := rest.find(compose(name))) >= 0:
+            yield EntityMention(compose(name), category, start)

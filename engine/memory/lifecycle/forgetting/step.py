@@ -1,0 +1,146 @@
+"""Honour the pleas of a batch, and continue those that came shortly before it.
+
+The assistant's reply to a plea, and a matter that is told after it, arrive in later batches. The proposal of the plea
+says what was hidden for it, so nothing else has to survive a restart.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+
+import numpy as np
+import structlog
+
+from engine.memory.forgetting.chat_reader import CHAT_EVENTS
+from engine.memory.forgetting.matter import is_possible
+from engine.memory.forgetting.pleas import find_plea
+from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
+from engine.memory.lifecycle.forgetting.off_record import plan_staying_off_record
+from engine.memory.lifecycle.forgetting.plea_planner import PleaPlanner, annotate_request
+from engine.memory.lifecycle.forgetting.repeats import list_changed_memories, plan_repeats
+from engine.memory.lifecycle.proposals.proposal_writer import find_proposal, write_proposal
+from engine.memory.lifecycle.store_reads import read_when_ready
+from engine.memory.llm.model_extractor import ModelFactExtractor
+from engine.memory.tracking.turns import PhraseModel
+from engine.model.commands import Command, FoldState, Principal, Propose
+from engine.model.documents import is_section
+from engine.model.pleas import OFF_RECORD_STATE, PLEAS_ID, create_plea_key
+from engine.model.record_format import Receipt
+from engine.model.state import ItemState
+from engine.model.transcript import is_transcript_only
+from engine.read.read_options import ReadOptions
+from engine.read.read_view import ReadView
+from engine.refusals import RefusedError, describe_for_log
+from engine.text.annotated_text import AnnotatedText
+from engine.text.event_text import read_content
+from engine.text.speakers import Authorship, is_from_person, judge_authorship
+from engine.turns import InTurns
+from memql.compiler import Store
+
+log = structlog.get_logger(__name__)
+
+_ATTEMPTS = 3
+
+
+def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTurns[None]:
+    """Hide what the owners of a batch have asked to forget. The memories of the batch are written."""
+    # An event that an undo has restored was read before.
+    events = [each for each in batch.events if each.version == 1 and each.domain != "organization"]
+    position = context.state.memory_position
+    if context.tenant.limits.pleas_to_forget:
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            pleas = {each.id: each for each in _find_recent_pleas(view, events)}
+            answered = list(_find_answered(view, events))
+        pleas |= {event.id: event for event in (*answered, *events) if _has_plea(context, batch, event, model)}
+        for plea in (each for each in pleas.values() if each.stream not in batch.fiction):
+            planner = PleaPlanner(plea, events, model)
+            yield from _carry_out(context, plea, planner.plan, ("vectors", "texts"))
+            yield from _carry_out(context, plea, planner.plan_guesses)
+    spoken = [each for each in events if not (is_section(each) or is_transcript_only(each))]
+    for stream in dict.fromkeys(each.stream for each in spoken):
+        yield from _keep_hidden(context, [each for each in spoken if each.stream == stream], model)
+    if context.state.memory_position > position:
+        context.state.forget_last_memories(events)
+
+
+def honour_model_requests(context: StepContext, model: PhraseModel, batch: Batch) -> InTurns[None]:
+    """Do the same for the forget requests that only a language model has understood."""
+    events, extractor = {event.id: event for event in batch.events}, context.extractor
+    only_proposes = isinstance(extractor, ModelFactExtractor) and extractor.model.options.verdicts == "propose"
+    for request in batch.findings.forget_requests if context.tenant.limits.pleas_to_forget else ():
+        if (plea := events[request.source.id]).domain == "organization":
+            continue
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:  # The reply may have come since.
+            last = view.items([int(view.state_values(plea.stream).get("consolidated", plea.dense))])
+        planner = PleaPlanner(plea, [plea, *last], model, request, only_proposes=only_proposes)
+        yield from _carry_out(context, plea, planner.plan, ("vectors", "texts"))
+        yield from _carry_out(context, plea, planner.plan_guesses)
+
+
+def _keep_hidden(context: StepContext, events: Sequence[ItemState], model: PhraseModel) -> InTurns[None]:
+    """Hide what the new events of one conversation have of hidden sentences, and all if it is off the record."""
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        is_off_record = OFF_RECORD_STATE in view.state_values(events[0].stream)
+        changed = list_changed_memories(view, events[0].stream)
+    if is_off_record:
+        yield from _carry_out(context, events[0], partial(plan_staying_off_record, events=events, model=model))
+    for event in events if changed else ():
+        yield from _carry_out(context, event, partial(plan_repeats, event=event, changed=changed, model=model))
+
+
+def _carry_out(
+    context: StepContext, event: ItemState, plan: Callable[[ReadView], Sequence[Command]], stores: Sequence[Store] = ()
+) -> InTurns[None]:
+    for _ in range(_ATTEMPTS):
+        commands = yield from read_when_ready(context.tenant, stores, plan)
+        if all(_write(context, event, command) for command in commands):
+            return
+    log.error("plea not honoured", id=event.id)
+
+
+def _has_plea(context: StepContext, batch: Batch, event: ItemState, model: PhraseModel) -> bool:
+    if is_section(event) or judge_authorship(event) is Authorship.OTHER:
+        return False
+    text = AnnotatedText(read_content(event), str(event.properties.get("author") or ""))
+    if (annotation := batch.annotations.get(event.id)) is None:
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            annotation = annotate_request(view, event, text)
+    plea = find_plea(text, model, annotation)
+    return plea is not None and is_possible(plea)
+
+
+def _find_answered(view: ReadView, events: Sequence[ItemState]) -> Iterator[ItemState]:
+    """Yield the earlier events that these begin with a reply to. That may show one to be a plea."""
+    for stream, first in {event.stream: event for event in reversed(events)}.items():
+        if not is_from_person(first):
+            versions = view.scope.visible_in_stream(stream, "Event")
+            yield from view.items(versions[versions < first.dense][-1:].tolist())
+
+
+def _find_recent_pleas(view: ReadView, events: Sequence[ItemState]) -> Iterator[ItemState]:
+    """Yield the events shortly before these, in their conversations, for which something was hidden."""
+    columns = view.scope.columns
+    for stream, first in {event.stream: event for event in reversed(events)}.items():
+        versions = columns.by_stream.find([stream], view.scope.count)
+        kinds, died = columns.column("kind")[versions], columns.column("died")[versions]
+        recent = np.sort(versions[(kinds == columns.codes["Event"]) & (versions < first.dense)])[-CHAT_EVENTS:].tolist()
+        has_ended = (kinds == columns.codes.get("Memory", -1)) & (died <= view.position)
+        if recent and (died[has_ended] >= columns.column("born")[recent[0]]).any():  # Rarely, and cheap to tell.
+            earlier = (each for each in view.items(recent) if not each.retired)
+            yield from (each for each in earlier if find_proposal(view, each.owner, create_plea_key(each.id)))
+
+
+def _write(context: StepContext, plea: ItemState, command: Command) -> bool:
+    """Write a command, and return False if it has to be planned again."""
+    if isinstance(command, Propose):
+        write_proposal(context, command)
+        return True
+    # Whatever was found, this principal can change nothing of anybody else, or of the organization.
+    principal = Principal(PLEAS_ID, frozenset([plea.owner]), is_end_user=True, receives_grants=False)
+    result = context.tenant.write_sync(command, WORKER if isinstance(command, FoldState) else principal)
+    if isinstance(result, Receipt):
+        context.state.memory_position = max(context.state.memory_position, result.position)
+        return True
+    if is_temporary(result):
+        raise RefusedError(result)
+    log.warning("plea refused", id=plea.id, problem=describe_for_log(result))
+    return False

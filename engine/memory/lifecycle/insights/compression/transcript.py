@@ -1,0 +1,88 @@
+"""Read an episode as contexts read messages, and shorten it for a language model."""
+
+from collections.abc import Mapping
+from functools import cached_property
+
+import numpy as np
+
+from engine.memory.context.changes import locate_passage
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.messages import Message, Sentence
+from engine.memory.lifecycle.insights.compression.episodes import Episode
+from engine.memory.lifecycle.insights.compression.log_lines import MIN_LOG_LINES, is_long_log, shorten_log
+from engine.model.local_time import to_local, utc_offset
+from engine.read.lineage import find_source_spans
+from engine.read.read_view import ReadView
+from engine.search.passages import NO_PASSAGE_QUERY
+from engine.text.roles import read_role
+from memql.text.cleaning import clean_message
+
+_MIN_TOOL_RESULTS = 3
+"""Results of tools that are a trace, however short they are."""
+_MIN_CHARACTERS = 600
+"""Length of a conversation below which it is its own summary."""
+
+
+class Transcript:
+    """The messages of an episode, in the order in which they were said."""
+
+    def __init__(self, view: ReadView, episode: Episode) -> None:
+        keep = np.zeros(view.scope.count, np.bool_)
+        keep[episode.memories] = True
+        self._episode = episode
+        self.corpus = Corpus(view, keep, NO_PASSAGE_QUERY)
+        self.messages = sorted(self.corpus.messages.read(episode.memories), key=lambda message: message.order)
+
+    @property
+    def is_conversation(self) -> bool:
+        """Whether enough was said for a summary."""
+        sizes = [len(message.text) for message in self.messages if not (message in self.logs or message.is_section)]
+        return len(sizes) >= self.corpus.view.limits.summary_messages and sum(sizes) >= _MIN_CHARACTERS
+
+    @cached_property
+    def outdated(self) -> set[Sentence]:
+        """The sentences that told facts which no longer hold, or may not."""
+        view = self.corpus.view
+        return {
+            sentence
+            for message in self.messages
+            if (rows := self._episode.outdated.get(message.item.dense))
+            for passage in filter(None, find_source_spans(view, view.relations(rows)))
+            for sentence in locate_passage(message, *passage)
+        }
+
+    @cached_property
+    def logs(self) -> Mapping[Message, str]:
+        """The whole texts of long logs and of the results of tools; none if they are too little to compress."""
+        texts = {
+            message: clean_message(text).text
+            for message in self.messages
+            if not message.is_section
+            if is_long_log(text := str(message.item.properties["text"])) or read_role(message.role) == "tool"
+        }
+        line_count = sum(len(text.splitlines()) for text in texts.values())
+        return texts if len(texts) >= _MIN_TOOL_RESULTS or line_count >= MIN_LOG_LINES else {}
+
+    @property
+    def days(self) -> str:
+        """The speakers' day, or the first and the last."""
+        items = self.messages[0].item, self.messages[-1].item
+        return " to ".join(dict.fromkeys(str(to_local(item.valid_from, utc_offset(item)).date()) for item in items))
+
+    def shorten(self, max_characters: int) -> dict[Message, str]:
+        """Return the texts without outdated sentences. If they are too long, the longest are cut to equal lengths."""
+        texts = {message: self.logs.get(message) or self._join_current(message) for message in self.messages}
+        for number, message in enumerate(sorted(texts, key=lambda each: len(texts[each]))):
+            text, share = texts[message], max_characters // (len(texts) - number)
+            if len(text) > share:
+                texts[message] = shorten_log(text, share) if message in self.logs else _cut_middle(text, share)
+            max_characters -= len(texts[message])
+        return {message: text for message, text in texts.items() if text.strip("… ")}
+
+    def _join_current(self, message: Message) -> str:
+        return " ".join("…" if each in self.outdated else each.text for each in message.sentences)
+
+
+def _cut_middle(text: str, max_characters: int) -> str:
+    third = max(max_characters - 1, 0) // 3
+    return f"{text[: 2 * third]}…{text[len(text) - third :]}"

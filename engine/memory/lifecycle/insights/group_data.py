@@ -1,0 +1,29 @@
+"""The data of one owner and domain from which insights are derived. Each part is read when it is first needed."""
+
+from dataclasses import dataclass
+from functools import cached_property
+
+from engine.memory.lifecycle.insights.groups import GroupKey, read_group
+from engine.memory.lifecycle.insights.insight import ActorLookup
+from engine.memory.lifecycle.insights.replaced_facts import ReplacedFact, read_replaced_facts
+from engine.memory.lifecycle.themes.theme import MemoryGroup
+from engine.read.read_view import ReadView
+
+
+@dataclass(frozen=True)
+class GroupData:
+    """The data of the group `key` in `view`."""
+
+    view: ReadView
+    key: GroupKey
+    actor_of: ActorLookup
+
+    @cached_property
+    def memories(self) -> MemoryGroup:
+        """The newest memories, up to `limits.theme_group_memories`."""
+        return read_group(self.view, self.key)
+
+    @cached_property
+    def replaced_facts(self) -> list[ReplacedFact]:
+        """The facts that others replaced."""
+        return read_replaced_facts(self.view, self.key, self.actor_of)

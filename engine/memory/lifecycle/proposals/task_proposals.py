@@ -1,0 +1,72 @@
+"""The step of consolidation that proposes tasks: what the author of an event will do by some time."""
+
+from collections.abc import Iterator
+
+import structlog
+
+from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
+from engine.model.commands import AddTask, Propose
+from engine.model.documents import (
+    is_section,
+)
+from engine.model.local_time import known_until, local_time
+from engine.model.state import ItemState
+from engine.refusals import RefusedError, describe_for_log
+from engine.text.annotation import Annotation
+from engine.text.commitments import find_commitments
+from engine.text.control_characters import blank_control_characters
+from engine.text.event_text import clean_content, read_content
+from engine.text.time_expressions import to_datetime
+from memql.errors import Reason, Refusal
+
+log = structlog.get_logger(__name__)
+
+WORK_CATEGORY = "commitment"
+_REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", *GONE_SOURCE_CODES)
+"""Refusals of a proposal that was made before, perhaps rejected since, or whose event was erased meanwhile."""
+
+
+def propose_tasks(context: StepContext, batch: Batch) -> None:
+    """Propose a task for each commitment. It is written before the memory of its event, so that none is lost, and has a
+    key, so that none is proposed twice."""
+    for pending in batch.pending:
+        for command in _plan_proposals(pending.event, batch.read_annotation(pending.event), context.tenant.clock.now()):
+            result = context.tenant.write_sync(command, WORKER)
+            if not isinstance(result, Refusal) or result.problems[0].code in _REPEATED_CODES:
+                continue
+            if result.is_temporary or result.reason is Reason.UNAVAILABLE:
+                raise RefusedError(result)
+            log.warning("task not proposed", id=pending.event.id, problem=describe_for_log(result))
+
+
+def _plan_proposals(event: ItemState, annotation: Annotation | None, now: int) -> Iterator[Propose]:
+    """Yield the proposals for an event. What was due before `now`, as in an old conversation, is left out."""
+    if event.valid_to <= now or is_section(event):
+        return
+    text, author = blank_control_characters(read_content(event)), event.properties.get("author")
+    name = author if isinstance(author, str) else ""
+    for commitment in find_commitments(text, name, local_time(event), annotation):
+        if commitment.due_at <= now:
+            continue
+        start, end = clean_content(event).locate(commitment.start, commitment.end)
+        span = {"start": start, "end": end}
+        task = {
+            "title": commitment.title,
+            "description": text[commitment.start : commitment.end],
+            "due_at": to_datetime(commitment.due_at).isoformat(),
+            "domain": event.domain,
+            "links": [{"kind": "DERIVED_FROM", "target": event.id, "properties": span}],
+        } | ({"assignee": name} if name else {})
+        yield Propose.model_validate(
+            {
+                "text": commitment.title,
+                "command": AddTask.__name__,
+                "input": task,
+                "category": WORK_CATEGORY,
+                "owner": event.owner,
+                "domain": event.domain,
+                "valid_to": known_until(event),
+                "external_key": f"{event.id}/{start}",
+                "links": ({"kind": "DERIVED_FROM", "target": event.id, "properties": span},),
+            }
+        )

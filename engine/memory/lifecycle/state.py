@@ -1,0 +1,207 @@
+"""The state of consolidation: unprocessed events, the names of entities, and the last memory of each stream.
+
+It is read through a read view like any other data. Each read updates it with what was recorded since the last one.
+"""
+
+from collections import Counter
+from collections.abc import Sequence, Set
+
+import numpy as np
+
+from engine.journal.provenance import read_creations
+from engine.memory.lifecycle.backlog import Backlog, read_first_batch
+from engine.model.commands import CONSOLIDATION_ID
+from engine.model.key_scopes import item_scope
+from engine.model.state import ItemState
+from engine.model.transcript import is_transcript_only
+from engine.projections.columns.visibility import Numbers, Scope
+from engine.read.read_view import ReadView
+from engine.refusals import RefusedError
+from engine.text.gazetteer import ORGANIZATION, Gazetteer
+from memql.catalog.catalog import RUN_KIND
+from memql.types.values import FOREVER
+
+_MEMORY_BATCH = 64
+"""Memories of a stream that are read at once to find its last one that quotes an event."""
+_NO_IDS: Numbers = np.empty(0, np.int64)
+
+
+class ConsolidationState:
+    """What the worker remembers between two batches. Used by one thread."""
+
+    def __init__(self) -> None:
+        self.gazetteer = Gazetteer()
+        self.backlog = Backlog()
+        self._last_event_version = 0
+        """The version up to which events were read."""
+        self._last_entity_version = 0
+        """The version up to which entities were read."""
+        self._entities = _NO_IDS
+        """The newest versions of all current entities that were read."""
+        self._last_run_version = 0
+        """The version up to which runs were read."""
+        self.last_run: ItemState | None = None
+        """The run to which new memories and facts belong."""
+        self.streams: dict[int, str] = {}
+        """The ids of streams by their roots."""
+        self.last_memories: dict[int, str] = {}
+        """The key of the last memory of a stream that quotes an event, by root; "" if there is none."""
+        self.memory_position = 0
+        """The position at which the last memory was recorded."""
+        self.attempts: Counter[str] = Counter()
+        """How often each unprocessed event could not be processed, by id."""
+        self.is_closing = False
+        """Whether the worker is to stop. Set by another thread."""
+
+    # Events
+
+    def update_backlog(self, scope: Scope) -> None:
+        """Add the events that were recorded since the last read."""
+        is_first_read = not self._last_event_version
+        new_events, self._last_event_version = _read_versions(scope, "Event", self._last_event_version)
+        if is_first_read:  # the first read since the tenant was opened
+            new_events = new_events[new_events > _stream_progress(scope)[scope.columns.column("stream")[new_events]]]
+        events = np.concatenate([self.backlog.events, new_events]) if len(new_events) else self.backlog.events
+        self.backlog = Backlog(events, scope.position)
+
+    def next_events(
+        self, view: ReadView, max_events: int, only: Set[str] | None, excluded: Set[str]
+    ) -> list[ItemState]:
+        """Return the oldest unprocessed events that fit into one batch. The owners are those of `Backlog.select`."""
+        columns = view.scope.columns
+        while len(dense_ids := self.backlog.select(columns, max_events, only=only, excluded=excluded)):
+            is_current = columns.column("died")[dense_ids] > view.position
+            self.backlog = self.backlog.without(dense_ids[~is_current].tolist())  # Forgotten or erased meanwhile.
+            if is_current.any():
+                return read_first_batch(view, dense_ids[is_current])
+        return []
+
+    def mark_processed(self, events: Sequence[ItemState]) -> None:
+        self.backlog = self.backlog.without([event.dense for event in events])
+        for event in events:
+            self.attempts.pop(event.id, None)
+
+    def find_remembered(self, view: ReadView, events: Sequence[ItemState]) -> set[str]:
+        """Return the ids of events that already have a memory."""
+        return {event.id for event in events if not is_transcript_only(event) and _find_memory_root(view, event)}
+
+    def find_committed(self, view: ReadView, remembered: Sequence[ItemState]) -> set[str]:
+        """Return the ids of those among the `remembered` events whose memory consolidation wrote, in a batch that was
+        interrupted before its progress was recorded. Their entities and facts exist too."""
+        roots = [_find_memory_root(view, event) for event in remembered]
+        creations = read_creations(view.index.db, list(view.index.items(roots).values())) if roots else {}
+        return {
+            event.id
+            for event, root in zip(remembered, roots, strict=True)
+            if creations[root].actor == CONSOLIDATION_ID and creations[root].position > event.born
+        }
+
+    # Names
+
+    def update_entities(self, view: ReadView) -> None:
+        """Read the entities that were added, changed or retired since the last read."""
+        columns = view.scope.columns
+        new_versions, self._last_entity_version = _read_versions(view.scope, "Entity", self._last_entity_version)
+        retired_versions = self._entities[columns.column("died")[self._entities] <= view.position]
+        if not len(new_versions) and not len(retired_versions):
+            return
+        roots = np.unique(columns.column("root")[np.concatenate([new_versions, retired_versions])])
+        newest = columns.newest_versions(roots, view.position)
+        newest = newest[newest > 0]
+        is_retired = columns.column("died")[newest] <= view.position
+        retired, ended = newest[is_retired], newest[is_retired | (columns.column("valid_to")[newest] != FOREVER)]
+        entities = view.items(newest.tolist())
+        successors = _successors(view, columns.column("root")[ended])
+        self.gazetteer.update(entities, successors, _find_changed_by_others(view, entities))
+        unchanged = np.setdiff1d(self._entities, np.concatenate([retired_versions, newest]))
+        unchanged = unchanged[~np.isin(columns.column("root")[unchanged], roots)]
+        self._entities = np.union1d(unchanged, np.setdiff1d(newest, retired))
+
+    # Runs
+
+    def update_run(self, view: ReadView) -> None:
+        """Read the last run, which may have been started by hand."""
+        new_runs, self._last_run_version = _read_versions(view.scope, RUN_KIND, self._last_run_version)
+        if len(new_runs):
+            (self.last_run,) = view.items(new_runs[-1:].tolist())
+
+    # Streams
+
+    def update_streams(self, view: ReadView, events: Sequence[ItemState]) -> None:
+        """Read the ids of these events' streams, and the last memory of each."""
+        roots = {event.stream for event in events}
+        for stream in view.items(sorted(roots - self.streams.keys())):
+            self.streams[stream.root] = stream.id
+        for root in roots - self.last_memories.keys():
+            self.last_memories[root] = _last_memory(view, root)
+
+    def set_last_memory(self, event: ItemState) -> None:
+        """Make the memory of the event the last one of its stream."""
+        self.last_memories[event.stream] = event.id
+
+    def forget_last_memories(self, events: Sequence[ItemState]) -> None:
+        """Forget the last memories of these events' streams, since they turned out to be outdated."""
+        for event in events:
+            self.last_memories.pop(event.stream, None)
+
+
+def count_pending_events(scope: Scope) -> int:
+    """Return the number of visible events that are not consolidated yet."""
+    return len(find_pending_events(scope))
+
+
+def find_pending_events(scope: Scope) -> Numbers:
+    """Return the dense ids of these events."""
+    events = np.flatnonzero(scope.visible_of_kinds("Event"))
+    pending: Numbers = events[events > _stream_progress(scope)[scope.columns.column("stream")[events]]]
+    return pending
+
+
+def _find_memory_root(view: ReadView, event: ItemState) -> int:
+    """Return the root of the memory that quotes an event, or 0."""
+    return view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+
+
+def _read_versions(scope: Scope, kind: str, version: int) -> tuple[Numbers, int]:
+    """Return the versions of that kind after `version`, and the last version of any kind, up to the position of the
+    scope. Versions are numbered in the order of records."""
+    last_version = int(scope.columns.column("born")[1 : scope.count].searchsorted(scope.position, "right"))
+    code = scope.columns.codes.get(kind, -1)
+    versions = np.flatnonzero(scope.columns.column("kind")[version + 1 : last_version + 1] == code) + version + 1
+    return versions, last_version
+
+
+def _stream_progress(scope: Scope) -> Numbers:
+    """Return for each stream, by root, the last event that was processed."""
+    progress = np.zeros(scope.count, np.int64)
+    state_values = np.array(list(scope.columns.state.get("consolidated", {}).items()), np.float64).reshape(-1, 2)
+    progress[state_values[:, 0].astype(np.int64)] = state_values[:, 1].astype(np.int64)
+    return progress
+
+
+def _successors(view: ReadView, roots: Numbers) -> dict[int, int]:
+    """Return the entities that replaced those that ended, by root."""
+    try:
+        relations = view.expand(roots, "in", ["SUPERSEDES"])
+    except RefusedError:
+        return {}
+    return dict(zip(relations.origins.tolist(), relations.ends.tolist(), strict=True))
+
+
+def _find_changed_by_others(view: ReadView, entities: Sequence[ItemState]) -> set[int]:
+    """Return the roots of the organization's entities whose version somebody else than their owner wrote."""
+    revised = [entity for entity in entities if entity.domain == ORGANIZATION and entity.version > 1]
+    changes = read_creations(view.index.db, revised) if revised else {}
+    return {entity.root for entity in revised if changes[entity.dense].actor != entity.owner}
+
+
+def _last_memory(view: ReadView, stream: int) -> str:
+    """Return the key of the last memory of the stream that quotes an event, or an empty string."""
+    dense_ids = view.scope.visible_in_stream(stream, "Memory")[::-1]
+    for start in range(0, len(dense_ids), _MEMORY_BATCH):
+        for memory in view.items(dense_ids[start : start + _MEMORY_BATCH].tolist()):
+            key = memory.properties.get("external_key")
+            event = view.index.item(key) if isinstance(key, str) else None
+            if event and event.kind == "Event" and event.stream == stream:
+                return event.id
+    return ""

@@ -1,0 +1,119 @@
+"""Find from which message on the tracked items of an owner and domain have to be derived again.
+
+A group is up to date to the highest `tracked_position` of its streams. All else follows from the columns, so nothing
+is lost in a crash, and the data of earlier releases simply begins at 0.
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+import numpy as np
+
+from engine.memory.lifecycle.insights.groups import GroupKey
+from engine.memory.lifecycle.tracking.stored_readings import find_read_memories
+from engine.model.commands import StateInput
+from engine.model.references import DOMAINS
+from engine.model.state import ItemState
+from engine.model.tracked_items import TRACKED_KINDS, is_tracked, read_sort
+from engine.projections.columns.visibility import Numbers
+from engine.read.edited_messages import sort_memories
+from engine.read.read_view import ReadView
+from engine.read.tracked_items import find_linked_memories
+from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
+from memql.types.values import FOREVER
+
+POSITION_STATE = "tracked_position"
+
+
+@dataclass(frozen=True, slots=True)
+class Window:
+    """The memories that have to be read, as versions in the order in which they were said. `new_count` of them were
+    recorded since the last update. `has_changes`: earlier ones were corrected, forgotten, erased or restored,
+    or read by a language model. `changed_series` are the roots of the repeating tasks that have got a new version.
+    `progress` records that the group is up to date."""
+
+    versions: Numbers
+    new_count: int
+    has_changes: bool
+    changed_series: frozenset[int]
+    progress: tuple[StateInput, ...]
+
+
+def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Window:
+    """Return the window of a group in a view that has all valid times."""
+    column, memories = view.scope.columns.column, _list_all_versions(view, key, "Memory")
+    streams, positions = np.unique(column("stream")[memories]), view.scope.columns.state.get(POSITION_STATE, {})
+    position = 0 if reads_all else int(max((positions.get(stream, 0) for stream in streams.tolist()), default=0))
+    current, items = _select_lasting(view, memories), _list_all_versions(view, key, *TRACKED_KINDS)
+    new = current[column("born")[current] > position]
+    # An item is also erased with a source that was forgotten long before.
+    ends = column("died")[np.concatenate([memories, items[column("erased")[items]]])]
+    ends = ends[(ends > position) & (ends <= view.position)]
+    affected = _find_affected_items(view, items, ends, current) if len(ends) else new[:0]
+    read = current[np.isin(column("root")[current], find_read_memories(view, key.owner, position))]
+    has_changes = bool(reads_all or len(ends) or len(read) or (column("version")[new] > 1).any())
+
+    times = column("valid_from")
+    due = np.concatenate([new, read, current[times[current] >= times[affected].min(initial=FOREVER)]])
+    versions = _select_from(view, current, due) if len(due) else due
+    revised = items[(column("born")[items] > position) & (column("version")[items] > 1)]
+    series = frozenset(item.root for item in view.items(revised.tolist()) if "recurrence" in item.properties)
+    return Window(
+        versions[-view.limits.tracked_memories :], len(new), has_changes, series, _mark_progress(view, streams)
+    )
+
+
+def _select_from(view: ReadView, memories: Numbers, due: Numbers) -> Numbers:
+    """Return the memories in order, from the one before the first that is due. That one may be the reply to it, and
+    tell what it meant."""
+    times = view.scope.columns.column("valid_from")
+    earlier = times[memories][times[memories] < times[due].min()]
+    ordered = sort_memories(view, memories[times[memories] >= earlier.max()] if len(earlier) else memories)
+    return ordered[max(0, int(np.isin(ordered, due).argmax()) - 1) :]
+
+
+def _mark_progress(view: ReadView, streams: Numbers) -> tuple[StateInput, ...]:
+    versions = view.scope.visible_versions(streams)
+    last = view.items(versions[versions > 0][-1:].tolist())
+    return tuple(StateInput(id=stream.id, set={POSITION_STATE: view.position}) for stream in last)
+
+
+def list_lasting_memories(view: ReadView, key: GroupKey) -> Numbers:
+    """Return the versions of a group's memories that are tracked."""
+    return _select_lasting(view, _list_all_versions(view, key, "Memory"))
+
+
+def _select_lasting(view: ReadView, versions: Numbers) -> Numbers:
+    """Leave out what has an end too: a task would outlast it."""
+    column = view.scope.columns.column
+    is_current = (column("died")[versions] > view.position) & ~column("erased")[versions]
+    lasting: Numbers = versions[is_current & (column("valid_to")[versions] == FOREVER)]
+    return lasting
+
+
+def _list_all_versions(view: ReadView, key: GroupKey, *kinds: str) -> Numbers:
+    """Return the versions in a group's streams, also those that have ended."""
+    scope, columns = view.scope.for_owner(key.owner), view.scope.columns
+    versions = scope.list_versions(scope.of_kinds(scope.accessible_mask, *kinds))
+    is_included = columns.column("owner")[versions] == columns.codes.get(key.owner, -1)
+    is_included &= columns.column("domain")[versions] == DOMAINS.index(key.domain)
+    included: Numbers = versions[is_included & (columns.column("stream")[versions] > 0)]
+    return included
+
+
+def select_unreplaced(view: ReadView, items: Iterable[ItemState]) -> list[ItemState]:
+    """Return the statements that have ended, although the message that replaced them is gone."""
+    ended = [item for item in items if item.valid_to != FOREVER and read_sort(item) == "statement"]
+    replaced = set(view.expand([item.root for item in ended], "out", [POSSIBLY_OUTDATED_BY]).origins.tolist())
+    return [item for item in ended if item.root not in replaced]
+
+
+def _find_affected_items(view: ReadView, versions: Numbers, positions: Numbers, memories: Numbers) -> Numbers:
+    """Return those versions of tracked items that ended at these positions, or are linked to a memory that isn't among
+    the current `memories`."""
+    column = view.scope.columns.column
+    items = list(filter(is_tracked, view.items(versions[column("died")[versions] > view.position].tolist())))
+    links, roots = find_linked_memories(view, items), set(column("root")[memories].tolist())
+    stale = [item.dense for item in items if not roots.issuperset(links.get(item.root, ()))]
+    stale += (item.dense for item in select_unreplaced(view, items))
+    return np.concatenate([versions[np.isin(column("died")[versions], positions)], np.array(stale, np.int64)])

@@ -1,0 +1,115 @@
+"""All background work on the contents of one tenant: consolidation, facts, attachments, insights and more."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TypeAlias
+
+from engine.embedding.recent_results import RecentResults
+from engine.journal.record_log import NOT_OWNER
+from engine.memory.lifecycle.insights.worker import InsightWorker
+from engine.memory.lifecycle.retention.usage import UsageWorker
+from engine.memory.lifecycle.retention.worker import RetentionWorker
+from engine.memory.lifecycle.workers.attachment_worker import AttachmentWorker
+from engine.memory.lifecycle.workers.fact_worker import FactWorker
+from engine.memory.lifecycle.workers.rereading_worker import RereadingWorker
+from engine.memory.lifecycle.workers.vector_worker import VectorWorker
+from engine.memory.lifecycle.workers.worker import ConsolidationWorker
+from engine.model.commands import Principal
+from engine.model.record_format import Record
+from engine.model.state import ItemState
+from engine.openai_api.attachment_reader import AttachmentReader
+from engine.read.search_counts import SearchCount
+from engine.refusals import RefusedError
+from engine.tenant_interface import TenantInterface
+from engine.worker import WorkerStatus
+
+_LifecycleWorker: TypeAlias = (
+    ConsolidationWorker | FactWorker | InsightWorker | VectorWorker | RetentionWorker | UsageWorker | AttachmentWorker
+    | RereadingWorker
+)  # fmt: skip
+
+
+class LifecycleWorkers:
+    """The workers of a tenant; none without `consolidate`."""
+
+    def __init__(self, tenant: TenantInterface, *, consolidate: bool, readers: Sequence[AttachmentReader] = ()) -> None:
+        self._recent_results = RecentResults(tenant.columns)
+        self.consolidation = ConsolidationWorker(tenant) if consolidate else None
+        self._vectors = VectorWorker(tenant, tenant.embedder) if consolidate and tenant.embedder else None
+        self._rereading = RereadingWorker(tenant, tenant.reader) if consolidate and tenant.reader else None
+        self._usage = UsageWorker(tenant) if consolidate else None
+        self._attachments = [AttachmentWorker(tenant, reader) for reader in readers if consolidate]
+        self._workers: list[_LifecycleWorker] = [
+            worker
+            for worker in (self.consolidation, self._vectors, self._rereading, self._usage, *self._attachments)
+            if worker
+        ]
+        if consolidate:
+            self._workers += [InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant)]
+        self.facts = FactWorker(tenant) if consolidate and tenant.extractor.is_slow else None
+        if self.facts:
+            self._workers.append(self.facts)
+
+    def pause(self) -> None:
+        """Let no worker start until `resume`: another process does their work."""
+        for worker in self._workers:
+            worker.is_paused = True
+
+    def resume(self) -> None:
+        """Continue with what was left when the tenant was closed, or by another process."""
+        if self.consolidation:
+            self.consolidation.find_interrupted_work()
+        for worker in self._workers:
+            worker.is_paused = False
+            worker.wake()
+
+    def notify(self, records: Sequence[Record]) -> None:
+        """Process committed records."""
+        if any(record.erases_content for record in records):
+            self._recent_results.clear()
+        for worker in self._workers:
+            worker.notify(records)
+
+    @property
+    def missing_vector_count(self) -> int:
+        return self._vectors.remaining_count if self._vectors else 0
+
+    def count_use(self, ids: Iterable[str]) -> None:
+        """Count that a search has returned these items."""
+        if self._usage:
+            self._usage.add(ids)
+
+    def link_hits(self, principal: Principal, hits: Iterable[ItemState]) -> None:
+        if self._usage:
+            self._usage.add_pairs(principal, hits)
+
+    def count_search(self, principal: str, *, is_empty: bool) -> None:
+        if self._usage:
+            self._usage.add_search(principal, is_empty=is_empty)
+
+    def count_reported_searches(self, counts: Iterable[SearchCount]) -> None:
+        if self._usage:
+            self._usage.add_reported_searches(counts)
+
+    def take_use_counts(self) -> Mapping[str, int]:
+        """Return how often searches have returned each item, instead of recording that."""
+        return self._usage.take_counts() if self._usage else {}
+
+    def statuses(self) -> Iterator[WorkerStatus]:
+        """Yield the progress of embedding and of reading older texts while these last, and that of consolidation and
+        of the models that are on. Raise `RefusedError` if another process does their work."""
+        if any(worker.is_paused for worker in self._workers):
+            raise RefusedError(NOT_OWNER)
+        if self._vectors and (embedding := self._vectors.status()):
+            yield embedding
+        if self._rereading and (rereading := self._rereading.status()):
+            yield rereading
+        if self.consolidation:
+            yield self.consolidation.status()
+        if self.facts:
+            yield self.facts.status()
+        yield from (worker.status() for worker in self._attachments)
+
+    def close(self) -> None:
+        """Stop all workers after their current steps."""
+        for worker in reversed(self._workers):
+            worker.close()

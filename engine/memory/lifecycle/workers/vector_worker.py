@@ -1,0 +1,181 @@
+"""The worker that computes the vectors that items lack: those written without an embedder or with another model, and
+loaded plain nodes. It starts when a tenant is opened, and again after such a load.
+
+It goes through the current versions from the oldest to the newest. Until then,
+searches find their texts by words. After an interruption it continues with the last vector recorded. Memories that
+quote events also get their relations to similar ones, and those of earlier releases the vectors of their sentences.
+"""
+
+import time
+from collections.abc import Sequence
+
+import numpy as np
+import structlog
+
+from engine.embedding.contract import Embedder
+from engine.embedding.passage_embedding import embed_accepted_texts
+from engine.memory.lifecycle.batch import WORKER, PendingEvent, is_temporary
+from engine.memory.lifecycle.links.similar_memories import relate_memories
+from engine.model.commands import RecordVectors, VectorInput
+from engine.model.events import ItemRecorded
+from engine.model.record_format import Record
+from engine.model.state import ItemState
+from engine.projections.columns.visibility import Numbers
+from engine.projections.vectors.projection import SENTENCES
+from engine.read.read_options import ReadOptions
+from engine.read.read_view import ReadView
+from engine.refusals import RefusedError, describe_bug, unwrap
+from engine.tenant_interface import TenantInterface
+from engine.text.outline import is_outlined
+from engine.text.sentences import find_embedded_sentences
+from engine.text.speakers import is_from_person
+from engine.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
+from memql.catalog.catalog import RUN_KIND
+from memql.errors import Refusal
+from memql.types.plain_nodes import PLAIN_KIND
+
+log = structlog.get_logger(__name__)
+
+_WITHOUT_VECTORS = frozenset({"Event", "Entity", "Stream", "Fact", RUN_KIND})
+"""Kinds that are found by their words alone."""
+_BATCH_ITEMS = 64
+"""Items whose vectors become one record: half a second of work for a local model."""
+_SCANNED_ITEMS = 512
+"""Items among which a batch is chosen: many memories have only one sentence, and need nothing."""
+_FIRST_STEPS_WITH_SENTENCES = 3
+_REST = 1.0
+"""Pause after a batch, as a multiple of the time that it took: half of the processor stays free for requests."""
+
+
+class VectorWorker(Worker):
+    """Computes the missing vectors of one tenant, then ends."""
+
+    name = "embedding"
+
+    def __init__(self, tenant: TenantInterface, embedder: Embedder) -> None:
+        super().__init__(self.name)
+        self._tenant = tenant
+        self._embedder = embedder
+        self._last_dense = 0
+        """The last version that was embedded, or that the embedder refused."""
+        self._position = 0
+        """The position up to which all versions have vectors."""
+        self.remaining_count = 0
+        """Items whose vectors are still missing, without plain nodes: searches show this number to all users."""
+        self._has_new_nodes = False
+        self._problem = ""
+
+    def notify(self, records: Sequence[Record]) -> None:
+        """Start again for plain nodes without a vector. Other texts are embedded when they are written."""
+        if PLAIN_KIND in self._tenant.columns.codes:
+            items = (event for record in records for event in record.events if isinstance(event, ItemRecorded))
+            if any(item.kind == PLAIN_KIND and item.vector is None for item in items):
+                with self._condition:
+                    self._has_new_nodes = True
+                self.wake()
+
+    def status(self) -> WorkerStatus | None:
+        """Return the progress, or None if no vectors are missing."""
+        if not self.remaining_count:
+            return None
+        target = self._tenant.position
+        return WorkerStatus(self.name, WorkerPhase.FOLLOWING, self._position, target, self._problem)
+
+    # The thread
+
+    def _run(self) -> None:
+        backoff = 0.0
+        while not self._is_closing:
+            start = time.perf_counter()
+            try:
+                if not self._embed_batch() and self._finish():
+                    return
+                backoff, self._problem = 0.0, ""
+                pause = _REST * (time.perf_counter() - start)
+            except RefusedError as error:
+                pause = backoff = increase_backoff(backoff)
+                self._problem = error.refusal.problems[0].message
+                log.warning("vectors not computed", problem=self._problem, seconds=backoff)
+            except Exception as error:  # A bug: the next start of the tenant tries again.
+                log.error("vectors not computed", **describe_bug(error))
+                return
+            with self._condition:
+                self._condition.wait_for(lambda: self._is_closing, pause)
+
+    def _finish(self) -> bool:
+        """Return whether the thread ends, in which case `wake` starts another."""
+        with self._condition:
+            has_new_nodes, self._has_new_nodes = self._has_new_nodes, False
+            if not has_new_nodes:
+                self._thread = None
+            return not has_new_nodes
+
+    def _embed_batch(self) -> bool:
+        """Record the vectors of the next items. Return whether any were missing."""
+        options = ReadOptions(at_least=self._tenant.position, valid_at=None, stores=("vectors",))
+        with self._tenant.read_view(WORKER, options) as view:
+            kinds = [kind.name for kind in view.catalog.kinds.values() if kind.name not in _WITHOUT_VECTORS]
+            dense_ids: Numbers = np.flatnonzero(view.scope.visible_of_kinds(*kinds, PLAIN_KIND))
+            missing = view.stores.vectors.find_missing(self._embedder.model, dense_ids[dense_ids > self._last_dense])
+            if view.stores.vectors.position < view.position:
+                return True  # A rebuild has just cleared the store, so vectors only seem to be missing.
+            scanned = view.items(np.union1d(missing, self._find_older_messages(view))[:_SCANNED_ITEMS].tolist())
+            without_vector = set(missing[:_SCANNED_ITEMS].tolist())
+            items = [item for item in scanned if item.dense in without_vector or _has_sentences(item)][:_BATCH_ITEMS]
+            texts = [view.catalog.text_of(item.kind, item.properties) for item in items]
+        columns = self._tenant.columns
+        missing_count = int((columns.column("kind")[missing] != columns.codes.get(PLAIN_KIND, -1)).sum())
+        if not self.remaining_count and missing_count:
+            log.info("computing missing vectors", items=missing_count, model=self._embedder.model)
+        self.remaining_count = missing_count
+        if not scanned:
+            return False
+        with_text = [(item, text) for item, text in zip(items, texts, strict=True) if text.strip()]
+        if vectors := self._embed(with_text):
+            # The relations come first: an item with a vector is not read again.
+            self._relate_memories([item for item in items if item.dense in without_vector], vectors)
+            unwrap(self._tenant.write_sync(RecordVectors(vectors=tuple(vectors)), WORKER))
+        last = items[-1] if len(items) == _BATCH_ITEMS else scanned[-1]
+        self._last_dense, self._position = last.dense, last.born
+        return True
+
+    def _find_older_messages(self, view: ReadView) -> Numbers:
+        """Return the memories of events from before consolidation embedded sentences, as far as they aren't done."""
+        runs = view.items(np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND)))
+        older = [run for run in runs if run.properties.get("steps_version") in range(_FIRST_STEPS_WITH_SENTENCES)]
+        end = next((run.dense for run in runs if not older or run.dense > older[-1].dense), None)
+        memories = np.flatnonzero(view.scope.visible_of_kinds("Memory")[:end])
+        memories = memories[(memories > self._last_dense) & (view.scope.columns.column("stream")[memories] > 0)]
+        return view.stores.vectors.find_missing(self._embedder.model + SENTENCES, memories)
+
+    def _relate_memories(self, items: Sequence[ItemState], vectors: Sequence[VectorInput]) -> None:
+        embeddings = {vector.id: vector.embedding for vector in vectors}
+        memories = [
+            PendingEvent(item, embeddings[item.id])
+            for item in items
+            if item.id in embeddings and str(item.properties.get("external_key")).startswith("evt_")
+        ]
+        with self._tenant.read_view(WORKER, ReadOptions(valid_at=None, stores=("vectors",))) as view:
+            relations = relate_memories(view, self._embedder, memories) if memories else []
+        for result in self._tenant.write_batch([(relation, None) for relation in relations], WORKER):
+            if isinstance(result, Refusal) and is_temporary(result):
+                raise RefusedError(result)
+
+    def _embed(self, items: Sequence[tuple[ItemState, str]]) -> list[VectorInput]:
+        """Return the vectors of these items, without those whose text the embedder refuses."""
+        spoken = {text for item, text in items if _has_sentences(item)}
+        outlined = {text for item, text in items if is_outlined(item, text)}
+        results = unwrap(embed_accepted_texts(self._embedder, [text for _, text in items], spoken, outlined))
+        vectors = []
+        for (item, _), result in zip(items, results, strict=True):
+            if isinstance(result, Refusal):
+                log.warning("item not embedded", id=item.id, problem=str(result))
+            else:
+                vectors.append(VectorInput(id=item.id, dense=item.dense, embedding=result))
+        return vectors
+
+
+def _has_sentences(item: ItemState) -> bool:
+    """Return whether an item quotes a person's message with sentences that get vectors of their own."""
+    is_spoken = item.kind == "Memory" and item.stream > 0 and is_from_person(item)
+    return is_spoken and bool(find_embedded_sentences(str(item.properties.get("text"))))

@@ -1,0 +1,275 @@
+"""Read the amounts that one message tells, repeats or corrects, each with its purpose, kinds and day."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import date, timedelta
+from itertools import islice
+from weakref import WeakKeyDictionary
+
+from engine.memory.tracking.amounts.figures import Figure, read_figures
+from engine.memory.tracking.amounts.kinds import (
+    EXPENSE_KINDS,
+    add_parents,
+    find_content_words,
+    find_kinds,
+    find_unit_kinds,
+    guess_kinds,
+)
+from engine.memory.tracking.amounts.other_languages import find_payments
+from engine.memory.tracking.clauses import find_clauses
+from engine.memory.tracking.quantities import (
+    DISTANCES,
+    MAX_SENTENCE_LENGTH,
+    READINGS,
+    UNKNOWN_CURRENCY,
+    Quantity,
+    find_quantities,
+    is_currency,
+    may_have_number,
+)
+from engine.memory.tracking.readings import Place
+from engine.memory.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Turn
+from engine.text.annotated_text import AnnotatedSentence
+from engine.text.annotation import SpanKind
+from engine.text.english import amounts as english
+from engine.text.english.amount_words import MEASURED_KINDS
+from engine.text.english.tasks import PAST
+from engine.text.folding import fold
+from engine.text.labels.labels import Act
+from engine.text.time_expressions import find_time_expressions, to_datetime
+
+MAX_MENTIONS = 40
+"""Of one message. Each is read against the whole message, so their number bounds the work."""
+_MAX_PURPOSE_WORDS, _LIKELY, _SURE = 7, 0.5, 0.95
+_MAX_UNNAMED_DISTANCE = 500
+"""In km, miles or yards. More is a mileage, unless the activity is named."""
+_MAX_AGE = timedelta(days=62)
+
+
+@dataclass(frozen=True, slots=True)
+class Mention:
+    """An amount as one message has it. `span` are its characters.
+
+    `is_new`: it can be an amount by itself. `is_reference`: it points to a known one ("that 40"). `is_another`: it says
+    that it is no repetition. `is_correction`: it replaces one, whose value is `old_value` if it says so.
+    `is_possible`: it can be an amount of somebody who often tells such. `is_price`: it has cents or was paid.
+    `is_measured`: it is no money, although it may lack a unit. `is_refund`: it came back; the value 0 means in full.
+    `is_doubtful`: the reader isn't sure that it was paid, and neither a verb nor a known kind of expense says so.
+    A language model names the amount that it `changes`, and may give the value as a `share` of that."""
+
+    value: float
+    unit: str
+    purpose: str
+    kinds: Sequence[str]
+    day: date | None
+    span: tuple[int, int]
+    is_new: bool
+    is_reference: bool
+    is_another: bool
+    is_correction: bool
+    old_value: float | None
+    is_possible: bool = False
+    is_price: bool = False
+    is_measured: bool = False
+    is_refund: bool = False
+    is_doubtful: bool = False
+    changes: Place | None = None
+    share: float | None = None
+
+
+_mentions: WeakKeyDictionary[Turn, Sequence[Mention]] = WeakKeyDictionary()
+
+
+def read_mentions(turn: Turn, model: PhraseModel) -> Sequence[Mention]:
+    """Return the mentions of amounts in a message, in order. The unit of a bare price is `UNKNOWN_CURRENCY`."""
+    if turn.reading.amounts is not None:
+        return [
+            Mention(
+                it.value, it.unit, it.purpose, it.kinds, it.day, (it.start, it.end), is_new=not it.is_correction,
+                is_reference=False, is_another=it.is_another, is_correction=it.is_correction, old_value=it.old_value,
+                is_refund=it.is_refund, is_possible=it.is_refund, changes=it.changes, share=it.share,
+            )
+            for it in turn.reading.amounts
+        ]  # fmt: skip
+    if len(turn.text.text) > MAX_MESSAGE_LENGTH:
+        return ()
+    if turn not in _mentions:
+        read = _read_local_sentence if model.is_multilingual and turn.language else _read_sentence
+        mentions = (each for sentence in turn.text.sentences for each in read(turn, sentence, model))
+        _mentions[turn] = list(islice(mentions, MAX_MENTIONS))
+    return _mentions[turn]
+
+
+def iterate_earlier_turns(turn: Turn, steps: int) -> Iterator[Turn]:
+    """Iterate backwards over the messages before one, whoever wrote them."""
+    for _ in range(steps):
+        if (previous := turn.previous) is None:
+            return
+        yield (turn := previous)
+
+
+def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) -> Iterator[Mention]:
+    if len(sentence.text) > MAX_SENTENCE_LENGTH or not sentence.is_prose:
+        return
+    annotation, text = turn.annotate(sentence), fold(sentence.sincere_words)
+    figures = list(read_figures(find_clauses(turn, sentence)))
+    quantities = list(find_quantities(text)) if may_have_number(text) else []
+    is_correction = annotation[Act.CORRECTION] >= _LIKELY or english.CORRECTING.search(text) is not None
+    old = _find_old_quantity(quantities, figures, text, is_correction=is_correction)
+    is_own = annotation.is_about_writer and not (turn.is_to_person and not english.SPEAKER.search(text))
+    for figure in figures:
+        if not old or figure.quantity.start != old.start:
+            # "I paid 30 instead of 50" may be a bargain.
+            may_be_new = is_own and (not old or (not is_correction and english.PAYING.search(text) is not None))
+            yield _read_figure(turn, figure, model, old, may_be_new=may_be_new, is_correction=is_correction)
+    is_undecided = sentence.is_question or english.UNDECIDED.search(text)
+    if not figures and (is_correction or old) and not is_undecided and (new := [it for it in quantities if it != old]):
+        # It needs no mark, since it can only change an amount that fits it.
+        purpose, last = _shorten(text[: quantities[0].start], sentence), new[-1]
+        yield Mention(
+            last.value, last.unit or UNKNOWN_CURRENCY, purpose, add_parents(_find_expense_kinds(purpose)), None,
+            (sentence.start, sentence.end), is_new=False, is_reference=False, is_another=False, is_correction=True,
+            old_value=old.value if old else None,
+        )  # fmt: skip
+
+
+def _find_old_quantity(
+    quantities: Sequence[Quantity], figures: Sequence[Figure], text: str, *, is_correction: bool
+) -> Quantity | None:
+    """Return the one of two quantities that the other replaces: "14 not 12", "that 12 was actually 14"."""
+    if len(quantities) != 2:
+        return None
+    if denied := [each for each in quantities if english.DENIED.search(text, 0, each.start)]:
+        return denied[0]
+    if english.CORRECTING.search(text, quantities[0].end, quantities[1].end):
+        return quantities[0]
+    unmarked = [each for each in quantities if all(each.start != it.quantity.start for it in figures)]
+    return unmarked[0] if is_correction and len(unmarked) == 1 else None
+
+
+def _read_figure(
+    turn: Turn, figure: Figure, model: PhraseModel, old: Quantity | None, *, may_be_new: bool, is_correction: bool
+) -> Mention:
+    clause, quantity = figure.clause, figure.quantity
+    is_measured, purpose, day = clause.head.kind is SpanKind.MEASURED, _find_purpose(figure), _find_day(turn, figure)
+    kinds = _choose_activity(figure) if is_measured else _choose_expense_kinds(turn, figure, purpose, model)
+    is_possible = may_be_new and (not day or turn.time.date() - day <= _MAX_AGE)
+    is_paid = not is_measured and english.PAYING.search(clause.text) is not None
+    if is_measured:  # Nobody adds up the minutes or the litres of just anything.
+        is_clear = quantity.unit != UNKNOWN_CURRENCY and bool(kinds or quantity.unit not in MEASURED_KINDS)
+        is_clear |= quantity.unit in DISTANCES and quantity.value <= _MAX_UNNAMED_DISTANCE
+        purpose = _name_activity(quantity.unit, purpose)
+    else:
+        is_named = bool(_find_expense_kinds(purpose)) or _answers_price_question(turn)
+        is_clear = quantity.unit != UNKNOWN_CURRENCY or is_paid or is_named
+        is_told = PAST.search(clause.text, clause.bounds[0], quantity.start) is not None
+        is_clear |= is_told and bool(clause.select(SpanKind.PURPOSE)) and clause.head.probability >= _SURE
+    is_doubtful = clause.head.probability < _SURE and not (is_paid or _find_expense_kinds(purpose))
+    lead = clause.text[clause.share[0] : quantity.start]
+    return Mention(
+        quantity.value, quantity.unit, purpose, kinds, day, clause.place, is_possible and is_clear,
+        english.DEFINITE.search(lead) is not None, english.ANOTHER.search(clause.text, *clause.share) is not None,
+        is_correction or old is not None, old.value if old else None, is_possible, quantity.has_cents or is_paid,
+        is_measured, clause.head.kind is SpanKind.REFUND, is_doubtful,
+    )  # fmt: skip
+
+
+def _read_local_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) -> Iterator[Mention]:
+    assert turn.language
+    # Units such as "km" are the same in most languages.
+    yield from (each for each in _read_sentence(turn, sentence, model) if not is_currency(each.unit))
+    if len(sentence.text) > MAX_SENTENCE_LENGTH or not sentence.is_prose or turn.is_to_person:
+        return
+    for quantity, purpose, day, span in find_payments(sentence, turn.language, turn.time):
+        if not day or turn.time.date() - day <= _MAX_AGE:
+            kinds = add_parents(guess_kinds(purpose, model) if purpose else [])
+            yield Mention(
+                quantity.value, quantity.unit, purpose, kinds, day, span, is_new=True, is_reference=False,
+                is_another=False, is_correction=False, old_value=None, is_price=True,
+            )  # fmt: skip
+
+
+def _find_purpose(figure: Figure) -> str:
+    """Return a few words for what a figure is about: the surest marked ones, or else those beside it."""
+    clause, quantity = figure.clause, figure.quantity
+    spans = sorted(clause.select(SpanKind.PURPOSE), key=lambda each: -round(each.probability, 1))
+    marked = [clause.text[each.start : each.end] for each in spans]
+    start, end = clause.bounds
+    nearby = clause.text[quantity.end : end], clause.text[start : quantity.start]
+    purposes = [each for words in marked or nearby if (each := _shorten(words, clause.sentence))]
+    return next(filter(find_kinds, purposes), purposes[0] if purposes else "")
+
+
+def _name_activity(unit: str, purpose: str) -> str:
+    """Return the word for what was measured, unless the unit tells it. Other words tell only where and how it was."""
+    if unit == UNKNOWN_CURRENCY:
+        return purpose
+    wanted = MEASURED_KINDS.get(unit, set())
+    return next((word for word in purpose.split() if wanted.intersection(add_parents(find_kinds(word)))), "")
+
+
+def _shorten(text: str, sentence: AnnotatedSentence) -> str:
+    """Return the words from the first that has content to the last, or as many as a purpose may have."""
+    if not (words := find_content_words(text)):
+        return ""
+    kept = [word for word in words if len(text[words[0].start() : word.end()].split()) <= _MAX_PURPOSE_WORDS]
+    purpose = " ".join(text[words[0].start() : kept[-1].end()].split())
+    return purpose if purpose in " ".join(fold(sentence.text).split()) else ""  # Only `text` is without secrets.
+
+
+def _choose_activity(figure: Figure) -> Sequence[str]:
+    """Return the kinds of a measurement, by its unit or by the nearest words that name any."""
+    clause, unit = figure.clause, figure.quantity.unit
+    if implied := find_unit_kinds(unit):
+        return add_parents(implied)
+    wanted = MEASURED_KINDS.get(unit)
+    for text in (clause.words, clause.text, fold(clause.sentence.message.sincere_words))[
+        : 2 if unit == "minutes" else 3
+    ]:
+        if kinds := [each for each in find_kinds(text) if not wanted or wanted.intersection(add_parents([each]))]:
+            return add_parents(kinds[:1])
+    return ("weight",) if wanted and unit in READINGS else ()
+
+
+def _choose_expense_kinds(turn: Turn, figure: Figure, purpose: str, model: PhraseModel) -> Sequence[str]:
+    """Return the kinds by the nearest words that name any, or else by the meaning of the purpose."""
+    clause = figure.clause
+    if kinds := _find_expense_kinds(purpose) or _find_expense_kinds(clause.words):
+        return add_parents(kinds)
+    if purpose:
+        kinds = guess_kinds(purpose, model)
+    if not kinds:
+        texts = [clause.text[slice(*clause.share)]]
+        texts += (
+            []
+            if purpose
+            else [turn.text.sincere_words[max(0, clause.sentence.start - MAX_SENTENCE_LENGTH) : clause.sentence.start]]
+        )
+        if not purpose and _answers_price_question(turn):
+            texts += (each.text.sincere_words[:MAX_SENTENCE_LENGTH] for each in iterate_earlier_turns(turn, 2))
+        kinds = next(filter(None, (_find_expense_kinds(fold(text)) for text in texts)), [])
+    return add_parents(kinds[:1])
+
+
+def _find_expense_kinds(text: str) -> list[str]:
+    return [kind for kind in find_kinds(text) if kind in EXPENSE_KINDS]
+
+
+def _answers_price_question(turn: Turn) -> bool:
+    previous = turn.previous
+    last = previous.text.sentences[-1:] if previous and not previous.is_by_person else []
+    return any(each.is_question and english.PRICE_QUESTION.search(fold(each.text)) for each in last)
+
+
+def _find_day(turn: Turn, figure: Figure) -> date | None:
+    """Return the past day that is marked beside a figure, or else in its share, before that, or just after it."""
+    clause = figure.clause
+    marked = " ".join(clause.text[each.start : each.end] for each in clause.select(SpanKind.TIME))
+    rest = english.CLAUSE_BREAK.split(clause.text[figure.quantity.end :])[0]
+    for words in (marked, clause.words, clause.text[: clause.bounds[0]], rest):
+        text = english.PAST_TENSE + english.spell_out_days(words)
+        for time in find_time_expressions(text, turn.time):
+            day = to_datetime(time.time_span.start).astimezone(turn.time.tzinfo).date()
+            if day <= turn.time.date() and not english.PLANNED_FOR.match(text, time.start):
+                return day
+    return None
