@@ -19,9 +19,9 @@ import httpx
 
 from bench.harness.measure import CLOCK, open_tenant, print_line, report_ratio, temporary_directory
 from bench.scale import ADMIN, LIMITS, USER_MEMORIES, grow_tenant
+from engine.database.read.search_counts import QUARTER_HOUR, SearchCount
 from engine.environment import Environment
 from engine.model.commands import FoldState, StateInput
-from engine.read.search_counts import QUARTER_HOUR, SearchCount
 from engine.refusals import unwrap
 from engine.tenant.registry import TenantRegistry
 from memql.client.analytics import ANALYTICS

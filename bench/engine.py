@@ -25,10 +25,10 @@ import structlog
 from bench.expansion import benchmark_cypher, benchmark_expansion
 from bench.harness.measure import ME, open_tenant, print_line, random_text, report_ratio, temporary_directory
 from bench.stores import benchmark_import, benchmark_vector_search
+from engine.database.projections.graph.allocator import return_free_memory
 from engine.limits import Limits
 from engine.model.commands import Embedding, EventInput, Link, RecordEvents, Remember
 from engine.model.record_format import Receipt
-from engine.projections.graph.allocator import return_free_memory
 from engine.tenant.tenant import Tenant
 from server.http.app import limit_malloc_arenas
 

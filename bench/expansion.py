@@ -12,9 +12,9 @@ import numpy as np
 import pyarrow as pa
 
 from bench.harness.measure import ME, median_cpu_ms, open_tenant, print_line, report_ratio, temporary_directory
+from engine.database.read.read_view import ReadView
 from engine.model.commands import Link, Remember
 from engine.model.record_format import Receipt
-from engine.read.read_view import ReadView
 
 ITEMS, DEGREE = 100_000, 10
 

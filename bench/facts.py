@@ -23,11 +23,11 @@ from bench.harness.measure import print_line, temporary_directory
 from bench.inputs.files import read_entries
 from bench.locomo import read_conversations
 from engine.clock import SystemClock
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EventInput, Principal, RecordEvents
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from server.config.embedder_choice import create_embedder, warm_up

@@ -24,9 +24,9 @@ from numpy.typing import NDArray
 
 from bench.harness.measure import CLOCK, ME, print_line, report_ratio, temporary_directory
 from bench.harness.sample_databases import WIDTH, GraphContent, create_tenant, generate_content
+from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.query.queries import QueryResult, run
 from engine.tenant.tenant import Tenant
 
 SHARES = (0.5, 0.05, 0.005)

@@ -14,9 +14,9 @@ from contextlib import closing, suppress
 import numpy as np
 
 from bench.harness.measure import ME, open_tenant, print_line, random_text, temporary_directory
+from engine.database.query.queries import compile_cached, execute
 from engine.limits import Limits
 from engine.model.commands import Link, Remember, ReviseItem
-from engine.query.queries import compile_cached, execute
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 

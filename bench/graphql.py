@@ -40,12 +40,12 @@ from starlette.routing import Route
 from strawberry.schema.schema import StrawberryGraphQLCoreExecutionContext
 
 from bench.harness.measure import CLOCK, print_line, random_text, report_ratio, temporary_directory
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, Relate, Remember
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from memql.types.values import iso

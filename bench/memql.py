@@ -37,8 +37,8 @@ import numpy as np
 from bench.filtered_search import measure_filtered_searches
 from bench.harness.measure import ME, print_line, report_ratio
 from bench.harness.sample_databases import WIDTH, BenchmarkDatabases, open_databases
-from engine.query.plan_cache import PlanCache
-from engine.query.queries import QueryResult, run
+from engine.database.query.plan_cache import PlanCache
+from engine.database.query.queries import QueryResult, run
 from memql import compile as compile_text
 from memql.catalog.catalog import Catalog
 from memql.errors import Refusal

@@ -16,7 +16,7 @@ from typing import Any
 import kuzu
 
 from bench.harness.measure import ME, open_tenant, print_line, report_ratio, temporary_directory
-from engine.query.queries import run
+from engine.database.query.queries import run
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 

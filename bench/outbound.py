@@ -17,7 +17,7 @@ import numpy as np
 import pytest
 
 from bench.harness.measure import CLOCK, random_text, report_ratio, temporary_directory
-from engine.backup.backup_log import read_backup_log
+from engine.database.backup.backup_log import read_backup_log
 from tests.harness.servers.s3_server import BUCKET, run_s3_server, use_endpoint
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver

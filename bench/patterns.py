@@ -14,11 +14,11 @@ from functools import partial
 from bench.harness.measure import ME, print_line
 from bench.harness.sample_databases import open_databases
 from bench.memql import PATTERNS, median_cpu_ms
-from engine.query.execution import QueryExecution
-from engine.query.graph.store_choice import choose_store, estimate_times, write_statement
-from engine.query.lazy_values import LazyGraph
-from engine.query.queries import compile_cached, execute
-from engine.read.read_view import ReadView
+from engine.database.query.execution import QueryExecution
+from engine.database.query.graph.store_choice import choose_store, estimate_times, write_statement
+from engine.database.query.lazy_values import LazyGraph
+from engine.database.query.queries import compile_cached, execute
+from engine.database.read.read_view import ReadView
 from engine.refusals import unwrap
 from memql.compiler import CompiledQuery
 from memql.planner.operators import GraphMatch

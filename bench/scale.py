@@ -22,16 +22,16 @@ from numpy.typing import NDArray
 
 from bench.harness.measure import CLOCK, median_cpu_ms, open_tenant, print_line, random_text, temporary_directory
 from engine.clock import ULID_ENTROPY_BYTES, generate_id
-from engine.journal.recovery import open_journal
+from engine.database.journal.recovery import open_journal
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.search.query_vectors import GivenVector
+from engine.database.search.search import SearchSession, question_signals
 from engine.limits import Limits
 from engine.model.commands import Command, Embedding, Link, Principal, Remember
 from engine.model.events import ItemRecorded, RelationRecorded, Vector
 from engine.model.record_format import Receipt, Record, StoredRecord, encode_record
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
-from engine.search.query_vectors import GivenVector
-from engine.search.search import SearchSession, question_signals
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 

@@ -31,6 +31,11 @@ from numpy.typing import NDArray
 from tantivy import Occur, Query
 
 from bench.harness.measure import CLOCK, ME, print_line, random_text, report_ratio, temporary_directory
+from engine.database.projections.texts.documents import SCHEMA
+from engine.database.projections.texts.terms import tokenize_query
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.search.search import question_signals, search
 from engine.embedding.contract import Embedder
 from engine.embedding.recent_results import RecentResults
 from engine.environment import Environment
@@ -38,11 +43,6 @@ from engine.limits import Limits
 from engine.model.commands import Command, Embedding, EventInput, Link, RecordEvents, Remember
 from engine.model.record_format import Receipt
 from engine.model.references import ItemReference
-from engine.projections.texts.documents import SCHEMA
-from engine.projections.texts.terms import tokenize_query
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
-from engine.search.search import question_signals, search
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.config.embedder_choice import create_embedder

@@ -21,13 +21,13 @@ from bench.harness.measure import (
     temporary_directory,
     thread_cpu_ms,
 )
-from engine.journal.journal import create_journal
+from engine.database.journal.journal import create_journal
+from engine.database.projections.texts.projection import TextIndex
+from engine.database.projections.vectors.projection import VectorIndex
 from engine.limits import Limits
 from engine.model.commands import EventInput, RecordEvents
 from engine.model.events import ItemRecorded, Vector
 from engine.model.record_format import Receipt, Record
-from engine.projections.texts.projection import TextIndex
-from engine.projections.vectors.projection import VectorIndex
 from memql.errors import Refusal
 
 

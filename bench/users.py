@@ -19,13 +19,13 @@ from pathlib import Path
 import numpy as np
 
 from bench.harness.measure import CLOCK, median_cpu_ms, print_line, random_text, report_ratio, temporary_directory
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.search.search import question_signals, search
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EraseItem, EventInput, Principal, RecordEvents
 from engine.model.record_format import Receipt
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
-from engine.search.search import question_signals, search
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 

@@ -16,10 +16,10 @@ from numpy.typing import NDArray
 
 from bench.harness.measure import median_cpu_ms, print_line, temporary_directory
 from bench.stores import create_records
+from engine.database.projections.vectors.projection import VectorIndex
+from engine.database.search.ranking import MAX_CANDIDATES
 from engine.limits import Limits
-from engine.projections.vectors.projection import VectorIndex
 from engine.refusals import unwrap
-from engine.search.ranking import MAX_CANDIDATES
 
 QUERIES = 60
 

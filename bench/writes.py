@@ -35,8 +35,8 @@ from starlette.routing import Route
 from starlette.types import ASGIApp
 
 from bench.harness.measure import CLOCK, ME, open_tenant, print_line, random_text, temporary_directory, thread_cpu_ms
-from engine.journal.commit_witness import CommitWitness
-from engine.journal.journal import create_journal
+from engine.database.journal.commit_witness import CommitWitness
+from engine.database.journal.journal import create_journal
 from engine.model.commands import Link, Remember
 from engine.model.record_format import Receipt
 from engine.refusals import unwrap

@@ -10,12 +10,12 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-from engine.backup.backup_log import BackupEntry, log_backup
-from engine.backup.storage import BackupStorage
-from engine.backup.tenant_backup import back_up_tenant
 from engine.clock import Clock
-from engine.journal.commit_witness import WitnessFile, read_witness
-from engine.journal.salvage import WITNESS_FILE, connect_read_only
+from engine.database.backup.backup_log import BackupEntry, log_backup
+from engine.database.backup.storage import BackupStorage
+from engine.database.backup.tenant_backup import back_up_tenant
+from engine.database.journal.commit_witness import WitnessFile, read_witness
+from engine.database.journal.salvage import WITNESS_FILE, connect_read_only
 from engine.refusals import RefusedError
 from engine.tenant.tenant_source import LocalTenants
 from memql.errors import Refusal

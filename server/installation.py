@@ -65,7 +65,9 @@ def find_missing_extra(extra: str, feature: str) -> Problem | None:
 
 def find_graph_engine_problem(engine: str) -> Problem | None:
     """Return a problem if the graph engine of the settings is not installed, or can't run on this machine."""
-    from engine.projections.machine import find_page_size_problem  # It imports NumPy, which most commands don't need.
+    from engine.database.projections.machine import (
+        find_page_size_problem,  # It imports NumPy, which most commands don't need.
+    )
 
     return (
         find_missing_extra(engine, f"`graph_engine = {engine}`") if engine in EXTRAS else find_page_size_problem(engine)

@@ -103,7 +103,7 @@ def _rank_by_folder(item: pytest.Item) -> list[bool]:
 def pytest_collection_finish(session: pytest.Session) -> None:
     """Import LanceDB before the tests that use stores. It takes some seconds, for which no read would wait."""
     if any("tests/unit/" not in item.nodeid for item in session.items) and not session.config.option.collectonly:
-        from engine.projections.vectors.table import import_libraries
+        from engine.database.projections.vectors.table import import_libraries
 
         import_libraries()
     gc.freeze()  # The modules and the tests stay to the end, so no search for cycles needs to visit them.

@@ -29,24 +29,24 @@ COMPUTED = "(computed)"
 """Stands for an import by a computed name. It could be any module, so it is allowed only in these places."""
 
 IMPORTERS = {
-    "kuzu": ("engine.projections.graph",),
-    "ladybug": ("engine.projections.graph",),
-    "lancedb": ("engine.projections.vectors",),
-    "tantivy": ("engine.projections.texts",),
+    "kuzu": ("engine.database.projections.graph",),
+    "ladybug": ("engine.database.projections.graph",),
+    "lancedb": ("engine.database.projections.vectors",),
+    "tantivy": ("engine.database.projections.texts",),
     "onnxruntime": ("engine.embedding",),
     "tokenizers": ("engine.embedding",),
     "dateparser": ("engine.text.time_expressions",),
     "spacy": ("engine.text.parsing",),
     "openai": ("engine.openai_api",),
-    "obstore": ("engine.backup",),
-    "botocore": ("engine.backup",),
+    "obstore": ("engine.database.backup",),
+    "botocore": ("engine.database.backup",),
     "grpc": ("server.cluster",),
     "opentelemetry": ("engine.tracing", "server.config.trace_export", "server.http.request_spans"),
     **dict.fromkeys(
         ("pypdfium2", "mammoth", "openpyxl", "markdownify", "bs4"), ("server.importers.documents.converters",)
     ),
     "lark": ("memql.syntax",),
-    COMPUTED: ("engine.projections.graph", "server.cli.main"),
+    COMPUTED: ("engine.database.projections.graph", "server.cli.main"),
 }
 """The packages that may import a store, a model or the parser."""
 
@@ -76,9 +76,9 @@ ENGLISH = "engine.text.english"
 """The package with the words by which the engine reads English."""
 NO_ENGLISH_READING = (
     # Error messages of stores and APIs, and Cypher.
-    "engine.backup.store_errors",
+    "engine.database.backup.store_errors",
     "engine.openai_api.client",
-    "engine.projections.graph",
+    "engine.database.projections.graph",
     # Dates in other languages.
     "engine.text.time_expressions.other_languages._load_vocabulary",
     # Logs and code.
@@ -91,8 +91,8 @@ NO_ENGLISH_READING = (
     "engine.memory.llm.background.ENTITY_TYPES",
     "engine.memory.llm.fact_prompt._EXAMPLE",
     "engine.memory.llm.reply_facts._OBJECT_TYPES",
-    "engine.query.writes.statement._STEP_PLACE",
-    "engine.search.weights",
+    "engine.database.query.writes.statement._STEP_PLACE",
+    "engine.database.search.weights",
     "engine.text.facts.vocabulary._PRODUCT_LIKE",
     "engine.text.parsing.clause_facts._NAMED_KINDS",
     "engine.text.parsing.names._CODE_SHAPE",
@@ -125,7 +125,7 @@ def parse(path: Path) -> ast.Module:
 
 
 def module_name(path: Path) -> str:
-    """engine/write/committer.py is engine.write.committer, and engine/write/__init__.py is engine.write."""
+    """engine/database/write/committer.py is engine.database.write.committer, and engine/database/write/__init__.py is engine.database.write."""
     return ".".join(path.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__")
 
 
@@ -423,7 +423,7 @@ def test_a_recursive_package_counts_as_one_module() -> None:
         ("engine.tenant.tenant", "importlib.import_module('ladybug')"),
         ("engine.tenant.tenant", "import_module(name)"),
         ("engine.tenant.tenant", "import lark"),
-        ("engine.journal.journal", "from http import client"),
+        ("engine.database.journal.journal", "from http import client"),
         ("memql.types.values", "import os.path"),
         ("memql.types.values", "import numpy"),
         ("memql.types.values", "from memql.client import Database"),

@@ -13,6 +13,11 @@ from bench.contexts import record_history
 from bench.harness.histories import History
 from bench.harness.plain_sentences import find_words
 from engine.clock import SystemClock
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.search.passages import PassageQuery
+from engine.database.search.search import SearchSession, question_signals
+from engine.database.search.weights import LATER_WEIGHTS, SENTENCE_WEIGHTS
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.memory.context.candidates import find_candidates
@@ -22,12 +27,7 @@ from engine.memory.context.later_statements import Comparison
 from engine.memory.context.messages import Sentence
 from engine.memory.context.request import Request
 from engine.model.commands import Principal
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
-from engine.search.passages import PassageQuery
-from engine.search.search import SearchSession, question_signals
-from engine.search.weights import LATER_WEIGHTS, SENTENCE_WEIGHTS
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from training.vectors import open_embedder

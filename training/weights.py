@@ -1,4 +1,4 @@
-"""Fit the weights by which contexts score sentences and later statements, in `engine/search/weights.py`.
+"""Fit the weights by which contexts score sentences and later statements, in `engine/database/search/weights.py`.
 
     ./run train weights [FILE[:WEIGHT]…] [--changes HISTORIES] [--data DIRECTORY] [--write]
 
@@ -20,7 +20,7 @@ from scipy.optimize import minimize
 from bench.changes import create_histories
 from bench.harness.histories import read_histories
 from bench.harness.measure import temporary_directory
-from engine.search import weights as module
+from engine.database.search import weights as module
 from training.examples import Example, open_histories, read_as, read_change_examples, read_request_examples
 from training.written_chats import read_chats
 

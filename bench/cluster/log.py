@@ -9,9 +9,9 @@ from pathlib import Path
 
 from bench.cluster.writer import Writer
 from bench.harness.measure import print_line, temporary_directory
+from engine.database.query.queries import QueryResult, run
 from engine.model.commands import Principal, Remember
 from engine.model.record_format import Receipt
-from engine.query.queries import QueryResult, run
 from server.cluster.etcd_client import EtcdClient
 from server.config.cluster_settings import ClusterSettings
 from tests.harness.fake_clock import SkippingClock

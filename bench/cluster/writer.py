@@ -6,17 +6,17 @@ from pathlib import Path
 import numpy as np
 
 from bench.harness.measure import ME, random_text
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.record_log import RecordLog
+from engine.database.journal.recovery import JournalDamage
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.projections.columns.visibility import Columns
+from engine.database.write.commit_thread import CommitThread
+from engine.database.write.committer import Committer
 from engine.environment import Environment
-from engine.journal.item_index import ItemIndex
-from engine.journal.record_log import RecordLog
-from engine.journal.recovery import JournalDamage
 from engine.limits import Limits
 from engine.model.commands import CommandRequest, Embedding, Remember
 from engine.model.record_format import Receipt
-from engine.projections.columns.adjacency import Adjacency
-from engine.projections.columns.visibility import Columns
-from engine.write.commit_thread import CommitThread
-from engine.write.committer import Committer
 from memql.errors import Refusal
 from tests.harness.manual_node import ManualNode
 

@@ -17,8 +17,8 @@ import uvloop
 from bench.cluster.writer import Writer
 from bench.harness.measure import print_line, temporary_directory
 from engine.clock import SystemClock
+from engine.database.journal.recovery import JournalDamage, open_journal
 from engine.environment import Environment
-from engine.journal.recovery import JournalDamage, open_journal
 from engine.limits import Limits
 from server.cluster.etcd import Condition, Get, Put
 from server.cluster.etcd_client import EtcdClient

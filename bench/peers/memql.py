@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any
 from bench.harness.measure import CLOCK
 from bench.peers.database import RESULT_COUNT, START_COUNT, UserMemoryDatabase, Vectors
 from bench.peers.sample_memories import BATCH_SIZE, SINGLE_USER, Memory
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import ReadOptions
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Embedding, EraseItem, EventInput, Link, Principal, RecordEvents, Remember
 from engine.model.record_format import Receipt
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 

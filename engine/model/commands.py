@@ -1,4 +1,4 @@
-"""Commands that a tenant accepts. They only carry data; `engine.write.decide` converts them to events."""
+"""Commands that a tenant accepts. They only carry data; `engine.database.write.decide` converts them to events."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

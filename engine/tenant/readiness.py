@@ -14,18 +14,18 @@ from cachetools import LRUCache
 
 from engine.cancellation import current_cancellation
 from engine.clock import Clock
-from engine.journal.journal import Journal
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.journal import Journal
+from engine.database.journal.record_log import NOT_OWNER
+from engine.database.projections.columns.grants import Grants
+from engine.database.projections.columns.visibility import Columns, visible_owners
+from engine.database.projections.worker import ProjectionWorker
+from engine.database.read.read_options import ReadOptions
 from engine.limits import Limits
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
-from engine.projections.columns.grants import Grants
-from engine.projections.columns.visibility import Columns, visible_owners
-from engine.projections.worker import ProjectionWorker
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError
 from engine.worker import WorkerPhase, WorkerStatus
 from memql.compiler import Store

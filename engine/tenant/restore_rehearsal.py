@@ -5,9 +5,9 @@ from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 
-from engine.backup.tenant_restore import RestoredJournal, RestoreSource, restore_journal
+from engine.database.backup.tenant_restore import RestoredJournal, RestoreSource, restore_journal
+from engine.database.journal.recovery import JournalDamage, ProgressCallback
 from engine.environment import Environment
-from engine.journal.recovery import JournalDamage, ProgressCallback
 from engine.model.commands import Principal
 from engine.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from engine.database.read.read_view import ReadView
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.forgetting.item_sentences import ItemSentences
 from engine.model.command_parsing import parse_command
@@ -20,7 +21,6 @@ from engine.model.commands import (
 )
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from engine.text.corrections import remove_sentences
 from memql.errors import Refusal
 from memql.types.values import to_json

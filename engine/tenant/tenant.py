@@ -12,19 +12,47 @@ import structlog
 from engine import tracing
 from engine.cancellation import current_cancellation, run_in_thread
 from engine.clock import Clock
+from engine.database.graph_view.layout_cache import LayoutCache
+from engine.database.journal.feed import Feed
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import JOURNAL_READ_ERRORS, JournalError
+from engine.database.journal.record_log import NOT_OWNER, RecordLog
+from engine.database.journal.record_source import RecordSource
+from engine.database.journal.recovery import EVIDENCE, JournalDamage, open_journal, rebuild_index
+from engine.database.journal.rollback import discard_erased_rollback_copy
+from engine.database.journal.salvage import REPAIR_MARKER
+from engine.database.live.live_queries import LiveQueries
+from engine.database.projections.analysis_file import AnalysisFile
+from engine.database.projections.columns.checkpoint import open_columns
+from engine.database.projections.columns.checkpoint_writer import CheckpointWriter
+from engine.database.projections.columns.column_file import ColumnFile
+from engine.database.projections.columns.column_writer import ColumnWriter
+from engine.database.projections.columns.plain_names import PlainNameCollector
+from engine.database.projections.columns.property_cache import PropertyColumns
+from engine.database.projections.columns.statistics import StatisticsCollector
+from engine.database.projections.columns.visibility import Scope
+from engine.database.projections.contract import Projection, StoreDamagedError
+from engine.database.projections.stores import STORES, Stores
+from engine.database.projections.texts.property_text import PropertyTextIndex
+from engine.database.projections.worker import ProjectionWorker
+from engine.database.read.read_options import LATEST, ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.read.request_times import RequestTimes
+from engine.database.read.screening_cache import ScreeningCache
+from engine.database.read.search_counts import SearchCount, SearchCounts
+from engine.database.read.slow_queries import SlowQueryLog
+from engine.database.read.version_cache import VersionCache, cache_new_items
+from engine.database.write.command_embedding import embed_command, needs_embedding
+from engine.database.write.command_masking import mask_command
+from engine.database.write.commit_thread import CommitThread
+from engine.database.write.committer import Committer
+from engine.database.write.decide.decision import Decision
+from engine.database.write.erasure.plan import ErasurePlan
+from engine.database.write.erasure.planner import plan_erasure
+from engine.database.write.erasure.stored_items import StoredItems
 from engine.durable_files import create_directory, sync_directories, sync_directory
 from engine.environment import Environment
-from engine.graph_view.layout_cache import LayoutCache
-from engine.journal.feed import Feed
-from engine.journal.item_index import ItemIndex
-from engine.journal.journal import JOURNAL_READ_ERRORS, JournalError
-from engine.journal.record_log import NOT_OWNER, RecordLog
-from engine.journal.record_source import RecordSource
-from engine.journal.recovery import EVIDENCE, JournalDamage, open_journal, rebuild_index
-from engine.journal.rollback import discard_erased_rollback_copy
-from engine.journal.salvage import REPAIR_MARKER
 from engine.key_locks import KeyLocks
-from engine.live.live_queries import LiveQueries
 from engine.memory.context.messages import label_sentences
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.retention.unfinished_runs import UnfinishedRuns
@@ -35,40 +63,12 @@ from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState, RelationState
 from engine.model.write_budget import WriteBudget
-from engine.projections.analysis_file import AnalysisFile
-from engine.projections.columns.checkpoint import open_columns
-from engine.projections.columns.checkpoint_writer import CheckpointWriter
-from engine.projections.columns.column_file import ColumnFile
-from engine.projections.columns.column_writer import ColumnWriter
-from engine.projections.columns.plain_names import PlainNameCollector
-from engine.projections.columns.property_cache import PropertyColumns
-from engine.projections.columns.statistics import StatisticsCollector
-from engine.projections.columns.visibility import Scope
-from engine.projections.contract import Projection, StoreDamagedError
-from engine.projections.stores import STORES, Stores
-from engine.projections.texts.property_text import PropertyTextIndex
-from engine.projections.worker import ProjectionWorker
-from engine.read.read_options import LATEST, ReadOptions
-from engine.read.read_view import ReadView
-from engine.read.request_times import RequestTimes
-from engine.read.screening_cache import ScreeningCache
-from engine.read.search_counts import SearchCount, SearchCounts
-from engine.read.slow_queries import SlowQueryLog
-from engine.read.version_cache import VersionCache, cache_new_items
 from engine.refusals import RefusedError
 from engine.tenant.readiness import Readiness
 from engine.tenant.statement_removal import add_removals, may_remove_sentences
 from engine.tenant.tenant_source import OpenedLog
 from engine.tenant.withheld_echoes import add_withheld_echoes
 from engine.worker import WorkerStatus
-from engine.write.command_embedding import embed_command, needs_embedding
-from engine.write.command_masking import mask_command
-from engine.write.commit_thread import CommitThread
-from engine.write.committer import Committer
-from engine.write.decide.decision import Decision
-from engine.write.erasure.plan import ErasurePlan
-from engine.write.erasure.planner import plan_erasure
-from engine.write.erasure.stored_items import StoredItems
 from memql.catalog.catalog import Catalog
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable

@@ -1,4 +1,4 @@
-"""The procedures that CALL can run. All of them only read; `engine.query.procedures` computes their rows."""
+"""The procedures that CALL can run. All of them only read; `engine.database.query.procedures` computes their rows."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

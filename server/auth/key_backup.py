@@ -10,8 +10,8 @@ from collections.abc import Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 
-from engine.backup.manifest import read_document, write_document
-from engine.backup.storage import BackupStorage
+from engine.database.backup.manifest import read_document, write_document
+from engine.database.backup.storage import BackupStorage
 from engine.durable_files import create_data_directory
 from engine.refusals import RefusedError
 from memql.errors import conflict, unavailable

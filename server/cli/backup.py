@@ -12,7 +12,7 @@ from server.cli.options import DataOptions, ExitCode, exit_with_problems
 from server.cli.output import FormatOption, print_note, print_rows
 
 if TYPE_CHECKING:
-    from engine.backup.storage import BackupStorage
+    from engine.database.backup.storage import BackupStorage
     from server.config.settings import Settings
 
 Place = Annotated[
@@ -47,10 +47,10 @@ def backup(
 
     [bold]memql backup /mnt/backup/memql[/bold]
     """
-    from engine.backup.backup_log import BackupEntry, log_backup
-    from engine.backup.storage import open_storage
-    from engine.backup.tenant_backup import back_up_tenant
     from engine.clock import SystemClock
+    from engine.database.backup.backup_log import BackupEntry, log_backup
+    from engine.database.backup.storage import open_storage
+    from engine.database.backup.tenant_backup import back_up_tenant
     from engine.refusals import RefusedError
     from memql.errors import Refusal
     from server.auth.key_backup import back_up_server

@@ -15,7 +15,7 @@ import httpx
 import orjson
 
 from engine.clock import SystemClock
-from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
+from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
 from memql.directory_users import USERS_FILE, join_users
 from memql.errors import Reason, Refusal, invalid, unavailable
 from server.cli.consolidation import show_consolidation

@@ -12,7 +12,7 @@ from server.cli.options import exit_with_problems
 from server.cli.output import create_progress_bar
 
 if TYPE_CHECKING:
-    from engine.journal.recovery import ProgressCallback
+    from engine.database.journal.recovery import ProgressCallback
     from server.config.settings import Settings
 
 TenantFilter = Annotated[str | None, typer.Option("--tenant", metavar="NAME", help="Only this tenant. Default: all.")]
@@ -22,7 +22,7 @@ TenantFilter = Annotated[str | None, typer.Option("--tenant", metavar="NAME", he
 def lock_directory(settings: "Settings", command: str, url: str = "") -> Iterator[None]:
     """Lock the data directory for one command. If it is in use, exit and name the process that has it. `url` is the
     address at which the command serves it."""
-    from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
+    from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
 
     try:
         lock = DirectoryLock.acquire(settings.data, f"memql {command}", url)

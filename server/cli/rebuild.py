@@ -8,7 +8,7 @@ from server.cli.data_directory import TenantFilter, find_tenants, show_progress
 from server.cli.options import DataOptions, exit_with_problems, run_client
 
 if TYPE_CHECKING:
-    from engine.journal.recovery import ProgressCallback
+    from engine.database.journal.recovery import ProgressCallback
     from memql.errors import Refusal
     from server.cli.connection import Client
 

@@ -31,7 +31,7 @@ def recover(
 
     [bold]memql recover --tenant team[/bold]
     """
-    from engine.journal import recovery
+    from engine.database.journal import recovery
 
     directory = find_tenants(options.settings, tenant)[tenant]
     with show_progress(f"reading {tenant}") as on_progress:

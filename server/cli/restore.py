@@ -14,8 +14,8 @@ from server.cli.options import DataOptions, ExitCode, exit_with_problems, parse_
 from server.cli.output import FormatOption, print_note, print_rows
 
 if TYPE_CHECKING:
-    from engine.backup.tenant_restore import RestoredJournal, RestoreSource
-    from engine.journal.recovery import ProgressCallback
+    from engine.database.backup.tenant_restore import RestoredJournal, RestoreSource
+    from engine.database.journal.recovery import ProgressCallback
     from memql.errors import Refusal
     from server.cli.connection import Client
     from server.config.settings import LoadedSettings, Settings
@@ -57,9 +57,9 @@ def restore(
 
     [bold]memql restore /mnt/backup/memql --tenant team --to team-in-may --as-of 2026-05-31[/bold]
     """
-    from engine.backup.manifest import read_document
-    from engine.backup.storage import open_storage
-    from engine.backup.tenant_restore import RestoreSource
+    from engine.database.backup.manifest import read_document
+    from engine.database.backup.storage import open_storage
+    from engine.database.backup.tenant_restore import RestoreSource
     from engine.refusals import RefusedError
     from engine.tenant.registry import refuse_replacement
     from engine.tenant.tenant_source import check_tenant_name
@@ -195,8 +195,8 @@ def _parse_end(as_of: str | None, *, is_single: bool) -> dict[str, int]:
 
 
 def _restore_journal(source: "RestoreSource", on_progress: "ProgressCallback", draft: Path) -> "RestoredJournal":
-    from engine.backup.tenant_restore import restore_journal
     from engine.clock import SystemClock
+    from engine.database.backup.tenant_restore import restore_journal
     from server.auth.identity import LOCAL
 
     return restore_journal(source, draft, SystemClock(), LOCAL.principal.id, on_progress)
@@ -213,7 +213,7 @@ async def install_tenant(
 ) -> "dict[str, Any] | Refusal":
     """Make a tenant from the journal that `write_journal` writes to a directory, beside those in service, and put it in
     place in one step. `source` is its name where the journal comes from. Return a row to print."""
-    from engine.backup.workspace import RestoreWorkspace
+    from engine.database.backup.workspace import RestoreWorkspace
     from memql.errors import Refusal
 
     workspace = RestoreWorkspace(settings.data, name)

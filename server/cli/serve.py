@@ -102,7 +102,7 @@ def serve(
             exit_with_problems(schema.document_problems)
         node = None
         if settings.cluster.etcd:
-            from engine.backup.storage import StorageError
+            from engine.database.backup.storage import StorageError
             from server.cluster.node import ClusterNode
             from server.cluster.secure_connections import find_certificate_problem
 

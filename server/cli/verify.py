@@ -9,7 +9,7 @@ from server.cli.options import DataOptions, ExitCode
 from server.cli.output import FormatOption, print_rows
 
 if TYPE_CHECKING:
-    from engine.journal.recovery import Verification
+    from engine.database.journal.recovery import Verification
 
 
 def verify(options: DataOptions, tenant: TenantFilter = None, output_format: FormatOption = "table") -> None:
@@ -22,7 +22,7 @@ def verify(options: DataOptions, tenant: TenantFilter = None, output_format: For
 
     [bold]memql verify --tenant team[/bold]
     """
-    from engine.journal import recovery
+    from engine.database.journal import recovery
 
     rows, exit_code = [], ExitCode.OK
     for name, directory in find_tenants(options.settings, tenant).items():

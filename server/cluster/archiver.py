@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from engine.backup.segments import SEGMENT_BYTES, size_of
+from engine.database.backup.segments import SEGMENT_BYTES, size_of
 from engine.model.record_format import StoredRecord
 from engine.refusals import RefusedError
 from server.cluster.etcd import Get, prefix_end

@@ -12,8 +12,8 @@ from typing import TypeVar
 import orjson
 import structlog
 
-from engine.backup.storage import open_storage
 from engine.clock import ClusterClock
+from engine.database.backup.storage import open_storage
 from engine.model.record_format import RECORD_VERSION
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant

@@ -5,14 +5,14 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 
-from engine.backup.segments import split_segments
-from engine.backup.storage import BackupStorage
 from engine.clock import Clock, ClusterClock
-from engine.journal.item_index import ItemIndex
-from engine.journal.journal import Journal, JournalError
-from engine.journal.record_log import NOT_OWNER
-from engine.journal.recovery import JOURNAL_NEWER, JournalDamage, open_journal, set_aside_journal
-from engine.journal.salvage import JOURNAL_FILE, connect_read_only, find_uid, read_uid, walk_batches
+from engine.database.backup.segments import split_segments
+from engine.database.backup.storage import BackupStorage
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import Journal, JournalError
+from engine.database.journal.record_log import NOT_OWNER
+from engine.database.journal.recovery import JOURNAL_NEWER, JournalDamage, open_journal, set_aside_journal
+from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, find_uid, read_uid, walk_batches
 from engine.model.record_format import GENESIS, RecordDamage
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant

@@ -3,7 +3,7 @@
 import threading
 from collections.abc import Iterator
 
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.record_log import NOT_OWNER
 from engine.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant

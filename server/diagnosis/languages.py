@@ -5,9 +5,9 @@ from contextlib import closing, suppress
 from itertools import islice
 from pathlib import Path
 
-from engine.journal.journal import JOURNAL_READ_ERRORS
-from engine.journal.record_rows import RECORD_COLUMNS, unpack_record
-from engine.journal.salvage import JOURNAL_FILE, connect_read_only
+from engine.database.journal.journal import JOURNAL_READ_ERRORS
+from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
+from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record, decode_record
 from engine.tenant.tenant_source import TENANT_NAME

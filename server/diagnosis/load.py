@@ -5,7 +5,7 @@ from typing import Any
 
 import httpx
 
-from engine.journal.directory_lock import find_holder
+from engine.database.journal.directory_lock import find_holder
 from server.config.auth_settings import ADMIN_KEY
 from server.config.listener import is_local
 from server.config.settings import Settings

@@ -5,14 +5,14 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 from engine.clock import SystemClock
-from engine.journal.catalog_loader import load_catalog
-from engine.journal.item_index import ItemIndex
-from engine.journal.journal import JOURNAL_READ_ERRORS
-from engine.journal.salvage import JOURNAL_FILE, connect_read_only
+from engine.database.journal.catalog_loader import load_catalog
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import JOURNAL_READ_ERRORS
+from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
+from engine.database.projections.columns.visibility import Columns
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.reading.backlog import BackfillEstimator, count_waiting, list_unread
 from engine.memory.llm.model_extractor import ModelFactExtractor
-from engine.projections.columns.visibility import Columns
 from engine.tenant.tenant_source import TENANT_NAME
 from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import httpx
 
-from engine.projections.machine import find_index_problem
+from engine.database.projections.machine import find_index_problem
 from engine.tenant.tenant_source import check_tenant_name
 from server.auth.local_access import find_key_requirement
 from server.auth.public_providers import find_open_sign_ins

@@ -16,15 +16,15 @@ from strawberry import Info
 
 from engine import tracing
 from engine.cancellation import Cancellation, current_cancellation, start_in_thread
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.record_log import NOT_OWNER
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.commands import Command, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.tenant.registry import TenantSummary
 from engine.tenant.tenant import Tenant

@@ -26,10 +26,10 @@ from starlette.websockets import WebSocket
 
 from engine import tracing
 from engine.clock import Clock, create_ulid
+from engine.database.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
+from engine.database.projections.machine import find_index_problem
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
-from engine.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
-from engine.projections.machine import find_index_problem
 from engine.tenant.registry import TenantRegistry
 from server.auth.authenticator import Authenticator
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER

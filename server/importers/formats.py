@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import UTC
 from functools import partial
 
-from engine.export.change_format import FORMAT
+from engine.database.export.change_format import FORMAT
 from server.importers.documents.file_types import PICTURE_SUFFIXES, recognize_document
 from server.importers.documents.front_matter import FRONT_MATTER
 from server.importers.jsonl import FIELD_ALIASES

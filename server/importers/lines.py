@@ -8,10 +8,10 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
 from typing import Any, TypeAlias
 
+from engine.database.write.decide.validation import Validator
 from engine.limits import Limits
 from engine.model.command_parsing import parse_command
 from engine.model.commands import AddTask, NameEntity, RecordEvents, Remember, SetGoal
-from engine.write.decide.validation import Validator
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, Refusal
 

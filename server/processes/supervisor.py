@@ -191,7 +191,7 @@ def _import_libraries() -> None:
     """Import what each process would otherwise import at the first use. LanceDB is missing because it starts a thread,
     and the graph engines because a process can only use one of them."""
     importlib.import_module("aiohttp")
-    importlib.import_module("engine.projections.vectors.projection")
+    importlib.import_module("engine.database.projections.vectors.projection")
     importlib.import_module("lance_namespace")
     importlib.import_module("pyarrow.dataset")
     importlib.import_module("uvicorn.lifespan.on")

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from engine.clock import Clock
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.record_log import NOT_OWNER
 from engine.tenant.tenant_source import TENANT_NAME, LocalTenants, OpenedLog
 
 

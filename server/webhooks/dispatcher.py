@@ -13,7 +13,7 @@ from typing import TypeVar
 
 import structlog
 
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.record_log import NOT_OWNER
 from engine.refusals import RefusedError, describe_bug, unwrap
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant

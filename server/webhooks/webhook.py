@@ -10,7 +10,7 @@ from typing import TypeAlias
 
 import orjson
 
-from engine.journal.feed import RECORD_END
+from engine.database.journal.feed import RECORD_END
 from engine.refusals import RefusedError
 from memql.errors import unavailable
 

@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from engine.write.decide.fact_corrections import read_correction
+from engine.database.write.decide.fact_corrections import read_correction
 
 TIME = datetime(2024, 3, 2, 10, tzinfo=UTC)
 

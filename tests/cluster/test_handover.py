@@ -12,13 +12,13 @@ from unittest.mock import patch
 
 import pytest
 
-from engine.backup.storage import DirectoryStorage
-from engine.backup.tenant_restore import RestoreSource, restore_journal
 from engine.clock import SystemClock
+from engine.database.backup.storage import DirectoryStorage
+from engine.database.backup.tenant_restore import RestoreSource, restore_journal
+from engine.database.journal.journal import AppendOutcome
+from engine.database.journal.recovery import verify_journal
+from engine.database.journal.salvage import JOURNAL_FILE
 from engine.environment import Environment
-from engine.journal.journal import AppendOutcome
-from engine.journal.recovery import verify_journal
-from engine.journal.salvage import JOURNAL_FILE
 from engine.limits import Limits
 from engine.model.commands import EraseItem, Remember
 from engine.model.record_format import GENESIS, Receipt, StoredRecord

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.record_log import NOT_OWNER
 from engine.model.commands import Remember
 from engine.model.record_format import Receipt
 from server.auth.identity import LOCAL

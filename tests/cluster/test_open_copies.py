@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import ReadOptions
 from engine.model.commands import EraseItem, Remember
 from engine.model.record_format import Receipt
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.cluster.copies.usage_reports import UsageReports

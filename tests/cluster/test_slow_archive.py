@@ -7,7 +7,7 @@ from unittest.mock import patch
 
 import pytest
 
-from engine.backup.storage import DirectoryStorage, StorageError
+from engine.database.backup.storage import DirectoryStorage, StorageError
 from engine.model.commands import EraseItem, Remember
 from engine.model.record_format import Receipt
 from engine.tenant.tenant import Tenant

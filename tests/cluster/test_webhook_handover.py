@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.record_log import NOT_OWNER
 from engine.refusals import RefusedError
 from server.cluster.webhooks import ClusterWebhooks
 from server.webhooks.webhook import Webhook

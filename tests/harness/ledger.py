@@ -7,16 +7,16 @@ from pathlib import Path
 import pytest
 
 from engine.clock import Clock
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import Journal
+from engine.database.journal.recovery import JournalDamage, open_journal
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.projections.columns.visibility import Columns
+from engine.database.write.committer import Committer
 from engine.environment import Environment
-from engine.journal.item_index import ItemIndex
-from engine.journal.journal import Journal
-from engine.journal.recovery import JournalDamage, open_journal
 from engine.limits import Limits
 from engine.model.commands import Command, CommandRequest, Principal
 from engine.model.record_format import Receipt
-from engine.projections.columns.adjacency import Adjacency
-from engine.projections.columns.visibility import Columns
-from engine.write.committer import Committer
 from memql.errors import Refusal
 
 ME = Principal("usr_me")

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pyarrow
 
-from engine.backup.storage import DirectoryStorage
 from engine.clock import ClusterClock
+from engine.database.backup.storage import DirectoryStorage
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.tenant.registry import TenantRegistry

@@ -5,8 +5,8 @@ from contextlib import contextmanager
 from dataclasses import replace
 from unittest.mock import patch
 
-from engine.projections.graph.projection import GraphRows, GraphStore
-from engine.read.read_view import ReadView
+from engine.database.projections.graph.projection import GraphRows, GraphStore
+from engine.database.read.read_view import ReadView
 
 
 def with_limits(view: ReadView, **limits: object) -> ReadView:

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from memql.errors import Refusal
 
 

@@ -15,13 +15,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from engine.clock import SystemClock
-from engine.journal.recovery import accept_loss, rebuild_index
+from engine.database.journal.recovery import accept_loss, rebuild_index
+from engine.database.projections.columns import checkpoint_writer
+from engine.database.projections.columns.array_file import map_arrays
+from engine.database.projections.columns.checkpoint import FILE_NAME
+from engine.database.projections.columns.end_index import EndIndex
+from engine.database.read.read_options import ReadOptions
 from engine.model.commands import EraseItem, Principal, Remember
-from engine.projections.columns import checkpoint_writer
-from engine.projections.columns.array_file import map_arrays
-from engine.projections.columns.checkpoint import FILE_NAME
-from engine.projections.columns.end_index import EndIndex
-from engine.read.read_options import ReadOptions
 from tests.harness.repository import ROOT
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, CommandGenerator
@@ -173,7 +173,7 @@ def test_checkpoint_is_written_as_the_tenant_grows_and_when_it_closes(tmp_path, 
 KILLED_PROGRAM = """
 import os, signal, sys, zlib
 from pathlib import Path
-from engine.projections.columns import array_file
+from engine.database.projections.columns import array_file
 from tests.laws.test_checkpoint_laws import CommandGenerator, open_tenant, write_randomly
 
 class FatalChecksums:

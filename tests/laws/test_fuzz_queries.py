@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from engine.query.queries import QueryResult
+from engine.database.query.queries import QueryResult
 from memql.errors import Problem, Reason, Refusal, Span
 from memql.syntax.parser import parse_statement
 from memql.syntax.printer import print_tree

@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from engine.journal.recovery import verify_journal
+from engine.database.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.commands import EraseItem, Remember, RetireItem, ReviseItem, Undo
 from engine.model.key_scopes import item_scope

@@ -15,16 +15,16 @@ import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
-from engine.journal.item_index import ItemIndex
-from engine.live.delivery_queue import Delta, LiveMessage, Snapshot
-from engine.live.record_changes import change_of
-from engine.live.row_diff import key_rows
+from engine.database.journal.item_index import ItemIndex
+from engine.database.live.delivery_queue import Delta, LiveMessage, Snapshot
+from engine.database.live.record_changes import change_of
+from engine.database.live.row_diff import key_rows
+from engine.database.query.parameters import bind_parameters
+from engine.database.query.queries import QueryResult, compile_cached, execute, run
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.model.commands import Command, FoldState, Principal, StateInput
 from engine.model.record_format import Receipt, Record, decode_record
-from engine.query.parameters import bind_parameters
-from engine.query.queries import QueryResult, compile_cached, execute, run
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from memql.interpreter import Evaluator

@@ -13,11 +13,11 @@ import pytest
 from hypothesis import HealthCheck, Phase, example, given, settings
 from hypothesis import strategies as st
 
-from engine.query import execution
-from engine.query.operators import scan
-from engine.query.parameters import bind_parameters
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
+from engine.database.query import execution
+from engine.database.query.operators import scan
+from engine.database.query.parameters import bind_parameters
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from memql.compiler import CompiledQuery
 from memql.errors import Refusal
 from memql.optimizer.rules import OPTIMIZER_RULES

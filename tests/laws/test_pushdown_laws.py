@@ -11,6 +11,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from engine.clock import SystemClock
+from engine.database.projections.columns import adjacency
+from engine.database.projections.graph import cypher
+from engine.database.query.graph.statements import pattern_statement
+from engine.database.query.queries import QueryResult, execute
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment, GraphEngine
 from engine.limits import Limits
 from engine.model.commands import (
@@ -24,12 +30,6 @@ from engine.model.commands import (
     SetGoal,
 )
 from engine.model.record_format import Receipt
-from engine.projections.columns import adjacency
-from engine.projections.graph import cypher
-from engine.query.graph.statements import pattern_statement
-from engine.query.queries import QueryResult, execute
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog
 from memql.catalog.statistics import Statistics, round_to_power_of_two

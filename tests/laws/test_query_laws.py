@@ -14,12 +14,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from engine.database.query.operators import scan
+from engine.database.query.queries import run
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.model.commands import Principal
 from engine.model.state import ItemState, RelationState
-from engine.query.operators import scan
-from engine.query.queries import run
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.cases import CASE_QUERIES

@@ -13,12 +13,12 @@ import orjson
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
-from engine.export.journal_export import Line, export_everything, read_part
-from engine.export.journal_import import import_journal
-from engine.journal.item_index import ItemIndex
-from engine.journal.journal import Journal
-from engine.journal.recovery import JournalDamage, open_journal, rebuild_index, verify_journal
-from engine.journal.replication import follow_log
+from engine.database.export.journal_export import Line, export_everything, read_part
+from engine.database.export.journal_import import import_journal
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import Journal
+from engine.database.journal.recovery import JournalDamage, open_journal, rebuild_index, verify_journal
+from engine.database.journal.replication import follow_log
 from engine.limits import Limits
 from engine.model.commands import CommandRequest, Embedding, RecordVectors, VectorInput
 from engine.model.record_format import Receipt, Record, decode_record

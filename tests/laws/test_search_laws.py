@@ -13,13 +13,13 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
+from engine.database.projections.texts.property_text import PropertyTextIndex
+from engine.database.query.queries import QueryResult
+from engine.database.search.search import question_signals, search
+from engine.database.search.signals import SIGNAL_NAMES
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, DeclareProperty, PropertyInput
 from engine.model.commands import AddItem, DeriveInsight, EraseItem, NameEntity, Remember, ReviseItem
-from engine.projections.texts.property_text import PropertyTextIndex
-from engine.query.queries import QueryResult
-from engine.search.search import question_signals, search
-from engine.search.signals import SIGNAL_NAMES
 from memql.errors import Refusal
 from memql.explain.plan_tree import walk_nodes
 from memql.types.values import iso

@@ -12,15 +12,15 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from engine.journal.recovery import verify_journal
+from engine.database.journal.recovery import verify_journal
+from engine.database.projections.graph.projection import GraphStore
+from engine.database.projections.texts.projection import TextIndex
+from engine.database.projections.vectors.projection import VectorIndex
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.workers.vector_worker import VectorWorker
 from engine.model.commands import Embedding, EraseItem, NameEntity, Principal, Remember
 from engine.model.record_format import Receipt, Record, decode_record
-from engine.projections.graph.projection import GraphStore
-from engine.projections.texts.projection import TextIndex
-from engine.projections.vectors.projection import VectorIndex
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import LASTING
 from memql.errors import Refusal

@@ -18,15 +18,15 @@ from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
 from engine.clock import SystemClock
+from engine.database.query.operators import scan
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
-from engine.query.operators import scan
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.types.values import instant, iso
 from tests.harness.example_counts import count_examples

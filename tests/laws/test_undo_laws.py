@@ -5,10 +5,10 @@ from typing import Any
 import pytest
 from hypothesis import given
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.model.commands import Principal, Undo
 from engine.model.record_format import Receipt
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.store_searches import search_text

@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 
 import pytest
 
+from engine.database.query.queries import run
 from engine.model.commands import Undo
-from engine.query.queries import run
 from engine.refusals import unwrap
 from memql.errors import Refusal
 from tests.harness.oracle.comparison import comparable_result

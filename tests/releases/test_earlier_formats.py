@@ -7,7 +7,7 @@ anew: a difference means that existing tenants would change.
 
 import pytest
 
-from engine.journal.recovery import verify_journal
+from engine.database.journal.recovery import verify_journal
 from tests.releases.release_files import FOLDER, read_json, unpack
 
 DOCUMENT = """query ($query: String!) {

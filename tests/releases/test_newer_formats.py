@@ -8,12 +8,12 @@ import orjson
 import pytest
 from typer.testing import CliRunner
 
-from engine.backup.manifest import Manifest, tenant_folder
-from engine.backup.segments import read_segments, write_segment
-from engine.backup.storage import open_storage
 from engine.clock import SystemClock
-from engine.journal import recovery
-from engine.journal.journal import MAX_FILE_VERSION
+from engine.database.backup.manifest import Manifest, tenant_folder
+from engine.database.backup.segments import read_segments, write_segment
+from engine.database.backup.storage import open_storage
+from engine.database.journal import recovery
+from engine.database.journal.journal import MAX_FILE_VERSION
 from engine.model import record_format
 from engine.refusals import RefusedError
 from server.auth import credential_database

@@ -7,7 +7,7 @@ import lzma
 
 import pytest
 
-from engine.read.search_counts import FILE_FORMAT, FILE_NAME
+from engine.database.read.search_counts import FILE_FORMAT, FILE_NAME
 from tests.releases.release_files import FOLDER, check_newer_format_error, execute_sql, unpack
 
 SEARCHES = '{ analytics(to: "2026-03-02") { totals { searches emptySearches } users { principal searches } } }'

@@ -8,7 +8,7 @@ import pytest
 from typer.testing import CliRunner
 
 import memql
-from engine.journal.recovery import verify_journal
+from engine.database.journal.recovery import verify_journal
 from memql.client import ConflictError
 from server.auth.erasure_receipts import verify_receipt
 from server.cli.main import app

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from engine.journal.feed import RECORD_END
-from engine.live.delivery_queue import Cursor as LiveCursor
+from engine.database.journal.feed import RECORD_END
+from engine.database.live.delivery_queue import Cursor as LiveCursor
 from memql.errors import Refusal
 from server.graphql.connections.cursors import ChangeCursor, PageCursor, format_cursor, parse_cursor
 

@@ -5,12 +5,12 @@ from collections import defaultdict
 import pytest
 
 import memql
+from engine.database.journal.journal import Journal
+from engine.database.projections.graph.projection import GraphStore
+from engine.database.projections.texts.projection import TextIndex
 from engine.embedding.adapted_minilm import AdaptedMiniLM, open_reader
 from engine.embedding.minilm import MiniLM
-from engine.journal.journal import Journal
 from engine.memory.context.messages import Message
-from engine.projections.graph.projection import GraphStore
-from engine.projections.texts.projection import TextIndex
 from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.parsing.parser import Parser
 from tests.harness.minilm_model import MODEL, needs_model

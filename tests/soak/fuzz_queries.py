@@ -24,10 +24,10 @@ from typing import Any
 import orjson
 
 from engine.clock import SystemClock
+from engine.database.query.queries import QueryRequest, QueryResult, json_rows, open_result
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal
-from engine.query.queries import QueryRequest, QueryResult, json_rows, open_result
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Refusal, render_problem

@@ -25,8 +25,9 @@ import orjson
 import structlog
 
 from engine.clock import SystemClock
+from engine.database.journal.recovery import verify_journal
+from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
-from engine.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.command_parsing import COMMANDS, parse_command
@@ -51,7 +52,6 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.record_format import Receipt, Record, decode_record
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.servers.forked_process import ForkedProcess, shared_fork_server

@@ -20,15 +20,15 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from engine.backup import segments, tenant_backup
-from engine.backup.manifest import read_manifest
-from engine.backup.storage import DirectoryStorage
-from engine.backup.tenant_backup import TenantBackup, back_up_tenant
-from engine.backup.tenant_restore import RestoreSource, restore_journal
-from engine.backup.workspace import RestoreWorkspace
 from engine.clock import SystemClock
+from engine.database.backup import segments, tenant_backup
+from engine.database.backup.manifest import read_manifest
+from engine.database.backup.storage import DirectoryStorage
+from engine.database.backup.tenant_backup import TenantBackup, back_up_tenant
+from engine.database.backup.tenant_restore import RestoreSource, restore_journal
+from engine.database.backup.workspace import RestoreWorkspace
+from engine.database.journal.recovery import verify_journal
 from engine.environment import Environment
-from engine.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.commands import EraseItem, Remember
 from engine.tenant.registry import TenantRegistry

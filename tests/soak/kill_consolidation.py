@@ -25,17 +25,17 @@ import structlog
 from platformdirs import user_data_path
 
 from engine.clock import SystemClock
+from engine.database.journal.recovery import verify_journal
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
 from engine.embedding.minilm import MiniLM
 from engine.environment import Environment
-from engine.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.parsing.parser import Parser

@@ -9,8 +9,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import Field, fields, replace
 from typing import Any
 
+from engine.database.query.queries import QueryResult
 from engine.model.commands import AddItem
-from engine.query.queries import QueryResult
 from memql.errors import Refusal
 from memql.functions import AGGREGATES
 from memql.syntax import ast

@@ -7,12 +7,12 @@ from contextlib import closing
 import numpy as np
 import pytest
 
+from engine.database.projections.analysis_file import FILE_NAME, AnalysisKind
+from engine.database.read.read_options import ReadOptions
 from engine.memory.context import stored_analyses
 from engine.memory.context.messages import Message, MessageReader
 from engine.memory.context.sentence_table import load_rows
 from engine.model.commands import EraseItem, EventInput, RecordEvents
-from engine.projections.analysis_file import FILE_NAME, AnalysisKind
-from engine.read.read_options import ReadOptions
 from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.worlds.consolidation import ADA, BO, World

@@ -9,12 +9,14 @@ from pathlib import Path
 import pytest
 from obstore.store import MemoryStore
 
-from engine.backup.manifest import read_document, read_manifest, write_document
-from engine.backup.storage import BackupStorage, DirectoryStorage, ObjectStorage
-from engine.backup.tenant_backup import back_up_tenant
-from engine.backup.tenant_restore import RestoreSource, restore_journal
-from engine.backup.workspace import RestoreWorkspace
 from engine.clock import SystemClock
+from engine.database.backup.manifest import read_document, read_manifest, write_document
+from engine.database.backup.storage import BackupStorage, DirectoryStorage, ObjectStorage
+from engine.database.backup.tenant_backup import back_up_tenant
+from engine.database.backup.tenant_restore import RestoreSource, restore_journal
+from engine.database.backup.workspace import RestoreWorkspace
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import (
@@ -30,8 +32,6 @@ from engine.model.commands import (
     ReviseItem,
 )
 from engine.model.record_format import Receipt
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant

@@ -11,9 +11,11 @@ import pytest
 from numpy.typing import NDArray
 
 from engine.clock import SystemClock
+from engine.database.journal.recovery import verify_journal
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
-from engine.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.commands import (
     EraseItem,
@@ -27,8 +29,6 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.record_format import Receipt
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from engine.text.noise_filter import Noise

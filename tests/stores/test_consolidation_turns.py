@@ -5,11 +5,11 @@ import threading
 import pytest
 from structlog.testing import capture_logs
 
+from engine.database.projections.vectors.projection import VectorIndex
+from engine.database.projections.worker import ProjectionWorker
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.model.commands import EraseItem, Principal
 from engine.priorities import Priority
-from engine.projections.vectors.projection import VectorIndex
-from engine.projections.worker import ProjectionWorker
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, BO, World

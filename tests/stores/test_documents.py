@@ -6,13 +6,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from engine.database.read.documents import read_documents, read_sections
+from engine.database.write.committer import Committer
 from engine.model.commands import EraseItem, EventInput, Link, RecordEvents, Remember, RetireItem, ReviseItem, Undo
 from engine.model.document_commands import PutDocument, RemoveDocument, SectionInput
 from engine.model.documents import read_body, read_metadata
 from engine.model.item_names import digest_texts
-from engine.read.documents import read_documents, read_sections
 from engine.tenant.document_writer import write_document
-from engine.write.committer import Committer
 from tests.harness.example_counts import scale_examples
 from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import HashEmbedder

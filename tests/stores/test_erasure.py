@@ -13,8 +13,11 @@ from unittest.mock import Mock
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.journal.recovery import verify_journal
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import ReadOptions
+from engine.database.write.erasure.plan import ErasurePlan
 from engine.environment import Environment
-from engine.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.commands import (
     CONSOLIDATION_ID,
@@ -34,10 +37,7 @@ from engine.model.commands import (
 )
 from engine.model.record_format import Receipt
 from engine.model.references import Domain, ItemReference
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
-from engine.write.erasure.plan import ErasurePlan
 from memql.errors import Refusal
 from tests.harness.files import find_in_files
 from tests.harness.ledger import Ledger

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.revision.backfill import Backfill, backfill_facts
 from engine.model.catalog_commands import DeclareProperty
 from engine.model.commands import EraseItem, EventInput, RecordEvents, RetireItem, ReviseItem
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.fact_extractor import Extraction, ModelUsage
 from engine.text.rule_extractor import RuleFactExtractor

@@ -7,8 +7,8 @@ from contextlib import closing
 
 import pytest
 
+from engine.database.journal.journal import connect
 from engine.durable_files import replace_file
-from engine.journal.journal import connect
 
 FULL_SYNC = 51
 

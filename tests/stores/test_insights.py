@@ -7,6 +7,8 @@ from typing import Any
 
 import pytest
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.derivations import DERIVATIONS
 from engine.memory.lifecycle.insights.group_data import GroupData
 from engine.memory.lifecycle.insights.reconciliation import InsightChange, Reconciler
@@ -24,8 +26,6 @@ from engine.model.commands import (
     ReviseItem,
 )
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADMIN, World

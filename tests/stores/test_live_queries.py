@@ -8,10 +8,11 @@ from typing import Any
 
 import pytest
 
+from engine.database.live.delivery_queue import Cursor, Delta, Resume, Snapshot
+from engine.database.live.row_diff import diff_rows, key_rows
+from engine.database.query.queries import run
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.live.delivery_queue import Cursor, Delta, Resume, Snapshot
-from engine.live.row_diff import diff_rows, key_rows
 from engine.model.catalog_commands import DeclareLabel
 from engine.model.commands import (
     AddTask,
@@ -30,7 +31,6 @@ from engine.model.commands import (
     SetGoal,
     StateInput,
 )
-from engine.query.queries import run
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal

@@ -14,6 +14,9 @@ from typing import Any
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.read import lookup
+from engine.database.read.read_view import ReadView
+from engine.database.write.decide.decision import Decision
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import (
@@ -42,11 +45,8 @@ from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecord
 from engine.model.record_format import Receipt
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.references import Domain, ItemReference
-from engine.read import lookup
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
-from engine.write.decide.decision import Decision
 from memql.errors import Refusal
 
 ADMIN = Principal("root", admin=True)

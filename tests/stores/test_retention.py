@@ -8,6 +8,8 @@ from typing import Any
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.query.queries import run
+from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.memory.lifecycle.retention.preview import preview_rule
@@ -17,8 +19,6 @@ from engine.model.commands import AddItem, EventInput, Principal, RecordEvents, 
 from engine.model.events import ItemRetired
 from engine.model.record_format import Receipt
 from engine.model.references import Reference
-from engine.query.queries import run
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

@@ -4,6 +4,7 @@ from contextlib import closing
 
 import pytest
 
+from engine.database.query.queries import run
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.memory.lifecycle.retention.rules import rule_principal
@@ -23,7 +24,6 @@ from engine.model.commands import (
     Undo,
 )
 from engine.model.references import Reference
-from engine.query.queries import run
 from engine.refusals import unwrap
 from engine.tenant.closed_tenants import ClosedTenantVisitor
 from engine.tenant.registry import TenantRegistry

@@ -10,8 +10,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from typer.testing import CliRunner
 
-from engine.backup.storage import StorageError, open_storage
-from engine.backup.store_errors import describe_failure
+from engine.database.backup.storage import StorageError, open_storage
+from engine.database.backup.store_errors import describe_failure
 from engine.model.commands import Remember
 from server.cli.main import app
 from tests.harness.backups import back_up, restore

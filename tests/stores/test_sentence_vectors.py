@@ -2,9 +2,9 @@
 
 import pytest
 
+from engine.database.projections.vectors.projection import SENTENCES
 from engine.memory.lifecycle import pipeline, runs
 from engine.model.commands import EraseItem, EventInput, RecordEvents
-from engine.projections.vectors.projection import SENTENCES
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.waiting import wait_until

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import (
@@ -20,7 +21,6 @@ from engine.model.commands import (
 )
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder

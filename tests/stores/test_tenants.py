@@ -16,14 +16,14 @@ from pathlib import Path
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
-from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
 from engine.limits import Limits
 from engine.model.commands import AddTask, EventInput, Principal, RecordEvents, Remember, ReviseItem
 from engine.model.record_format import Receipt, Record
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
@@ -163,7 +163,7 @@ def test_data_directory_is_locked_for_one_process(tmp_path: Path) -> None:
     lock = DirectoryLock.acquire(tmp_path, "memql serve")
     assert isinstance(lock, DirectoryLock)
     script = (
-        "import sys; from pathlib import Path; from engine.journal.directory_lock import DirectoryLock; "
+        "import sys; from pathlib import Path; from engine.database.journal.directory_lock import DirectoryLock; "
         "print(DirectoryLock.acquire(Path(sys.argv[1]), 'memql verify'))"
     )
     command = [sys.executable, "-c", script, str(tmp_path)]

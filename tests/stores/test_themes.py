@@ -9,6 +9,8 @@ import pytest
 from numpy.typing import NDArray
 
 from engine.clock import SystemClock
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.limits import Limits
@@ -33,8 +35,6 @@ from engine.model.commands import (
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.files import find_in_files

@@ -9,8 +9,8 @@ from contextlib import ExitStack
 import httpx
 import pytest
 
-from engine.backup.manifest import read_manifest
-from engine.backup.storage import open_storage
+from engine.database.backup.manifest import read_manifest
+from engine.database.backup.storage import open_storage
 from server.installation import PROGRAM
 from tests.harness.backups import read_backup
 from tests.harness.servers.s3_server import BUCKET, requires_s3, run_s3_server, use_endpoint

@@ -15,11 +15,11 @@ from unittest.mock import patch
 
 import pytest
 
-from engine.journal import salvage
-from engine.journal.catalog_loader import load_catalog
-from engine.journal.journal import JOURNAL_READ_ERRORS, PACKED_FILE_VERSION, SCHEMA_VERSION
-from engine.journal.recovery import JournalDamage, accept_loss, open_journal, rebuild_index, verify_journal
-from engine.journal.salvage import JOURNAL_FILE
+from engine.database.journal import salvage
+from engine.database.journal.catalog_loader import load_catalog
+from engine.database.journal.journal import JOURNAL_READ_ERRORS, PACKED_FILE_VERSION, SCHEMA_VERSION
+from engine.database.journal.recovery import JournalDamage, accept_loss, open_journal, rebuild_index, verify_journal
+from engine.database.journal.salvage import JOURNAL_FILE
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.commands import AddTask, EventInput, FoldState, Link, RecordEvents, Remember, ReviseItem, StateInput

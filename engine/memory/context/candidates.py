@@ -11,6 +11,11 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.vectors.projection import SENTENCES
+from engine.database.search.passages import find_passages
+from engine.database.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
+from engine.database.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.document_sentences import read_document_signals, remove_copies
 from engine.memory.context.history import History
@@ -19,12 +24,7 @@ from engine.memory.context.model_notes import add_note_matches, match_notes
 from engine.memory.context.request import Request
 from engine.model.documents import is_section
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Mask, Numbers
-from engine.projections.vectors.projection import SENTENCES
 from engine.refusals import unwrap
-from engine.search.passages import find_passages
-from engine.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
-from engine.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
 from engine.text.english import cues
 from engine.text.labels.labels import COLUMNS, LASTING, SUBJECT_COLUMNS, TASKS, Act, Ask, to_signal
 from engine.text.speakers import is_from_person

@@ -8,6 +8,8 @@ from collections.abc import Iterable, Iterator, Sequence
 
 import numpy as np
 
+from engine.database.read.lineage import find_source_spans
+from engine.database.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.derivations import Derivations
 from engine.memory.context.messages import Message, Sentence, find_terms
@@ -17,8 +19,6 @@ from engine.memory.reads.overrides import find_overrides
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.read.lineage import find_source_spans
-from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.text.time_expressions import has_time_phrase
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.text.cleaning import clean_message

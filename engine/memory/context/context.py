@@ -16,6 +16,10 @@ hits of the search
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from engine.database.projections.columns.visibility import Mask
+from engine.database.read.read_view import ReadView
+from engine.database.search.ranking import Ranking
+from engine.database.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import Cause, Reason
 from engine.memory.context.messages import name_labels
@@ -27,10 +31,6 @@ from engine.memory.context.text import NOT_THE_USERS
 from engine.memory.context.tokens import BYTES_PER_TOKEN, measure_size
 from engine.memory.profiles.profile import Profile
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Mask
-from engine.read.read_view import ReadView
-from engine.search.ranking import Ranking
-from engine.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,15 +6,15 @@ from datetime import UTC, tzinfo
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.vectors.nearest import UnitVectors
+from engine.database.read.read_view import ReadView
+from engine.database.search.passages import PassageQuery
+from engine.database.search.signals import Vector
 from engine.embedding.calibration import REFERENCE
 from engine.memory.context.messages import Message, MessageReader, Sentence, read_sentence_vectors
 from engine.memory.reads.overrides import tell_erased_facts
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Mask, Numbers
-from engine.projections.vectors.nearest import UnitVectors
-from engine.read.read_view import ReadView
-from engine.search.passages import PassageQuery
-from engine.search.signals import Vector
 from memql.errors import Refusal
 
 

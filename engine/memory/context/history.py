@@ -10,12 +10,12 @@ from functools import cache, cached_property
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.vectors.nearest import UnitVectors
+from engine.database.projections.vectors.projection import SENTENCES
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Sentence
 from engine.memory.context.sentence_table import hash_term, read_table
-from engine.projections.columns.visibility import Mask, Numbers
-from engine.projections.vectors.nearest import UnitVectors
-from engine.projections.vectors.projection import SENTENCES
 from engine.refusals import unwrap
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import COLUMNS, SUBJECT_COLUMNS, Act, Label, Labels, Probabilities, Subject

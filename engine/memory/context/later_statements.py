@@ -12,11 +12,11 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.read.edited_messages import rank_memories
+from engine.database.search.weights import LATER_WEIGHTS, SELECTION_WEIGHTS
 from engine.memory.context.history import Histories, History
 from engine.memory.context.messages import NEGATIONS, Sentence, find_terms
 from engine.model.instruction_scope import read_scope
-from engine.read.edited_messages import rank_memories
-from engine.search.weights import LATER_WEIGHTS, SELECTION_WEIGHTS
 from engine.text.english import cues
 from engine.text.labels.labels import LASTING, TASKS, Act, Subject, to_signal
 

@@ -7,9 +7,9 @@ matches alone, since advice needs what doesn't resemble it. So both count.
 import math
 from collections.abc import Sequence
 
+from engine.database.search.weights import NEED_WEIGHTS
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.request import USUAL_TOKENS, Request
-from engine.search.weights import NEED_WEIGHTS
 from engine.text.annotation.annotation import LIKELY, Attribution, Duration
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.labels.labels import Act, Ask

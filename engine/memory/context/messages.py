@@ -9,6 +9,14 @@ from functools import cached_property
 import numpy as np
 import orjson
 
+from engine.database.projections.analysis_file import AnalysisKind
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.texts.terms import ANALYZER, normalize_words
+from engine.database.projections.vectors.nearest import UnitVectors
+from engine.database.projections.vectors.projection import SENTENCES
+from engine.database.read.edited_messages import rank_memories
+from engine.database.read.read_view import ReadView
+from engine.database.search.duplicates import read_events
 from engine.memory.context.stored_analyses import StoredAnalyses
 from engine.model.documents import (
     format_header,
@@ -18,14 +26,6 @@ from engine.model.documents import (
     read_order,
 )
 from engine.model.state import ItemState
-from engine.projections.analysis_file import AnalysisKind
-from engine.projections.columns.visibility import Numbers
-from engine.projections.texts.terms import ANALYZER, normalize_words
-from engine.projections.vectors.nearest import UnitVectors
-from engine.projections.vectors.projection import SENTENCES
-from engine.read.edited_messages import rank_memories
-from engine.read.read_view import ReadView
-from engine.search.duplicates import read_events
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Attribution, read_annotation
 from engine.text.annotation.annotation import LIKELY, SURELY_MATERIAL

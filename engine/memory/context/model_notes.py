@@ -5,13 +5,13 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.vectors.nearest import UnitVectors
+from engine.database.read.read_view import ReadView
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Sentence
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Mask
-from engine.projections.vectors.nearest import UnitVectors
-from engine.read.read_view import ReadView
 from engine.text.event_text import clean_content
 from memql.catalog.catalog import READING_KIND
 

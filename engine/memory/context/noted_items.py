@@ -10,6 +10,7 @@ from itertools import islice
 
 import numpy as np
 
+from engine.database.search.weights import FACT_WEIGHTS
 from engine.memory.context.changes import Changes
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import find_terms
@@ -21,7 +22,6 @@ from engine.memory.profiles.sections import read_model_labels
 from engine.memory.reads.profile_items import read_pin
 from engine.model.state import ItemState
 from engine.model.time_zones import to_zone
-from engine.search.weights import FACT_WEIGHTS
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act, Ask, Subject, to_signal
 from engine.text.languages.detection import find_language

@@ -7,12 +7,12 @@ from enum import Enum
 
 import numpy as np
 
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, Sentence
 from engine.memory.context.model_notes import may_have_readings
 from engine.memory.context.request import USUAL_TOKENS, Request
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotation.annotation import SURELY_MATERIAL, Attribution
 from engine.text.labels.labels import Ask
 

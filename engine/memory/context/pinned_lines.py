@@ -6,6 +6,8 @@ from enum import IntEnum, auto
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
+from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.conditions import (
     MAY_BE_VITAL,
@@ -29,8 +31,6 @@ from engine.memory.reads.profile_items import Trait, find_profile_items, read_pi
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.read.read_view import ReadView
-from engine.search.passages import NO_PASSAGE_QUERY
 from engine.text.labels.labels import Act
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import PINNED

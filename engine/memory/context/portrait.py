@@ -6,6 +6,7 @@ from functools import cached_property
 
 import numpy as np
 
+from engine.database.read.tracked_items import read_tags
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.draft import Draft
 from engine.memory.context.history import History
@@ -21,7 +22,6 @@ from engine.memory.context.statements.reading import CIRCUMSTANCES, is_stated
 from engine.memory.context.statements.statement import OTHER_TOPIC
 from engine.memory.context.statements.tastes import SUBJECTS
 from engine.model.state import ItemState
-from engine.read.tracked_items import read_tags
 from engine.text.english.circumstances import PRAISE
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act, Ask, to_signal

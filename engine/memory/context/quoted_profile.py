@@ -4,6 +4,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from engine.database.read.read_view import ReadView
+from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.memory.context.changes import Changes
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Sentence, find_terms
@@ -15,8 +17,6 @@ from engine.memory.context.statements.statement import KINDS, OTHER_TOPIC
 from engine.memory.context.statements.tastes import SUBJECTS, read_things
 from engine.memory.profiles.profile import Profile, Quotation
 from engine.memory.profiles.sections import Section
-from engine.read.read_view import ReadView
-from engine.search.passages import NO_PASSAGE_QUERY
 from engine.text.labels.labels import LASTING, TASKS, Act, Ask
 from memql.catalog.catalog import FINISHED_STATUSES, MODEL_LABELS
 from memql.catalog.predicates import PREDICATES

@@ -5,13 +5,13 @@ from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from functools import cached_property
 
+from engine.database.projections.columns.visibility import Mask
+from engine.database.read.read_view import ReadView
+from engine.database.search.passages import PassageQuery
+from engine.database.search.question_parser import Question
 from engine.embedding.recent_results import RecentResults
 from engine.memory.context.messages import find_terms
 from engine.model.instruction_scope import RequestedScope
-from engine.projections.columns.visibility import Mask
-from engine.read.read_view import ReadView
-from engine.search.passages import PassageQuery
-from engine.search.question_parser import Question
 from engine.text.annotation import Annotation, Surroundings
 from engine.text.english import cues
 from engine.text.labels.classifier import find_classifier, load_word_classifier

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import accumulate, count
 
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.candidates import Candidate, measure_length
 from engine.memory.context.changes import read_doubt_sentences
 from engine.memory.context.corpus import Corpus
@@ -25,7 +26,6 @@ from engine.memory.context.request import Request
 from engine.memory.context.surroundings import find_continuation, find_later_correction, find_needed
 from engine.memory.context.text import MAX_SHOWN_DOUBTS
 from engine.memory.reads.doubts import Doubt
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.labels.labels import Act
 from engine.text.machine_text import find_log_words
 from engine.text.roles import read_role

@@ -11,11 +11,11 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.analysis_file import AnalysisKind
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_view import ReadView
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, MessageReader, Sentence
-from engine.projections.analysis_file import AnalysisKind
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_view import ReadView
 from engine.text.english import cues
 from engine.text.labels.labels import LASTING, MIN_PROBABILITY, SUBJECT_COLUMNS, Act
 from engine.text.speakers import is_from_person

@@ -4,6 +4,7 @@ project ended."""
 from collections.abc import Sequence
 from itertools import accumulate, takewhile
 
+from engine.database.read.edited_messages import sort_memories
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import Draft
 from engine.memory.context.messages import Message, find_terms
@@ -14,7 +15,6 @@ from engine.memory.context.statements.own_statements import OwnStatements
 from engine.model.documents import is_section, read_metadata
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.time_zones import to_zone
-from engine.read.edited_messages import sort_memories
 from engine.text.roles import read_role
 from memql.syntax.quoting import quote_string
 

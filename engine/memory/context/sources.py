@@ -6,6 +6,8 @@ from functools import cached_property
 from itertools import filterfalse
 from typing import NamedTuple
 
+from engine.database.search.ranking import Ranking
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.candidates import Candidate, find_candidates
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import Draft
@@ -26,8 +28,6 @@ from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state.thread_lines import add_thread
 from engine.memory.context.statements.own_statements import OwnStatements
 from engine.memory.profiles.profile import Profile
-from engine.search.ranking import Ranking
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.labels.labels import Subject
 
 _LEADING_FACTS, _LEADING_MATCHES = 3, 2

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import engine.text
 import memql.text
-from engine.projections.analysis_file import AnalysisKind
-from engine.read.read_view import ReadView
+from engine.database.projections.analysis_file import AnalysisKind
+from engine.database.read.read_view import ReadView
 
 
 class StoredAnalyses:

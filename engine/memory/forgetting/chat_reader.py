@@ -5,6 +5,11 @@ from functools import cached_property
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.edited_messages import find_replaced_events, rank_events
+from engine.database.read.hidden_sentences import read_memory_versions
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import list_own_versions
 from engine.memory.forgetting.chat import SITTING, Chat, ChatMessage, Speaker
 from engine.memory.profiles.own_profile import find_user_names
 from engine.memory.tracking.turns import PhraseModel
@@ -13,11 +18,6 @@ from engine.model.key_scopes import item_scope
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
-from engine.projections.columns.visibility import Numbers
-from engine.read.edited_messages import find_replaced_events, rank_events
-from engine.read.hidden_sentences import read_memory_versions
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import list_own_versions
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation, read_annotation
 from engine.text.corrections import still_says

@@ -5,6 +5,9 @@ from functools import cache
 
 import numpy as np
 
+from engine.database.read.derived_items import read_cited_sentences
+from engine.database.read.read_view import ReadView
+from engine.database.read.restatements import find_restatements
 from engine.embedding.contract import Embedder
 from engine.memory.forgetting.chat import (
     Chat,
@@ -23,9 +26,6 @@ from engine.memory.tracking.turns import PhraseModel
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_first_memory, read_sort
-from engine.read.derived_items import read_cited_sentences
-from engine.read.read_view import ReadView
-from engine.read.restatements import find_restatements
 from engine.refusals import unwrap
 from engine.text.corrections import find_quoted_sentences, locate_sentences
 from engine.text.event_text import clean_content

@@ -5,6 +5,7 @@ from functools import partial
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
 from engine.memory.context.messages import MessageReader
 from engine.memory.context.sentence_table import load_rows
 from engine.memory.lifecycle.batch import Batch, StepContext
@@ -12,7 +13,6 @@ from engine.memory.lifecycle.store_reads import read_when_ready
 from engine.model.documents import is_section
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from engine.turns import InTurns
 
 _MEMORIES_PER_TURN = 50

@@ -4,15 +4,15 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from itertools import islice
 
+from engine.database.read.edited_messages import find_replaced_events
+from engine.database.read.hidden_sentences import read_memory_versions
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.stream_events import read_backwards, read_forwards
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
-from engine.read.edited_messages import find_replaced_events
-from engine.read.hidden_sentences import read_memory_versions
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Duration, Surroundings, read_annotation
 from engine.text.event_text import read_content, read_memory_text
 from engine.text.roles import read_role

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Columns, Numbers
+from engine.database.read.read_view import ReadView
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Columns, Numbers
-from engine.read.read_view import ReadView
 from engine.text.gazetteer import ORGANIZATION
 from engine.turns import TURN_CHARACTERS
 

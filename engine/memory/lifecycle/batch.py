@@ -4,6 +4,8 @@ from collections import Counter
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 
+from engine.database.tenant_interface import TenantInterface
+from engine.database.write.decide.dependents import WITHDRAWN_CODE
 from engine.embedding.contract import Embedder
 from engine.embedding.recent_results import RecentResults
 from engine.memory.lifecycle.state import ConsolidationState
@@ -22,7 +24,6 @@ from engine.model.commands import (
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
 from engine.refusals import unwrap
-from engine.tenant_interface import TenantInterface
 from engine.text.annotation import Annotation, Attribution, SentenceAnnotation
 from engine.text.entity_patterns import EntityMention
 from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage
@@ -31,7 +32,6 @@ from engine.text.label_matching import overlaps
 from engine.text.noise_filter import Noise
 from engine.text.parsing.tree import ParsedText
 from engine.text.passages import Span
-from engine.write.decide.dependents import WITHDRAWN_CODE
 from memql.errors import Reason, Refusal
 from memql.text.cleaning import CleanText
 

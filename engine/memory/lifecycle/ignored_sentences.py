@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import numpy as np
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.annotation_step import read_stored_annotation
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_state
 from engine.memory.reads.fiction import tell_fiction
 from engine.model.commands import StateInput
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Annotation
 from engine.text.event_text import clean_content, read_content

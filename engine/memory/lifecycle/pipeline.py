@@ -12,6 +12,7 @@ from dataclasses import replace
 
 import structlog
 
+from engine.database.read.read_options import ReadOptions
 from engine.embedding.passage_embedding import embed_in_turns
 from engine.embedding.recent_results import MAX_TEXTS, RecentResults
 from engine.memory.lifecycle.analysis_step import store_analyses
@@ -47,7 +48,6 @@ from engine.model.commands import StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, describe_for_log, unwrap
 from engine.text.event_text import clean_content, read_content, read_memory_text
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no

@@ -10,8 +10,8 @@ from collections.abc import Hashable, Iterable, Mapping, Sequence, Set
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Columns, Mask, Numbers, Scope
 from engine.model.references import DOMAINS
-from engine.projections.columns.visibility import Columns, Mask, Numbers, Scope
 from engine.text.gazetteer import ORGANIZATION
 
 Ranges = Mapping[int, tuple[int, int]]

@@ -8,10 +8,10 @@ Only administrators see runs: their counts include the events of everyone.
 
 from collections.abc import Mapping
 
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.model.commands import AddItem, StateInput
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.annotation import Reader
 from memql.catalog.catalog import RUN_KIND

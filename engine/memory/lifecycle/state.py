@@ -8,14 +8,14 @@ from collections.abc import Sequence, Set
 
 import numpy as np
 
-from engine.journal.provenance import read_creations
+from engine.database.journal.provenance import read_creations
+from engine.database.projections.columns.visibility import Numbers, Scope
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
-from engine.projections.columns.visibility import Numbers, Scope
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
 from memql.catalog.catalog import RUN_KIND

@@ -3,11 +3,11 @@
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
-from engine.tenant_interface import TenantInterface
 from engine.turns import InTurns
 from memql.compiler import Store
 

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 
 _FIRST_CHUNK = 256
 """Versions that are searched first, and then four times as many."""

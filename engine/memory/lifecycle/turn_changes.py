@@ -12,6 +12,10 @@ from typing import Literal, NamedTuple, TypeAlias, get_args
 
 import numpy as np
 
+from engine.database.projections.columns.adjacency import Direction
+from engine.database.read.lookup import find_last_items
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.memory.context.messages import find_terms
 from engine.memory.lifecycle.forgetting.commands import find_proposals
 from engine.memory.reads.overrides import find_overrides
@@ -21,10 +25,6 @@ from engine.model.key_scopes import item_scope
 from engine.model.pleas import read_erased_ids
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_first_memory, read_sort
-from engine.projections.columns.adjacency import Direction
-from engine.read.lookup import find_last_items
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.text.labels.labels import Act
 from engine.text.sentences import find_sentences
 from engine.text.speakers import is_from_person

@@ -6,10 +6,10 @@ The reply says whose words each passage has. The other labels follow from its en
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.llm.fact_prompt import PROMPT_VERSION
 from engine.memory.llm.findings import ModelExtraction, ModelFact, Passage
 from engine.model.state import ItemState
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation, Attribution, Duration, SentenceAnnotation
 from engine.text.annotation.annotation import FROM_MODEL

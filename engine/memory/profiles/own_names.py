@@ -4,8 +4,8 @@ from collections.abc import Callable, Sequence
 
 import numpy as np
 
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_view import ReadView
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_view import ReadView
 from engine.text.gazetteer import BLOCKED, EntityRef, fold_for_lookup
 from engine.text.speakers import THE_USER, find_speaker, is_from_owner, is_unnamed_speaker
 

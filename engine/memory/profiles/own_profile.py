@@ -8,16 +8,16 @@ from dataclasses import replace
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.lookup import find_entities
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import list_own_versions
 from engine.memory.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
 from engine.memory.profiles.profile import Profile, read_profile
 from engine.model.commands import Principal
 from engine.model.instruction_scope import RequestedScope
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
-from engine.read.lookup import find_entities
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import list_own_versions
 from engine.text.gazetteer import to_entity_ref
 from engine.text.speakers import THE_USER, find_speaker, is_from_other, is_from_person, list_user_names
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping
 
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.profiles.sections import (
     Section,
     has_health_predicate,
@@ -9,7 +10,6 @@ from engine.memory.profiles.sections import (
     read_model_labels,
     read_section,
 )
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act, Subject
 from memql.types.values import Value

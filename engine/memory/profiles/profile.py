@@ -8,15 +8,15 @@ from datetime import datetime
 
 import numpy as np
 
+from engine.database.projections.columns.shared_access import isin_sorted
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_view import ReadView
 from engine.memory.profiles.sections import Candidate, Choice, Section, choose_facts, read_section
 from engine.memory.reads.doubts import Doubt, read_doubts
 from engine.memory.reads.profile_items import Trait, find_profile_items
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState, RelationState
-from engine.projections.columns.shared_access import isin_sorted
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_view import ReadView
 from engine.text.speakers import is_from_other
 from memql.catalog.catalog import READING_KIND
 from memql.text.cleaning import clean_text

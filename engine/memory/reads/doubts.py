@@ -5,11 +5,11 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from engine.database.read.lineage import find_source_spans
+from engine.database.read.read_view import ReadView
 from engine.memory.reads.overrides import tell_erased_facts
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState, RelationState
-from engine.read.lineage import find_source_spans
-from engine.read.read_view import ReadView
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.text.cleaning import clean_message
 

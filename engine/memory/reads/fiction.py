@@ -2,8 +2,8 @@
 
 import numpy as np
 
-from engine.projections.columns.visibility import Mask, Numbers
-from engine.read.read_view import ReadView
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.read.read_view import ReadView
 from memql.catalog.catalog import FICTION, FICTION_STATE
 
 

@@ -9,13 +9,13 @@ from dataclasses import replace
 
 import numpy as np
 
+from engine.database.projections.columns.shared_access import unite
+from engine.database.projections.columns.visibility import Numbers, isin_codes
+from engine.database.read.hidden_sentences import find_lost_sentences, read_versions
+from engine.database.read.read_view import ReadView
 from engine.model.pleas import read_erased_ids
 from engine.model.state import NEVER
 from engine.model.transcript import is_transcript_only
-from engine.projections.columns.shared_access import unite
-from engine.projections.columns.visibility import Numbers, isin_codes
-from engine.read.hidden_sentences import find_lost_sentences, read_versions
-from engine.read.read_view import ReadView
 from engine.text.corrections import has_phrase
 from engine.text.gazetteer import is_extracted
 from engine.text.noise_filter import Noise

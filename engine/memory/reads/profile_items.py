@@ -6,13 +6,13 @@ from enum import IntFlag, auto
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.columns.visibility import Columns, Numbers
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import list_own_versions
 from engine.model.documents import is_section
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.tracked_items import quotes_event, read_sort
-from engine.projections.columns.visibility import Columns, Numbers
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import list_own_versions
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act
 from engine.text.speakers import is_from_person

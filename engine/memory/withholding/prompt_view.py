@@ -11,6 +11,11 @@ from itertools import takewhile
 
 import numpy as np
 
+from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, unite
+from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.read.read_view import ReadView
+from engine.database.read.screening_cache import Screening, Verdict
+from engine.database.read.tracked_items import read_sentence_links
 from engine.memory.context.messages import MessageReader
 from engine.memory.reads.fiction import may_have_fiction, tell_fiction
 from engine.memory.withholding.screener import ALL, Screener
@@ -18,11 +23,6 @@ from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tombstones import WITHHELD_STATE
 from engine.model.tracked_items import TRACKED_KINDS, read_sort
-from engine.projections.columns.shared_access import NO_SHARED_ACCESS, unite
-from engine.projections.columns.visibility import Mask, Numbers, isin_codes
-from engine.read.read_view import ReadView
-from engine.read.screening_cache import Screening, Verdict
-from engine.read.tracked_items import read_sentence_links
 from engine.text.annotation import ANNOTATION_PROPERTY, format_annotation, read_annotation
 from engine.text.corrections import has_phrase
 from engine.text.label_matching import blank_spans, overlaps, read_labels

@@ -10,15 +10,15 @@ from itertools import pairwise
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.texts.terms import normalize_words
+from engine.database.read.read_view import ReadView
+from engine.database.read.screening_cache import Screening, Verdict
 from engine.memory.context.messages import NEGATIONS, Message, MessageReader, Sentence, find_terms
 from engine.memory.reads.overrides import is_derived
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.projections.columns.visibility import Numbers
-from engine.projections.texts.terms import normalize_words
-from engine.read.read_view import ReadView
-from engine.read.screening_cache import Screening, Verdict
 from engine.text.annotation import Surroundings
 from engine.text.annotation.annotation import LIKELY
 from engine.text.english.grammar import BEFORE_SUBJECT

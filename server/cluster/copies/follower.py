@@ -6,7 +6,7 @@ These copies have no stores, unless the node was the owner before. Those that cl
 
 from collections.abc import Mapping
 
-from engine.journal.journal import DiskFullError, JournalError
+from engine.database.journal.journal import DiskFullError, JournalError
 from engine.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from server.cluster.etcd import Get, KeyValue, prefix_end

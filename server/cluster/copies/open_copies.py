@@ -14,8 +14,8 @@ from functools import partial
 from pathlib import Path
 
 from engine.clock import Clock
-from engine.journal.journal import JournalError
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.journal import JournalError
+from engine.database.journal.record_log import NOT_OWNER
 from engine.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant

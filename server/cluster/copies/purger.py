@@ -10,7 +10,7 @@ by the owner of the tenant when nothing is left:
   has finished. So the owner deletes the unused files of the archive again when no copy is left.
 """
 
-from engine.journal.salvage import find_uid
+from engine.database.journal.salvage import find_uid
 from engine.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from server.cluster.archiver import archive_tail

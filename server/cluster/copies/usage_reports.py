@@ -9,7 +9,7 @@ from itertools import accumulate, islice
 
 import orjson
 
-from engine.read.search_counts import SearchCount
+from engine.database.read.search_counts import SearchCount
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cluster.etcd import Condition, Delete, Get, KeyValue, Put, prefix_end

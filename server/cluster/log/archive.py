@@ -16,7 +16,8 @@ from cachetools import LRUCache
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from engine.backup.manifest import (
+from engine.clock import Clock
+from engine.database.backup.manifest import (
     SUFFIX,
     Manifest,
     Segment,
@@ -25,9 +26,8 @@ from engine.backup.manifest import (
     load_document,
     tenant_folder,
 )
-from engine.backup.segments import extend_segments, read_segment, write_segment
-from engine.backup.storage import BackupStorage
-from engine.clock import Clock
+from engine.database.backup.segments import extend_segments, read_segment, write_segment
+from engine.database.backup.storage import BackupStorage
 from engine.model.erased_content import ErasedContent, erase_frames, erased_content, has_erasure
 from engine.model.record_format import Record, StoredRecord, decode_record
 from engine.refusals import RefusedError

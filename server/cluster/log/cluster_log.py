@@ -10,8 +10,8 @@ from itertools import chain
 import structlog
 
 from engine.clock import ClusterClock
-from engine.journal.journal import AppendOutcome, DiskFullError, Journal, JournalError
-from engine.journal.replication import follow_log
+from engine.database.journal.journal import AppendOutcome, DiskFullError, Journal, JournalError
+from engine.database.journal.replication import follow_log
 from engine.model.record_format import StoredRecord
 from engine.refusals import RefusedError
 from memql.errors import Refusal, unavailable

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from engine.clock import Clock
-from engine.journal.journal import AppendOutcome, JournalError
+from engine.database.journal.journal import AppendOutcome, JournalError
 from engine.model.erased_content import has_erasure
 from engine.model.record_format import GENESIS, StoredRecord
 from engine.model.record_packing import pack_records, unpack_records

@@ -3,9 +3,8 @@
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
-from engine.query.item_queries.aggregation import (
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.item_queries.aggregation import (
     ColumnKey,
     ExpressionKey,
     GroupAggregates,
@@ -16,7 +15,8 @@ from engine.query.item_queries.aggregation import (
     StreamKey,
     group_items,
 )
-from engine.query.item_queries.conditions import ITEM
+from engine.database.query.item_queries.conditions import ITEM
+from engine.model.state import ItemState
 from engine.refusals import RefusedError, unwrap
 from memql.errors import invalid, suggest_name
 from memql.syntax import ast

@@ -5,8 +5,8 @@ from typing import Any
 
 import numpy as np
 
+from engine.database.read.answers import find_uses, read_sources
 from engine.model.state import ItemState
-from engine.read.answers import find_uses, read_sources
 from engine.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup

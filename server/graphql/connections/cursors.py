@@ -8,8 +8,8 @@ access: what follows is read with the permissions of whoever sends the cursor.
 from collections.abc import Sequence
 from typing import NamedTuple, TypeVar
 
-from engine.journal.feed import RECORD_END
-from engine.live.delivery_queue import Cursor as LiveCursor
+from engine.database.journal.feed import RECORD_END
+from engine.database.live.delivery_queue import Cursor as LiveCursor
 from memql.errors import Refusal, invalid
 
 

@@ -7,15 +7,15 @@ from typing import Any
 
 import numpy as np
 
-from engine.journal import provenance
+from engine.database.journal import provenance
+from engine.database.projections.columns.visibility import isin_codes
+from engine.database.read.activation import read_activation
+from engine.database.read.lookup import find_items
+from engine.database.read.restatements import find_restatements
+from engine.database.read.work_progress import compute_progress
 from engine.memory.forgetting.item_sentences import ItemSentences
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import isin_codes
-from engine.read.activation import read_activation
-from engine.read.lookup import find_items
-from engine.read.restatements import find_restatements
-from engine.read.work_progress import compute_progress
 from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
 from server.graphql.connections import answers, grants, related
 from server.graphql.connections.doubts import load_doubts

@@ -8,9 +8,9 @@ from typing import Any
 from strawberry import UNSET
 from strawberry.utils.str_converters import to_camel_case
 
-from engine.query.columns.column_filters import COLUMN_PROPERTIES
-from engine.query.item_queries.conditions import ITEM
-from engine.query.item_queries.filters import (
+from engine.database.query.columns.column_filters import COLUMN_PROPERTIES
+from engine.database.query.item_queries.conditions import ITEM
+from engine.database.query.item_queries.filters import (
     RELATION,
     And,
     DerivedFilter,
@@ -26,7 +26,7 @@ from engine.query.item_queries.filters import (
     StreamFilter,
     combine_conditions,
 )
-from engine.query.item_queries.metadata_values import Operator
+from engine.database.query.item_queries.metadata_values import Operator
 from engine.refusals import RefusedError
 from memql.binder.binder import bind_item_condition, bind_relation_condition
 from memql.catalog.catalog import RESERVED, Catalog, Kind, RelationKind

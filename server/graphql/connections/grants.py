@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
+from engine.database.read.grants import awaits_acceptance, find_shared_items
 from engine.model.state import ItemState
-from engine.read.grants import awaits_acceptance, find_shared_items
 from engine.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup

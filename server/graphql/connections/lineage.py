@@ -3,9 +3,9 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from engine.database.read.lineage import Lineage as TracedLineage
+from engine.database.read.lineage import find_source_spans, trace_lineage
 from engine.model.state import ItemState, RelationState
-from engine.read.lineage import Lineage as TracedLineage
-from engine.read.lineage import find_source_spans, trace_lineage
 from engine.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup

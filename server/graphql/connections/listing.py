@@ -6,8 +6,8 @@ from typing import Any
 
 import numpy as np
 
-from engine.projections.columns.visibility import Mask, Numbers, Scope
-from engine.query.item_queries.conditions import sort_items
+from engine.database.projections.columns.visibility import Mask, Numbers, Scope
+from engine.database.query.item_queries.conditions import sort_items
 from engine.refusals import unwrap
 from memql.compiler import Store
 from server.graphql.connections import pages

@@ -3,12 +3,12 @@
 from collections.abc import Mapping, Sequence
 from typing import cast
 
+from engine.database.read.lineage import find_source_spans
 from engine.memory.context.text import format_profile
 from engine.memory.profiles import profile as profiles
 from engine.memory.profiles.sections import Section
 from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.state import ItemState
-from engine.read.lineage import find_source_spans
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
 from server.graphql.types.items import Entity, Fact, Memory

@@ -9,7 +9,7 @@ from collections.abc import Hashable
 
 from cachetools import LRUCache
 
-from engine.search.ranking import Ranking
+from engine.database.search.ranking import Ranking
 
 
 class RankingCache:

@@ -9,13 +9,13 @@ from typing import Any
 
 import numpy as np
 
+from engine.database.projections.columns.adjacency import Direction as RelationDirection
+from engine.database.projections.columns.adjacency import RelationSteps
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.item_queries.filters import filter_steps
+from engine.database.search.query_vectors import QueryVectors
 from engine.model.state import ItemState
-from engine.projections.columns.adjacency import Direction as RelationDirection
-from engine.projections.columns.adjacency import RelationSteps
-from engine.projections.columns.visibility import Numbers
-from engine.query.item_queries.filters import filter_steps
 from engine.refusals import RefusedError, unwrap
-from engine.search.query_vectors import QueryVectors
 from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
 from memql.errors import invalid, over_limit
 from server.graphql.connections import pages

@@ -9,11 +9,11 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, TypeAlias
 
-from engine.journal import provenance
+from engine.database.journal import provenance
+from engine.database.read import lookup
+from engine.database.read.read_view import ReadView
+from engine.database.read.stream_activity import StreamActivity, measure_activity
 from engine.model.state import ItemState, RelationState
-from engine.read import lookup
-from engine.read.read_view import ReadView
-from engine.read.stream_activity import StreamActivity, measure_activity
 from engine.refusals import RefusedError, unwrap
 from memql.errors import Problem, Reason, Refusal, over_limit
 from server.config.request_limits import RequestLimits

@@ -5,9 +5,9 @@ from collections.abc import Sequence
 import numpy as np
 from strawberry import UNSET
 
-from engine.projections.columns.visibility import Numbers
-from engine.query.item_queries.conditions import ITEM, SortKey
-from engine.read.read_view import ReadView
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.item_queries.conditions import ITEM, SortKey
+from engine.database.read.read_view import ReadView
 from memql.catalog.catalog import Catalog
 from memql.errors import Refusal, invalid, suggest_name
 from memql.syntax import ast

@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 from typing import cast
 
+from engine.database.read.derived_items import read_cited_sentences
 from engine.memory.reads.goal_periods import OwnerAmounts
 from engine.model.state import ItemState
-from engine.read.derived_items import read_cited_sentences
 from engine.refusals import RefusedError
 from memql.errors import invalid
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup

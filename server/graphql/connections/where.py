@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from engine.projections.columns.visibility import Mask
-from engine.query.item_queries.filters import filter_items
+from engine.database.projections.columns.visibility import Mask
+from engine.database.query.item_queries.filters import filter_items
 from engine.refusals import RefusedError, unwrap
 from memql.errors import Problem, Reason, Refusal
 from memql.types.plain_nodes import PLAIN_KIND

@@ -6,13 +6,13 @@ from typing import Any
 
 import strawberry
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.time_zones import find_own_zone
 from engine.memory.llm.answer_writer import WrittenAnswer, write_answer
 from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import GivenItem, Principal, RecordAnswer
 from engine.model.time_zones import to_zone
-from engine.read.read_options import ReadOptions
-from engine.read.time_zones import find_own_zone
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Reason, Refusal, invalid

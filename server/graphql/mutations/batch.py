@@ -7,8 +7,8 @@ from typing import Annotated, Any, Union
 import strawberry
 from strawberry import Private
 
+from engine.database.read.read_options import ReadOptions
 from engine.model.record_format import Receipt as WriteReceipt
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid
 from server.graphql.connections.filter_compiler import request_limit_refusal

@@ -9,13 +9,13 @@ from typing import Any, get_origin
 
 import strawberry
 
+from engine.database.query.grant_query import add_query_results
+from engine.database.read.read_options import ReadOptions
 from engine.model.command_parsing import parse_command
 from engine.model.commands import AcceptProposal, Command, CreateGrant, EraseItem, RecordEvents, Remember
 from engine.model.pleas import read_erased_ids
 from engine.model.record_format import Receipt as WriteReceipt
 from engine.model.state import ItemState
-from engine.query.grant_query import add_query_results
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.connections.listing import vector_stores

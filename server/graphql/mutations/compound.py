@@ -12,12 +12,12 @@ from typing import Any
 
 import orjson
 
+from engine.database.write.command_embedding import embed_command
+from engine.database.write.commit_group import MAX_KEY_CHARACTERS
 from engine.model.commands import Command, Curate, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
 from engine.tenant.tenant import Tenant
-from engine.write.command_embedding import embed_command
-from engine.write.commit_group import MAX_KEY_CHARACTERS
 from memql.errors import Problem, Refusal, invalid
 from server.graphql.types.command_inputs import to_plain_data
 from server.graphql.types.scalars import OnError

@@ -11,13 +11,13 @@ from typing import Any
 import strawberry
 from strawberry.scalars import JSON
 
+from engine.database.read.answers import find_consequences
+from engine.database.read.documents import find_sections
+from engine.database.read.read_options import ReadOptions
 from engine.model.commands import Principal
 from engine.model.document_commands import DocumentCommand, PutDocument, RemoveDocument, SectionInput
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.record_format import Receipt as WriteReceipt
-from engine.read.answers import find_consequences
-from engine.read.documents import find_sections
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap
 from engine.tenant.document_writer import estimate_bytes, write_document
 from engine.tenant.tenant import Tenant

@@ -4,9 +4,9 @@ from typing import TYPE_CHECKING, Any
 
 import strawberry
 
+from engine.database.projections.graph.allocator import is_new_memory_cleared
+from engine.database.read.read_options import ReadOptions
 from engine.model import record_format
-from engine.projections.graph.allocator import is_new_memory_cleared
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from memql.types.values import iso

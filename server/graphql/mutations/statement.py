@@ -5,7 +5,7 @@ from typing import Any
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.query.queries import QueryRequest, open_result
+from engine.database.query.queries import QueryRequest, open_result
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid
 from server.graphql.context import ResolverInfo

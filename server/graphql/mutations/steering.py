@@ -7,14 +7,14 @@ from typing import get_args
 
 import strawberry
 
+from engine.database.read.lookup import find_last_items
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.context.pinned_lines import list_pinned_items
 from engine.memory.lifecycle.turn_changes import Action, list_changes
 from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
 from engine.model.commands import Command, Remember, ReviseItem
 from engine.model.state import ItemState
-from engine.read.lookup import find_last_items
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from memql.catalog.catalog import PINNABLE_KINDS, PINNED
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found

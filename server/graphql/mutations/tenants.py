@@ -7,8 +7,8 @@ from typing import Any
 import strawberry
 import structlog
 
-from engine.journal.recovery import LossRecovery
-from engine.projections.stores import STORES
+from engine.database.journal.recovery import LossRecovery
+from engine.database.projections.stores import STORES
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_tenant_name
 from memql.errors import Refusal, invalid, suggest_name

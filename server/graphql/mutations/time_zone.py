@@ -2,11 +2,11 @@
 
 import strawberry
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.time_zones import find_zone_entity
 from engine.model.commands import Command, NameEntity, RetireItem, ReviseItem
 from engine.model.state import ItemState
 from engine.model.time_zones import TIME_ZONE_KEY
-from engine.read.read_options import ReadOptions
-from engine.read.time_zones import find_zone_entity
 from memql.errors import Reason, Refusal, invalid
 from memql.types.temporal.errors import InvalidTimeError
 from memql.types.temporal.zones import check_zone_name

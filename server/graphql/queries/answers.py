@@ -6,10 +6,10 @@ from typing import Annotated, Any
 import numpy as np
 import strawberry
 
-from engine.projections.columns.visibility import Numbers
-from engine.read import lookup
-from engine.read.answers import find_outdated_answers, find_uses
-from engine.read.read_view import ReadView
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read import lookup
+from engine.database.read.answers import find_outdated_answers, find_uses
+from engine.database.read.read_view import ReadView
 from memql.catalog.catalog import ANSWER_KIND, is_lookalike
 from server.graphql.connections.listing import Listing, vector_stores
 from server.graphql.connections.response_builder import ResponseBuilder

@@ -4,7 +4,7 @@ from typing import Annotated
 
 import strawberry
 
-from engine.read.read_options import ReadOptions
+from engine.database.read.read_options import ReadOptions
 from memql.errors import Refusal
 from server.graphql.connections import pages
 from server.graphql.connections.cursors import PageCursor

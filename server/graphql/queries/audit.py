@@ -7,7 +7,7 @@ from typing import Annotated, Any
 import strawberry
 from strawberry import Private
 
-from engine.read import audit_log
+from engine.database.read import audit_log
 from engine.refusals import unwrap
 from server.graphql.connections import pages
 from server.graphql.connections.pages import PageRows

@@ -13,10 +13,10 @@ import numpy as np
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.live.row_diff import RowPair, key_rows, pair_rows
-from engine.projections.columns.visibility import Columns, Mask, Numbers
-from engine.query.queries import QueryRequest, compile_cached, json_rows, open_result
-from engine.read.read_options import ReadOptions
+from engine.database.live.row_diff import RowPair, key_rows, pair_rows
+from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.database.query.queries import QueryRequest, compile_cached, json_rows, open_result
+from engine.database.read.read_options import ReadOptions
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.compiler import CompiledQuery

@@ -4,9 +4,9 @@ from typing import Annotated, Any
 
 import strawberry
 
+from engine.database.read.documents import read_documents
 from engine.model.documents import read_document_details
 from engine.model.state import ItemState
-from engine.read.documents import read_documents
 from engine.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

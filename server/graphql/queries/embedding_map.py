@@ -7,10 +7,10 @@ import numpy as np
 import strawberry
 from numpy.typing import NDArray
 
-from engine.graph_view.embedding_layout import place_query, place_vectors
-from engine.graph_view.subgraph import GraphRequest, select_subgraph
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_view import ReadView
+from engine.database.graph_view.embedding_layout import place_query, place_vectors
+from engine.database.graph_view.subgraph import GraphRequest, select_subgraph
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_view import ReadView
 from engine.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

@@ -6,8 +6,8 @@ from typing import Annotated, cast
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.export.journal_export import create_export, read_part
-from engine.read.read_options import ReadOptions
+from engine.database.export.journal_export import create_export, read_part
+from engine.database.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, conflict
 from server.graphql.connections.cursors import ExportCursor, format_cursor, parse_cursor

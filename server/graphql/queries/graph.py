@@ -8,16 +8,16 @@ import numpy as np
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.graph_view.layout import Positions
-from engine.graph_view.subgraph import HIDDEN_KINDS, MIN_ENTITIES, GraphRequest, Subgraph, select_subgraph
-from engine.graph_view.tracked_items import add_tracked_items
+from engine.database.graph_view.layout import Positions
+from engine.database.graph_view.subgraph import HIDDEN_KINDS, MIN_ENTITIES, GraphRequest, Subgraph, select_subgraph
+from engine.database.graph_view.tracked_items import add_tracked_items
+from engine.database.projections.columns.visibility import visible_owners
+from engine.database.query.queries import QueryRequest, collect_items, open_result
+from engine.database.read.lookup import find_items
+from engine.database.read.read_view import ReadView
+from engine.database.read.shortest_paths import find_shortest_paths
 from engine.memory.lifecycle.insights.groups import find_themes
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import visible_owners
-from engine.query.queries import QueryRequest, collect_items, open_result
-from engine.read.lookup import find_items
-from engine.read.read_view import ReadView
-from engine.read.shortest_paths import find_shortest_paths
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Reason, Refusal, invalid, not_found

@@ -7,7 +7,7 @@ from typing import Annotated, Any, Union
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.query.queries import (
+from engine.database.query.queries import (
     Column,
     QueryRequest,
     QueryResult,
@@ -17,7 +17,7 @@ from engine.query.queries import (
     open_result,
     refuse_writes,
 )
-from engine.query.result import find_time_types
+from engine.database.query.result import find_time_types
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog

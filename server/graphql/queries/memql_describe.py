@@ -5,7 +5,7 @@ from typing import Annotated, Any, Union
 
 import strawberry
 
-from engine.query.queries import QueryPlan, plan_query, result_columns
+from engine.database.query.queries import QueryPlan, plan_query, result_columns
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from memql.explain.signature import QueryDescription, describe_compiled, type_text

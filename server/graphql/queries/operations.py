@@ -8,15 +8,15 @@ from typing import Any, cast
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.backup.backup_log import read_backup_log
+from engine.database.backup.backup_log import read_backup_log
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.read.slow_queries import SlowQuery as MeasuredQuery
 from engine.memory.lifecycle.revision.label_changes import find_outdated_streams
 from engine.memory.lifecycle.state import count_pending_events
 from engine.memory.lifecycle.workers.fact_worker import FactWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker
 from engine.memory.llm.model_extractor import ModelFactExtractor
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
-from engine.read.slow_queries import SlowQuery as MeasuredQuery
 from engine.tenant.tenant import Tenant
 from engine.text.fact_extractor import FactExtractor
 from engine.text.languages.detection import are_often_foreign

@@ -5,11 +5,11 @@ from typing import Annotated
 
 import strawberry
 
+from engine.database.read.time_zones import find_own_zone, format_due, read_time_zone
+from engine.database.read.tracked_items import list_own_versions, read_sentence_links
 from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
-from engine.read.time_zones import find_own_zone, format_due, read_time_zone
-from engine.read.tracked_items import list_own_versions, read_sentence_links
 from engine.refusals import unwrap
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import FINISHED_STATUSES

@@ -6,9 +6,9 @@ from typing import Annotated, Any
 
 import strawberry
 
+from engine.database.read import lookup
+from engine.database.read.read_options import ReadOptions
 from engine.model.reference_resolution import ReferenceContext
-from engine.read import lookup
-from engine.read.read_options import ReadOptions
 from server.graphql.connections.listing import Listing, vector_stores
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder

@@ -6,11 +6,11 @@ from typing import Any
 
 import strawberry
 
+from engine.database.read.answers import find_consequences
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.model.events import ItemRecorded, ItemRetired
 from engine.model.record_format import Record
-from engine.read.answers import find_consequences
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import ANSWERED_FROM
 from memql.errors import Refusal

@@ -6,9 +6,9 @@ from typing import Any
 
 import strawberry
 
+from engine.database.read import audit_log
+from engine.database.read.read_options import ReadOptions
 from engine.model.record_format import Record
-from engine.read import audit_log
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Reason, Refusal
 from server.auth.identity import Scope

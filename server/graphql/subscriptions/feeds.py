@@ -14,8 +14,8 @@ from typing import Any, Protocol
 from graphql import GraphQLResolveInfo
 
 from engine.cancellation import run_in_thread
-from engine.journal.feed import RECORD_END
-from engine.journal.record_log import NOT_OWNER
+from engine.database.journal.feed import RECORD_END
+from engine.database.journal.record_log import NOT_OWNER
 from engine.model.record_format import Record
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant

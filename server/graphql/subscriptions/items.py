@@ -12,11 +12,11 @@ from typing import Any
 import numpy as np
 import strawberry
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

@@ -11,11 +11,11 @@ from typing import Any
 
 from graphql import GraphQLResolveInfo
 
-from engine.journal.record_log import NOT_OWNER
-from engine.live.delivery_queue import Cursor as LiveCursor
-from engine.live.delivery_queue import Delta, Resume, Snapshot
-from engine.live.row_diff import Row
-from engine.query.result import ids_by_root, plain_rows, relation_ends
+from engine.database.journal.record_log import NOT_OWNER
+from engine.database.live.delivery_queue import Cursor as LiveCursor
+from engine.database.live.delivery_queue import Delta, Resume, Snapshot
+from engine.database.live.row_diff import Row
+from engine.database.query.result import ids_by_root, plain_rows, relation_ends
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid
 from server.graphql.connections.cursors import format_cursor, parse_cursor

@@ -8,7 +8,7 @@ import strawberry
 from graphql import GraphQLError
 from strawberry.scalars import JSON
 
-from engine.query.result import find_time_types
+from engine.database.query.result import find_time_types
 from server.graphql.execution.field_access import ReportedValue
 from server.graphql.queries.cluster import ClusterOverview
 from server.graphql.queries.memql import MemqlColumn, MemqlError

@@ -9,11 +9,11 @@ import numpy as np
 import strawberry
 from strawberry import UNSET
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.model.events import RelationRecorded, RelationRetired
 from engine.model.record_format import Record
 from engine.model.state import RelationState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.connections.filter_compiler import check_names

@@ -14,12 +14,19 @@ from typing import Any
 from graphql import GraphQLResolveInfo
 
 from engine.cancellation import run_in_thread
-from engine.journal.record_log import NOT_OWNER
-from engine.live.delivery_queue import Cursor
-from engine.live.reminders import Agenda, Reminder, ReminderFilter, find_new_reminders, read_agenda, update_agenda
-from engine.read.lookup import find_items
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
+from engine.database.journal.record_log import NOT_OWNER
+from engine.database.live.delivery_queue import Cursor
+from engine.database.live.reminders import (
+    Agenda,
+    Reminder,
+    ReminderFilter,
+    find_new_reminders,
+    read_agenda,
+    update_agenda,
+)
+from engine.database.read.lookup import find_items
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid

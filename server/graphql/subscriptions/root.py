@@ -6,7 +6,7 @@ from typing import Annotated, Any, Protocol, TypeAlias
 import strawberry
 from strawberry import Info
 
-from engine.live.reminders import ReminderFilter
+from engine.database.live.reminders import ReminderFilter
 from server.graphql.execution.selection import requested_fields
 from server.graphql.policy.cost import Cost
 from server.graphql.queries.memql import Params, Text

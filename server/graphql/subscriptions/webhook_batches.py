@@ -5,12 +5,12 @@ from typing import Any, NamedTuple
 
 import orjson
 
-from engine.journal.feed import RECORD_END
+from engine.database.journal.feed import RECORD_END
+from engine.database.read.read_view import ReadView
 from engine.model.commands import Principal
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.text.cleaning import clean_text
 from memql.types.values import iso

@@ -6,10 +6,10 @@ from typing import Any
 import strawberry
 from strawberry.scalars import JSON
 
+from engine.database.read.documents import read_sections
+from engine.database.read.read_view import ReadView
 from engine.model.documents import DOCUMENT_KEY, read_body, read_document_details, read_headings, read_metadata
 from engine.model.state import ItemState
-from engine.read.documents import read_sections
-from engine.read.read_view import ReadView
 from memql.types.values import to_json
 from server.graphql.execution.selection import RequestedField
 from server.graphql.policy.cost import Cost

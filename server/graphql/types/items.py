@@ -8,8 +8,8 @@ import strawberry
 from strawberry.scalars import JSON
 from strawberry.utils.str_converters import to_camel_case
 
+from engine.database.read.derived_items import is_derived
 from engine.model.state import ItemState
-from engine.read.derived_items import is_derived
 from memql.catalog.catalog import is_lookalike
 from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import path_of

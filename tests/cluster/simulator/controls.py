@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any
 from unittest.mock import patch
 
-from engine.journal.journal import AppendOutcome
+from engine.database.journal.journal import AppendOutcome
 from engine.model.record_format import StoredRecord
 from engine.tenant.tenant import Tenant
 from server.cluster.copies.open_copies import OpenCopies

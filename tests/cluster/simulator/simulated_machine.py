@@ -6,7 +6,7 @@ from functools import partial
 from random import Random
 from typing import Any, TypeVar
 
-from engine.backup.storage import StorageError
+from engine.database.backup.storage import StorageError
 from memql.errors import unavailable
 from server.cluster.etcd import Condition, DatabaseUsage, EtcdError, Operation, Transaction, TransactionResult
 from tests.cluster.etcd_twin import EtcdTwin

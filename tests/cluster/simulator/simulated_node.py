@@ -9,21 +9,21 @@ from pathlib import Path
 from random import Random
 from typing import cast
 
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.record_log import NOT_OWNER, RecordLog
+from engine.database.journal.recovery import JournalDamage
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.projections.columns.visibility import Columns
+from engine.database.write.committer import OUTCOME_UNKNOWN, Committer
+from engine.database.write.pending_command import PendingCommand
 from engine.environment import Environment
-from engine.journal.item_index import ItemIndex
-from engine.journal.record_log import NOT_OWNER, RecordLog
-from engine.journal.recovery import JournalDamage
 from engine.limits import Limits
 from engine.model.commands import Command, CommandRequest
 from engine.model.record_format import Receipt
-from engine.projections.columns.adjacency import Adjacency
-from engine.projections.columns.visibility import Columns
 from engine.refusals import RefusedError
 from engine.tenant.readiness import Readiness
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant_source import OpenedLog
-from engine.write.committer import OUTCOME_UNKNOWN, Committer
-from engine.write.pending_command import PendingCommand
 from memql.errors import Refusal
 from server.cluster.archiver import Archiver
 from server.cluster.copies.follower import Follower

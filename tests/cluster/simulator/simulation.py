@@ -21,14 +21,14 @@ from unittest.mock import patch
 
 import pyarrow
 
-from engine.backup.manifest import SUFFIX, tenant_folder
-from engine.journal.journal import read_last_record
-from engine.journal.salvage import JOURNAL_FILE, check_records
+from engine.database.backup.manifest import SUFFIX, tenant_folder
+from engine.database.journal.journal import read_last_record
+from engine.database.journal.salvage import JOURNAL_FILE, check_records
+from engine.database.write.committer import OUTCOME_UNKNOWN
 from engine.model.commands import EraseItem, Remember
 from engine.model.events import ItemErased, ItemRecorded
 from engine.model.record_format import GENESIS, Receipt, Record, RecordDamage, StoredRecord
 from engine.model.record_packing import unpack_records
-from engine.write.committer import OUTCOME_UNKNOWN
 from memql.errors import Refusal
 from server.cluster.etcd import Delete, Put
 from server.cluster.keys import encode_number

@@ -9,12 +9,12 @@ from typing import Any
 
 from cachetools import LRUCache
 
+from engine.database.query.parameters import bind_parameters
+from engine.database.query.queries import QueryResult, execute
+from engine.database.query.result import PathState
+from engine.database.read.read_view import ReadView
 from engine.model.commands import Principal
 from engine.model.state import ItemState, RelationState
-from engine.query.parameters import bind_parameters
-from engine.query.queries import QueryResult, execute
-from engine.query.result import PathState
-from engine.read.read_view import ReadView
 from memql.catalog.catalog import Catalog
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.compiler import CompiledQuery, compile_query

@@ -11,10 +11,10 @@ from functools import cached_property
 from itertools import pairwise
 from typing import Any, TypeAlias
 
+from engine.database.query.parameters import to_microseconds
+from engine.database.read.read_view import ReadView
 from engine.model.commands import Principal
 from engine.model.state import ItemState, RelationState
-from engine.query.parameters import to_microseconds
-from engine.read.read_view import ReadView
 from memql import ir
 from memql.catalog.catalog import RELATIONS
 from memql.functions import AGGREGATES, UndefinedResultError

@@ -12,11 +12,11 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import cast
 
+from engine.database.query.operators import scan
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import GraphEngine
 from engine.model.commands import Principal
-from engine.query.operators import scan
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.oracle.comparison import compile_question, run_on_engine

@@ -23,7 +23,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from engine.projections.vectors.table import import_libraries
+from engine.database.projections.vectors.table import import_libraries
 from server.config.request_limits import RequestLimits
 from server.graphql.schema import make_schema
 

@@ -18,7 +18,7 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed
 from websockets.typing import Subprotocol
 
-from engine.journal.directory_lock import DirectoryLock
+from engine.database.journal.directory_lock import DirectoryLock
 from tests.harness.servers.forked_process import ForkedProcess, shared_fork_server
 from tests.harness.servers.free_ports import find_free_ports
 from tests.harness.waiting import MAX_SECONDS, wait_until

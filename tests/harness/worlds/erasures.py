@@ -10,8 +10,12 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from engine.clock import SystemClock
+from engine.database.journal.recovery import verify_journal
+from engine.database.query.queries import QueryResult, run
+from engine.database.read import audit_log
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
-from engine.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.catalog_commands import SetCatalog
 from engine.model.commands import (
@@ -32,10 +36,6 @@ from engine.model.commands import (
 )
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.query.queries import QueryResult, run
-from engine.read import audit_log
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from tests.harness.hash_embedder import HashEmbedder
 

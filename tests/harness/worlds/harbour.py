@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.query.queries import run
+from engine.database.query.queries import run
 from memql.errors import Refusal
 from tests.harness.worlds.consolidation import ADA, World
 

@@ -3,12 +3,12 @@
 import itertools
 from datetime import timedelta
 
+from engine.database.read.read_options import ReadOptions
 from engine.model.commands import (
     EventInput,
     Principal,
     RecordEvents,
 )
-from engine.read.read_options import ReadOptions
 from engine.refusals import unwrap
 from memql.types.values import FOREVER
 from tests.harness.worlds.consolidation import NOON

@@ -11,16 +11,16 @@ import numpy as np
 from hypothesis import HealthCheck, settings
 
 from engine.clock import SystemClock
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.recovery import open_journal
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.projections.columns.checkpoint import FILE_NAME, open_columns
+from engine.database.projections.columns.visibility import Columns
+from engine.database.projections.vectors.nearest import normalize
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment, GraphEngine
-from engine.journal.item_index import ItemIndex
-from engine.journal.recovery import open_journal
 from engine.limits import Limits
 from engine.model.record_format import Receipt
-from engine.projections.columns.adjacency import Adjacency
-from engine.projections.columns.checkpoint import FILE_NAME, open_columns
-from engine.projections.columns.visibility import Columns
-from engine.projections.vectors.nearest import normalize
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.example_counts import count_examples

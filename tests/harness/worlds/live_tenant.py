@@ -9,14 +9,14 @@ from contextlib import aclosing, asynccontextmanager, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+from engine.database.live.delivery_queue import Cursor, Delta, LiveMessage, Resume, Snapshot
+from engine.database.live.row_diff import Row
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import LATEST, ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.live.delivery_queue import Cursor, Delta, LiveMessage, Resume, Snapshot
-from engine.live.row_diff import Row
 from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import LATEST, ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from memql.types.values import micros

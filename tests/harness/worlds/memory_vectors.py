@@ -2,8 +2,8 @@
 
 import numpy as np
 
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADMIN, World

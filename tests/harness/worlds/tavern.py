@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from engine.clock import SystemClock
+from engine.database.query.result import PathState
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareLabel
@@ -30,7 +31,6 @@ from engine.model.commands import (
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState, RelationState
-from engine.query.result import PathState
 from engine.tenant.tenant import Tenant
 from memql.types.values import iso, micros
 from tests.harness.hash_embedder import HashEmbedder

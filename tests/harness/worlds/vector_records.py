@@ -6,11 +6,11 @@ from pathlib import Path
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
+from engine.database.projections.contract import ProjectionError
+from engine.database.projections.vectors.projection import VectorIndex
 from engine.limits import Limits
 from engine.model.events import Event, ItemErased, ItemRecorded, Vector
 from engine.model.record_format import Record
-from engine.projections.contract import ProjectionError
-from engine.projections.vectors.projection import VectorIndex
 from memql.errors import Refusal
 
 Array = NDArray[np.float32]

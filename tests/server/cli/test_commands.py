@@ -18,8 +18,8 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from engine.clock import SystemClock
+from engine.database.journal.directory_lock import DirectoryLock
 from engine.environment import Environment
-from engine.journal.directory_lock import DirectoryLock
 from engine.limits import Limits
 from engine.model.commands import Principal, Remember
 from engine.model.record_format import Receipt

@@ -14,7 +14,7 @@ from zipfile import ZipFile
 
 import pytest
 
-from engine.journal.directory_lock import DirectoryLock
+from engine.database.journal.directory_lock import DirectoryLock
 from engine.limits import Limits
 from server.cli.options import ExitCode
 from server.importers.jsonl import read_jsonl

@@ -15,7 +15,7 @@ from mcp import Client, MCPError
 from mcp.client.stdio import StdioServerParameters
 from mcp.types import INVALID_PARAMS, Implementation, TextContent, TextResourceContents
 
-from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
+from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
 from server.mcp.tools import create_mcp_server
 from tests.harness.repository import ROOT
 

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from engine.export import journal_export
+from engine.database.export import journal_export
 
 EXPORT = "query ($after: String) { export(after: $after) { lines position lastPosition endCursor } }"
 

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
+from engine.database.read.search_counts import FILE_NAME, QUARTER_HOUR
 from engine.memory.lifecycle.batch import WORKER
 from engine.model.commands import AddItem, FoldState, Principal, StateInput
-from engine.read.search_counts import FILE_NAME, QUARTER_HOUR
 from engine.refusals import unwrap
 from tests.harness.clients.answers import ANN, BOB, DAY, answer, remember, rows, wait_for_usage
 from tests.harness.fake_clock import ManualClock

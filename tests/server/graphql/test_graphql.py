@@ -377,7 +377,7 @@ async def test_internal_errors_are_masked(caller: Any, monkeypatch: pytest.Monke
     def raise_error(*_: object, **__: object) -> None:
         raise KeyError("secret=42")
 
-    monkeypatch.setattr("engine.read.read_view.ReadView.items", raise_error)
+    monkeypatch.setattr("engine.database.read.read_view.ReadView.items", raise_error)
     with structlog.testing.capture_logs() as lines:
         response = await caller.post("{ memories { position } }")
     (error,) = response.json()["errors"]

@@ -146,7 +146,7 @@ async def test_nested_fields_are_read_for_all_items_at_once(caller: Any, monkeyp
         db.set_trace_callback(statements.append)
         return db
 
-    monkeypatch.setattr("engine.journal.journal.sqlite3.connect", connect)
+    monkeypatch.setattr("engine.database.journal.journal.sqlite3.connect", connect)
     events = await caller.do(
         "recordEvents", stream={"key": "talk"}, events=[{"content": f"event {n}"} for n in range(40)]
     )

@@ -5,8 +5,8 @@ from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
 
+from engine.database.write.request_digest import digest_request
 from engine.model.commands import CommandRequest, EventInput, Principal, RecordEvents
-from engine.write.request_digest import digest_request
 from tests.harness.hash_embedder import HashEmbedder
 
 CONTEXT = "query ($text: String!) { promptContext(input: {text: $text, waitForMemories: true}) { text notices } }"

@@ -209,7 +209,7 @@ async def test_hits_are_read_with_a_fixed_number_of_statements(caller: Any, monk
         db.set_trace_callback(statements.append)
         return db
 
-    monkeypatch.setattr("engine.journal.journal.sqlite3.connect", connect)
+    monkeypatch.setattr("engine.database.journal.journal.sqlite3.connect", connect)
     await remember_texts(caller, *(f"tea number {n}" for n in range(40)))
     await search(caller, "tea")
     counts, after = [], None

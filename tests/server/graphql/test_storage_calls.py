@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.read.read_view import ReadView
+from engine.database.read.version_cache import VersionCache
 from engine.model.state import ItemState
-from engine.projections.columns.adjacency import Adjacency
-from engine.read.read_view import ReadView
-from engine.read.version_cache import VersionCache
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context
 

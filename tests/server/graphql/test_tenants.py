@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from engine.journal.recovery import verify_journal
+from engine.database.journal.recovery import verify_journal
 from tests.server.conftest import needs_owner, needs_single_journal
 
 REMEMBER = 'mutation { answer: remember(input: {text: "tea"}) { __typename ... on Error { problems { hint } } } }'

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from engine.database.query.execution import QueryExecution
 from engine.limits import Limits
 from engine.model.commands import Principal, Remember
-from engine.query.execution import QueryExecution
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.auth.identity import Identity, Scope

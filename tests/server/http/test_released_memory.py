@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from engine.projections.columns.visibility import Scope
-from engine.write.commit_group import CommitGroup
+from engine.database.projections.columns.visibility import Scope
+from engine.database.write.commit_group import CommitGroup
 from server.graphql.context import Context
 from tests.server.conftest import needs_owner
 

@@ -4,7 +4,7 @@ import pytest
 from joserfc import jwt
 from joserfc.jwk import OKPKey
 
-from engine.journal.recovery import EVIDENCE
+from engine.database.journal.recovery import EVIDENCE
 
 pytestmark = pytest.mark.filterwarnings("ignore:EdDSA is deprecated")
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
-from engine.backup.storage import DirectoryStorage
+from engine.database.backup.storage import DirectoryStorage
 
 SLOW_ARCHIVE_FILE = "archive-is-slow"
 BROKEN_RULE = "BROKEN_RULE"

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from engine.journal.recovery import verify_journal
+from engine.database.journal.recovery import verify_journal
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.workers import vector_worker
 from engine.model.commands import EraseItem, ReviseItem
-from engine.query.queries import QueryResult, run
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder

@@ -4,8 +4,8 @@ from contextlib import closing
 
 import pytest
 
+from engine.database.search.query_vectors import QueryVectors
 from engine.model.commands import EraseItem
-from engine.search.query_vectors import QueryVectors
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.worlds.consolidation import ADA, BO, World
 

@@ -7,9 +7,9 @@ from typing import Any
 import orjson
 import pytest
 
-from engine.export.change_format import CHANGES
-from engine.export.journal_export import Line, export_everything, read_part
-from engine.export.journal_import import InvalidLineError, import_journal
+from engine.database.export.change_format import CHANGES
+from engine.database.export.journal_export import Line, export_everything, read_part
+from engine.database.export.journal_import import InvalidLineError, import_journal
 from engine.model.commands import EraseItem, EventInput, Link, RecordEvents, Remember, ReviseItem
 from tests.harness.ledger import Ledger, SteppingClock
 from tests.harness.repository import ROOT

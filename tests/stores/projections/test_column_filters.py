@@ -7,6 +7,10 @@ import numpy as np
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.query.lazy_values import LazyGraph
+from engine.database.query.queries import matching_items
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput, SetCatalog
@@ -22,10 +26,6 @@ from engine.model.commands import (
     SetGoal,
 )
 from engine.model.record_format import Receipt
-from engine.query.lazy_values import LazyGraph
-from engine.query.queries import matching_items
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.binder.binder import bind_item_condition
 from memql.errors import Refusal

@@ -25,14 +25,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from engine.database.projections.contract import ProjectionError
+from engine.database.projections.graph import cypher, file_copy, projection
+from engine.database.projections.graph.database import EngineUnavailableError, GraphError
+from engine.database.projections.graph.projection import GraphStore
 from engine.environment import GraphEngine
 from engine.limits import Limits
 from engine.model.events import ItemRecorded, VersionsErased
 from engine.model.record_format import Record
-from engine.projections.contract import ProjectionError
-from engine.projections.graph import cypher, file_copy, projection
-from engine.projections.graph.database import EngineUnavailableError, GraphError
-from engine.projections.graph.projection import GraphStore
 from memql.catalog.catalog import PROPERTY_NAME
 from memql.types.values import SCALARS
 from tests.harness.other_engine import run_tests_with_ladybug

@@ -6,9 +6,9 @@ import platform
 import pyarrow as pa
 import pytest
 
+from engine.database.projections.graph.allocator import zero_new_memory
+from engine.database.projections.graph.database import GraphFile
 from engine.limits import Limits
-from engine.projections.graph.allocator import zero_new_memory
-from engine.projections.graph.database import GraphFile
 
 pytestmark = pytest.mark.skipif(platform.libc_ver()[0] != "glibc", reason="only glibc's allocator can be controlled")
 

@@ -9,11 +9,11 @@ from typing import Any
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.projections.graph import file_copy, projection
+from engine.database.query.queries import compile_cached, execute
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, EraseItem, Link, Remember
-from engine.projections.graph import file_copy, projection
-from engine.query.queries import compile_cached, execute
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from tests.harness.waiting import MAX_SECONDS, wait_until

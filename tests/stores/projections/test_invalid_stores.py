@@ -13,16 +13,16 @@ from pathlib import Path
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.journal.recovery import JournalDamage
+from engine.database.projections.contract import ProjectionError
+from engine.database.projections.graph import projection
+from engine.database.projections.graph.projection import GraphStore
+from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
-from engine.journal.recovery import JournalDamage
 from engine.limits import Limits
 from engine.model.commands import Remember
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt, Record
-from engine.projections.contract import ProjectionError
-from engine.projections.graph import projection
-from engine.projections.graph.projection import GraphStore
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.store_searches import search_text

@@ -5,12 +5,12 @@ import shutil
 import numpy as np
 import pytest
 
+from engine.database.journal.recovery import verify_journal
+from engine.database.projections.contract import StoreDamagedError
+from engine.database.projections.vectors import space
 from engine.embedding.minilm import MiniLM
-from engine.journal.recovery import verify_journal
 from engine.model.commands import EraseItem
 from engine.model.rounded_vectors import pack_vectors, round_vectors
-from engine.projections.contract import StoreDamagedError
-from engine.projections.vectors import space
 from tests.harness.files import read_files
 from tests.harness.minilm_model import MODEL, needs_model
 from tests.harness.worlds.consolidation import ADA, World

@@ -12,19 +12,19 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from engine.clock import SystemClock
+from engine.database.projections.columns import column_writer, property_cache
+from engine.database.projections.columns.column_file import FILE_NAME
+from engine.database.projections.columns.properties import read_properties
+from engine.database.projections.columns.property_cache import PropertyColumns
+from engine.database.query import execution as running
+from engine.database.query.operators import scan
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput, SetCatalog
 from engine.model.commands import AddItem, Command, EraseItem, Link, Principal, Remember, ReviseItem
 from engine.model.record_format import Receipt
-from engine.projections.columns import column_writer, property_cache
-from engine.projections.columns.column_file import FILE_NAME
-from engine.projections.columns.properties import read_properties
-from engine.projections.columns.property_cache import PropertyColumns
-from engine.query import execution as running
-from engine.query.operators import scan
-from engine.query.queries import QueryResult, run
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from tests.harness.example_counts import count_examples, scale_examples
 from tests.harness.waiting import wait_until

@@ -17,12 +17,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from numpy.typing import NDArray
 
+from engine.database.projections.contract import Projection, ProjectionError
+from engine.database.projections.texts import checkpoint, projection, selection, word_query
+from engine.database.projections.texts.projection import TextIndex
 from engine.limits import Limits
 from engine.model.events import CatalogSet, Event, ItemErased, ItemRecorded, ItemRetired, KindDeclared
 from engine.model.record_format import Record
-from engine.projections.contract import Projection, ProjectionError
-from engine.projections.texts import checkpoint, projection, selection, word_query
-from engine.projections.texts.projection import TextIndex
 from tests.harness.example_counts import scale_examples
 from tests.harness.files import read_files
 from tests.harness.repository import ROOT

@@ -14,12 +14,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from engine.database.projections.contract import Projection, ProjectionError, StoreDamagedError
+from engine.database.projections.vectors import index_parts
+from engine.database.projections.vectors.projection import VectorIndex
+from engine.database.projections.vectors.table import Table
 from engine.limits import Limits
 from engine.model.events import Vector
-from engine.projections.contract import Projection, ProjectionError, StoreDamagedError
-from engine.projections.vectors import index_parts
-from engine.projections.vectors.projection import VectorIndex
-from engine.projections.vectors.table import Table
 from memql.errors import Refusal
 from tests.harness.example_counts import scale_examples
 from tests.harness.files import read_files
@@ -250,7 +250,7 @@ def test_lance_is_not_imported_without_vectors(tmp_path: Path) -> None:
     """The import takes two seconds and 193 MB."""
     program = (
         "import sys; from pathlib import Path; from engine.limits import Limits; "
-        "from engine.projections.vectors.projection import VectorIndex\n"
+        "from engine.database.projections.vectors.projection import VectorIndex\n"
         "for _ in range(2):\n"
         "    store = VectorIndex(Path(sys.argv[1]), tenant='t', limits=Limits()); store.close()\n"
         "assert 'lancedb' not in sys.modules and 'pyarrow' not in sys.modules"
@@ -439,7 +439,7 @@ def test_index_is_searched_if_many_vectors_in_memory_qualify(large_index: tuple[
     searches, search_table = [], Table.search
     monkeypatch.setattr(Table, "search", lambda *arguments: searches.append(1) or search_table(*arguments))
     # Partitions are trained at random, so only a search of all finds each neighbour. Recall has its own test.
-    monkeypatch.setattr("engine.projections.vectors.snapshot.INITIAL_PROBES", 1_000)
+    monkeypatch.setattr("engine.database.projections.vectors.snapshot.INITIAL_PROBES", 1_000)
     query, stored = vectors[30_200], dict(enumerate(vectors, 1))
     for step, search_count in ((5, 0), (2, 1)):
         mask = np.arange(len(vectors) + 1) % step == 1

@@ -11,14 +11,14 @@ import pytest
 
 from engine.cancellation import Cancellation, current_cancellation, run_in_thread
 from engine.clock import SystemClock
+from engine.database.projections.graph.database import GraphError
+from engine.database.query.execution import QueryExecution
+from engine.database.query.queries import QueryResult, execute, run
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal, Remember
 from engine.model.record_format import Receipt
-from engine.projections.graph.database import GraphError
-from engine.query.execution import QueryExecution
-from engine.query.queries import QueryResult, execute, run
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql import compile as compile_text
 from memql.errors import Refusal

@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.query.queries import run
+from engine.database.query.queries import run
 from engine.refusals import unwrap
 from memql.types.values import iso
 from tests.harness.worlds.statements import ADMIN, ANN, BOB, execute, open_tenant, refuse, tenant

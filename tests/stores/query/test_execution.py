@@ -9,6 +9,10 @@ import numpy as np
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.query.plan_cache import PlanCache
+from engine.database.query.queries import QueryResult, collect_items, execute, json_rows, matching_items, run
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput, SetCatalog
@@ -29,10 +33,6 @@ from engine.model.commands import (
     SetGoal,
 )
 from engine.model.record_format import Receipt
-from engine.query.plan_cache import PlanCache
-from engine.query.queries import QueryResult, collect_items, execute, json_rows, matching_items, run
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.binder.binder import bind_item_condition
 from memql.catalog.catalog import Catalog
@@ -180,7 +180,7 @@ def test_as_of_returns_past_versions(harness: TenantHarness) -> None:
 
 def test_rows_do_not_depend_on_the_state_of_the_graph_store(tmp_path: Path) -> None:
     """It may be behind, ahead or invalid: the rows are the same as with a plan that doesn't use it."""
-    from engine.query.operators import scan
+    from engine.database.query.operators import scan
 
     harness = TenantHarness(tmp_path / "t")
     min_items, scan.MIN_GRAPH_SCAN_ITEMS = scan.MIN_GRAPH_SCAN_ITEMS, 0

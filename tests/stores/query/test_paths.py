@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareRelationKind
@@ -25,7 +26,6 @@ from engine.model.commands import (
     Remember,
 )
 from engine.model.record_format import Receipt
-from engine.query.queries import QueryResult, run
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 

@@ -9,6 +9,9 @@ from typing import Any
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.query.queries import QueryResult, run
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareRelationKind
@@ -26,9 +29,6 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.record_format import Receipt
-from engine.query.queries import QueryResult, run
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from memql.types.values import instant, micros

@@ -10,6 +10,10 @@ import pytest
 from numpy.typing import NDArray
 
 from engine.clock import SystemClock
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.search.ranking import MIN_BEST_RELEVANCE, Ranking
+from engine.database.search.search import SearchSignal, question_signals, search
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.limits import Limits
@@ -26,10 +30,6 @@ from engine.model.commands import (
     ReviseItem,
 )
 from engine.model.record_format import Receipt
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
-from engine.search.ranking import MIN_BEST_RELEVANCE, Ranking
-from engine.search.search import SearchSignal, question_signals, search
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, unavailable
 from memql.types.values import instant

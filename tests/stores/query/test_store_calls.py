@@ -11,15 +11,15 @@ import numpy as np
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.projections.texts.word_query import WordQuery
+from engine.database.projections.vectors.table import Table
+from engine.database.query.operators import scan
+from engine.database.query.queries import QueryPlan, QueryResult, compile_cached, execute, plan_query, run
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, Embedding, EraseItem, Link, Principal, Relate, Remember, ReviseItem
 from engine.model.record_format import Receipt
-from engine.projections.columns.adjacency import Adjacency
-from engine.projections.texts.word_query import WordQuery
-from engine.projections.vectors.table import Table
-from engine.query.operators import scan
-from engine.query.queries import QueryPlan, QueryResult, compile_cached, execute, plan_query, run
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.explain.plan_tree import walk_nodes

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from engine.query.queries import run
+from engine.database.query.queries import run
 from memql.types.values import instant
 from tests.harness.worlds.consolidation import ADA, BO
 from tests.harness.worlds.harbour import harbour, interrupt_commit, with_settings

@@ -4,9 +4,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from engine.database.query.queries import json_rows, run
 from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.commands import EraseItem, NameEntity, Principal, Undo
-from engine.query.queries import json_rows, run
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from engine.database.read.read_options import LATEST, ReadOptions
 from engine.limits import Limits
 from engine.model.commands import EraseItem, Link, Principal, Remember, RetireItem, ReviseItem
 from engine.model.state import ItemState
-from engine.read.read_options import LATEST, ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.worlds.live_tenant import open_tenant, write_command

@@ -6,6 +6,9 @@ from typing import Literal
 
 import pytest
 
+from engine.database.write.decide.decision import Decision, DecisionView
+from engine.database.write.decide.dispatch import decide
+from engine.database.write.pending_command import PendingCommand
 from engine.limits import Limits
 from engine.model.catalog_commands import (
     DeclareKind,
@@ -44,9 +47,6 @@ from engine.model.commands import (
 from engine.model.record_format import Receipt
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
-from engine.write.decide.decision import Decision, DecisionView
-from engine.write.decide.dispatch import decide
-from engine.write.pending_command import PendingCommand
 from memql.errors import Reason, Refusal
 from memql.types.values import instant, micros
 from tests.harness.ledger import ME, Ledger
@@ -573,7 +573,7 @@ def test_unexpected_error_affects_only_its_command(ledger: Ledger, monkeypatch: 
             raise ZeroDivisionError
         return decide(view, request)
 
-    monkeypatch.setattr("engine.write.commit_group.decide", decide_or_fail)
+    monkeypatch.setattr("engine.database.write.commit_group.decide", decide_or_fail)
     pending = [
         ledger.committer.enqueue(PendingCommand(CommandRequest(events_command(word), ME)))
         for word in ("a", "boom", "b")

@@ -5,11 +5,11 @@ from unittest.mock import Mock
 
 import pytest
 
+from engine.database.journal.journal import JournalError
+from engine.database.write.committer import Committer
 from engine.environment import Environment
-from engine.journal.journal import JournalError
 from engine.model.commands import AddTask, Command, CommandRequest, Relate, Remember, RetireRelation, ReviseRelation
 from engine.model.record_format import Receipt, Record
-from engine.write.committer import Committer
 from memql.errors import Refusal
 from tests.harness.ledger import ME, Ledger
 

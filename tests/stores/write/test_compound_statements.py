@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+from engine.database.write.decide.decision import Decision
 from engine.limits import Limits
 from engine.model.commands import (
     Command,
@@ -22,7 +23,6 @@ from engine.model.commands import (
 )
 from engine.model.events import ItemRecorded, RelationRecorded, StatementExecuted
 from engine.model.record_format import Receipt, decode_record
-from engine.write.decide.decision import Decision
 from memql.types.values import FOREVER
 from tests.harness.ledger import ME, Ledger
 

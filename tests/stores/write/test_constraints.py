@@ -4,11 +4,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from engine.export.journal_export import export_everything, read_part
-from engine.export.journal_import import import_journal
+from engine.database.export.journal_export import export_everything, read_part
+from engine.database.export.journal_import import import_journal
+from engine.database.query.queries import QueryRequest, open_result, run
 from engine.model.catalog_commands import ConfigureTenant, DeclareIndex, DeclareKind, DeclareLabel, PropertyInput
 from engine.model.commands import CommandRequest, Principal, Remember, RetireItem, ReviseItem, Undo
-from engine.query.queries import QueryRequest, open_result, run
 from engine.refusals import RefusedError
 from memql.errors import Refusal
 from tests.harness.worlds.statements import ADMIN, ANN, BOB, execute, open_tenant, refuse, tenant

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from engine.clock import SystemClock
+from engine.database.journal.recovery import verify_journal
 from engine.environment import Environment
-from engine.journal.recovery import verify_journal
 from engine.limits import Limits
 from engine.model.commands import AddTask, EraseItem, Remember
 from engine.model.record_format import Receipt

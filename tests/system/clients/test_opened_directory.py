@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 import memql
-from engine.journal.directory_lock import DirectoryLock
+from engine.database.journal.directory_lock import DirectoryLock
 from memql.client import UnavailableError
 from memql.client.local_server import LocalServer
 from tests.harness.repository import ROOT

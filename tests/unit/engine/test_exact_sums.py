@@ -6,7 +6,7 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
-from engine.query.columns.exact_sums import partial_sums
+from engine.database.query.columns.exact_sums import partial_sums
 
 NUMBERS = st.floats(allow_nan=False, allow_infinity=False, min_value=-(2.0**899), max_value=2.0**899)
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from engine.database.write.decide.fact_text import describe_fact
 from engine.model.commands import RememberFact
-from engine.write.decide.fact_text import describe_fact
 
 
 @pytest.mark.parametrize(

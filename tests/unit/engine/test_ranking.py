@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from engine.search.question_parser import parse_question
-from engine.search.ranking import Boost, Fusion, Ranking, Scores, Signal, rank_candidates
+from engine.database.search.question_parser import parse_question
+from engine.database.search.ranking import Boost, Fusion, Ranking, Scores, Signal, rank_candidates
 from engine.text.names import count_names
 from engine.text.questions import question_share
 from engine.text.time_expressions import TimeSpan

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from engine.journal.record_rows import is_packed, pack_record, unpack_record
-from engine.journal.salvage import check_records
+from engine.database.journal.record_rows import is_packed, pack_record, unpack_record
+from engine.database.journal.salvage import check_records
 from engine.model.erased_content import ErasedContent, erase_frames
 from engine.model.events import ItemErased, LossAccepted, StateFolded, Vector
 from engine.model.record_format import GENESIS, RecordDamage, decode_record, encode_record, mark_missing_content

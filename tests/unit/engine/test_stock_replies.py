@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.search.fillers import is_stock_reply
+from engine.database.search.fillers import is_stock_reply
 
 
 @pytest.mark.parametrize(

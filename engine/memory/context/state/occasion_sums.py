@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 import numpy as np
 
+from engine.database.read.tracked_items import read_tags
 from engine.memory.context.messages import find_terms
 from engine.memory.context.noted_items import is_unreadable
 from engine.memory.context.request import Request
@@ -15,7 +16,6 @@ from engine.memory.tracking.amounts.kinds import OCCASION_MARK
 from engine.memory.tracking.amounts.sum_text import Days, write_sum
 from engine.memory.tracking.quantities import MAX_SENTENCE_LENGTH
 from engine.model.state import ItemState
-from engine.read.tracked_items import read_tags
 from engine.text.english.amounts import SPENDING, SUMMING
 from engine.text.labels.labels import Ask
 from engine.text.languages.cues import has_cue

@@ -6,13 +6,13 @@ from functools import cached_property
 
 import numpy as np
 
+from engine.database.read.tracked_items import SentenceLink, find_linked_memories, list_own_versions, read_tracked_items
 from engine.memory.context.changes import read_linked_sentences
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Sentence
 from engine.memory.profiles.profile import Profile
 from engine.model.state import ItemState
 from engine.model.time_zones import to_zone
-from engine.read.tracked_items import SentenceLink, find_linked_memories, list_own_versions, read_tracked_items
 from engine.text.speakers import list_user_names
 from memql.syntax.quoting import quote_string
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from engine.database.read.tracked_items import read_sentence_links, read_tags, select_sources
 from engine.memory.context.draft import MATCH, Cause, Draft, Reason, Unit
 from engine.memory.context.messages import Sentence
 from engine.memory.context.request import Request
@@ -11,7 +12,6 @@ from engine.memory.context.state_lines import StateLine, format_days
 from engine.memory.context.tokens import measure_size
 from engine.memory.tracking.threads.wording import MATTER_TERMS, MAX_CHARACTERS, Wording, find_words
 from engine.model.state import ItemState
-from engine.read.tracked_items import read_sentence_links, read_tags, select_sources
 from engine.text.english import threads as english
 from engine.text.folding import fold
 from engine.text.labels.labels import Ask

@@ -4,12 +4,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from engine.database.read.time_zones import format_due
+from engine.database.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.memory.context.messages import find_terms
 from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state_lines import StateLine, format_days
 from engine.model.state import ItemState
-from engine.read.time_zones import format_due
-from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import FOREVER, iso, micros

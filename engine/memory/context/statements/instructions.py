@@ -1,8 +1,8 @@
 """Which instructions last, and which ask for opposite styles."""
 
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.messages import Sentence
 from engine.memory.context.statements.statement import Statement
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotation import Duration
 from engine.text.labels.labels import Act, Style, Subject
 

@@ -10,6 +10,8 @@ from functools import cached_property
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.history import Histories
 from engine.memory.context.messages import Message, Sentence, find_terms
@@ -25,8 +27,6 @@ from engine.model.key_scopes import item_scope
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.projections.columns.visibility import Numbers
-from engine.read.tracked_items import SentenceLink, read_sentence_links, read_tags, select_sources
 from engine.text.labels.labels import MIN_PROBABILITY, Act
 from engine.text.speakers import Authorship, judge_authorship, list_user_names
 

@@ -4,10 +4,10 @@ import re
 from collections.abc import Iterator
 from itertools import takewhile
 
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.messages import Sentence, find_terms
 from engine.memory.context.statements import instructions, tastes
 from engine.memory.context.statements.statement import KINDS, OTHER_TOPIC, FindNeighbour, Statement
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotation import Attribution
 from engine.text.announcements import can_instruct
 from engine.text.english import circumstances as english

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import pairwise, product
 
+from engine.database.read.edited_messages import find_replaced_events, rank_events
+from engine.database.read.read_view import ReadView
 from engine.memory.context.derivations import Derivations
 from engine.memory.context.messages import Message, Sentence, find_terms
 from engine.memory.profiles.sections import Section, has_clear_object, is_health_claim, read_section
 from engine.memory.reads.overrides import list_forgotten_facts, tell_recorded_facts
 from engine.model.state import ItemState
-from engine.read.edited_messages import find_replaced_events, rank_events
-from engine.read.read_view import ReadView
 from engine.text.english.circumstances import UNCLEAR_OBJECT
 from engine.text.english.grammar import BETWEEN_CLAUSES, FIRST_PERSON
 from engine.text.labels.classifier import load_word_classifier

@@ -2,6 +2,8 @@
 
 import structlog
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.doubts.doubtful_pairs import DoubtfulPair, read_doubtful_pairs
 from engine.memory.lifecycle.proposals.proposal_writer import find_proposal, write_once
@@ -25,8 +27,6 @@ from engine.memory.llm.reply_reader import clean_reason
 from engine.model.commands import Command, FoldState, RetireItem, RetireRelation
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 from engine.text.event_text import clean_content
 from memql.errors import Problem

@@ -6,12 +6,12 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.proposals.proposal_writer import read_input
 from engine.memory.lifecycle.proposals.verdicts import is_open, verdict_key
 from engine.model.commands import CONSOLIDATION_ID, SupersedeItem
 from engine.model.state import NEVER, ItemState, RelationState
-from engine.read.read_view import ReadView
-from engine.tenant_interface import TenantInterface
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 
 _KINDS = {"contradiction": "Fact", "alias": "Entity"}

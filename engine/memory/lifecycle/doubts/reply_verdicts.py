@@ -7,7 +7,10 @@ A verdict on a fact of health that no shared word supports is not carried out at
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from engine.journal.provenance import read_creations
+from engine.database.journal.provenance import read_creations
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.write.decide.fact_rivals import says_same
 from engine.memory.lifecycle.batch import WORKER, Batch, EventPlan, StepContext
 from engine.memory.lifecycle.pipeline import write_memories
 from engine.memory.lifecycle.proposals.outdated_links import link_possibly_outdated
@@ -29,11 +32,8 @@ from engine.memory.profiles.sections import is_health_claim
 from engine.model.commands import RetireItem
 from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.text.event_text import read_content
 from engine.text.speakers import find_speaker
-from engine.write.decide.fact_rivals import says_same
 
 _ANY_TIME = ReadOptions(valid_at=None)
 

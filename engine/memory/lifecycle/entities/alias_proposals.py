@@ -10,14 +10,14 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.model.commands import Link, NameEntity, Propose, SupersedeItem
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.text.gazetteer import BLOCKED, EntityRef, Gazetteer, fold_for_lookup, is_extracted
 from engine.text.nicknames import addresses, find_first_name, is_other_name, short_forms
 

@@ -6,14 +6,14 @@ message may have mentioned the new name before.
 
 from collections.abc import Iterator
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.memory.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
 from engine.memory.reads.overrides import find_overrides
 from engine.model.commands import Propose, ReviseItem, SupersedeItem
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.text.speakers import is_from_other, is_from_owner, is_unnamed_speaker
 
 

@@ -7,7 +7,10 @@ model reads it otherwise. Tracked items follow the message's memory: see `engine
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from engine.journal.provenance import VersionChange, read_creations
+from engine.database.journal.provenance import VersionChange, read_creations
+from engine.database.projections.columns.adjacency import Direction
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import read_tags
 from engine.memory.lifecycle.annotation_step import lacks_annotation, read_stored_annotation
 from engine.memory.lifecycle.batch import Batch
 from engine.memory.lifecycle.entities.owner_entities import plan_unnaming
@@ -38,9 +41,6 @@ from engine.model.commands import (
 from engine.model.events import REPLACED_BY_STATEMENT
 from engine.model.item_names import normalize_name
 from engine.model.state import NEVER, ItemState, RelationState
-from engine.projections.columns.adjacency import Direction
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import read_tags
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Attribution, SentenceAnnotation, format_annotation
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.label_matching import overlaps

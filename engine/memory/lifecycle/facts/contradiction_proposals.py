@@ -4,15 +4,15 @@ Until then both are valid, and the earlier one is possibly outdated."""
 from collections.abc import Iterator
 from itertools import pairwise
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.write.decide.fact_rivals import says_same
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.proposals.outdated_links import link_possibly_outdated
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.model.commands import Link, Propose, SupersedeItem
 from engine.model.item_names import NameQuery, fact_holders, fact_topic
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
-from engine.write.decide.fact_rivals import says_same
 from memql.catalog.predicates import OPPOSITES
 from memql.types.values import FOREVER
 

@@ -9,6 +9,9 @@ from typing import TypeVar
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.vectors.nearest import UnitVectors
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.facts.model_entries import read_known_amounts, read_known_plans
 from engine.memory.lifecycle.facts.noted_facts import find_noted_facts
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
@@ -26,9 +29,6 @@ from engine.memory.llm.grounding import find_stems
 from engine.memory.reads.model_view import withhold_hidden
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
-from engine.projections.columns.visibility import Numbers
-from engine.projections.vectors.nearest import UnitVectors
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION

@@ -7,6 +7,8 @@ from itertools import filterfalse, islice
 
 import numpy as np
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, RecordedFact, StepContext
 from engine.memory.lifecycle.facts.comparison import find_replaced_links
 from engine.memory.lifecycle.facts.meant_facts import find_annotations, is_meant, is_pinned_fact
@@ -23,8 +25,6 @@ from engine.model.documents import is_section
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState, RelationState
 from engine.model.transcript import is_transcript_only
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.event_text import read_content
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction, FactExtractor

@@ -12,6 +12,9 @@ from typing import TypeVar
 
 import numpy as np
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import find_linked_memories, read_tags, read_tracked_items
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.facts.comparison import plan_annotations
 from engine.memory.lifecycle.facts.noted_facts import (
@@ -42,9 +45,6 @@ from engine.model.commands import Command, Curate, ReviseItem, Values
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import find_linked_memories, read_tags, read_tracked_items
 from engine.refusals import RefusedError
 from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION

@@ -3,6 +3,8 @@
 from collections.abc import Iterator, Sequence, Set
 from dataclasses import dataclass
 
+from engine.database.read.hidden_sentences import blank_sentences, find_lost_sentences, read_memory_versions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch
 from engine.memory.lifecycle.facts.fact_background import read_background, read_instructions
 from engine.memory.lifecycle.ignored_sentences import blank_ignored, find_ignored
@@ -11,8 +13,6 @@ from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.llm.screening import CONTEXT_CHARACTERS, REPLY_CHARACTERS, find_long_pastes, find_middle, may_matter
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.read.hidden_sentences import blank_sentences, find_lost_sentences, read_memory_versions
-from engine.read.read_view import ReadView
 from engine.text.event_text import read_content
 from engine.text.fact_extractor import FactExtractor
 from engine.text.speakers import is_from_person

@@ -2,6 +2,9 @@
 
 from collections.abc import Iterator, Sequence
 
+from engine.database.projections.vectors.nearest import UnitVectors
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.context.model_notes import may_have_readings, search_notes
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_once
@@ -11,9 +14,6 @@ from engine.memory.reads.overrides import find_overrides, is_derived
 from engine.model.commands import MODEL_READING_REASON, AddItem, Command, Curate, ReviseItem, Values
 from engine.model.key_scopes import item_scope
 from engine.model.state import NEVER, ItemState
-from engine.projections.vectors.nearest import UnitVectors
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.text.event_text import read_content
 from memql.catalog.catalog import MODEL_LABELS, PINNED, READING_KIND
 from memql.types.values import instant

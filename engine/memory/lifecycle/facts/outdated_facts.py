@@ -7,14 +7,14 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from engine.database.projections.texts.terms import tokenize
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.lifecycle.proposals.outdated_links import link_possibly_outdated
 from engine.model.instruction_scope import holds_elsewhere
 from engine.model.state import ItemState
-from engine.projections.texts.terms import tokenize
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Annotation

@@ -7,6 +7,7 @@ transcript, from which an agent may be reading the conversation that is going on
 from collections.abc import Iterator, Sequence
 from itertools import count, takewhile
 
+from engine.database.read.read_view import ReadView
 from engine.memory.forgetting.chat import ChatMessage, Sentences, list_texts, read_terms
 from engine.memory.forgetting.chat_reader import ChatReader
 from engine.memory.lifecycle.proposals.proposal_writer import find_proposal
@@ -14,7 +15,6 @@ from engine.model.commands import Command, Curate, EraseItem, Link, Propose, Ret
 from engine.model.events import SAME_STATEMENT
 from engine.model.pleas import PLEA_CATEGORY, PLEA_REASON, create_plea_key, read_erased_ids, to_erasure_input
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.corrections import remove_sentences
 

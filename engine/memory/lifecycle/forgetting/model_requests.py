@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
+from engine.database.read.read_view import ReadView
 from engine.memory.forgetting.chat import Speaker
 from engine.memory.forgetting.chat_reader import ChatReader
 from engine.memory.forgetting.matter import Matter
 from engine.memory.llm.findings import ForgetRequest, Source
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from engine.text.event_text import clean_content, read_content
 from engine.text.labels.labels import Act
 

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
 from engine.memory.forgetting.chat import SITTING
 from engine.memory.forgetting.chat_reader import ChatReader
 from engine.memory.lifecycle.forgetting.commands import find_proposals, plan_hiding, plan_hiding_alone
@@ -16,7 +17,6 @@ from engine.memory.tracking.turns import PhraseModel
 from engine.model.commands import Command, Curate, FoldState, ReviseItem, StateInput
 from engine.model.pleas import OFF_RECORD_STATE
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 
 _DEFAULT_KEY = "default"
 

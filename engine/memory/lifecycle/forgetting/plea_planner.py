@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
+from engine.database.read.read_view import ReadView
 from engine.memory.forgetting.by_products import find_by_products
 from engine.memory.forgetting.chat import ChatMessage, Sentences, Speaker, list_texts, read_sitting
 from engine.memory.forgetting.chat_reader import CHAT_EVENTS, ChatReader
@@ -17,7 +18,6 @@ from engine.memory.tracking.turns import PhraseModel
 from engine.model.commands import Command
 from engine.model.pleas import read_erased_ids
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Annotation
 from engine.text.event_text import read_content

@@ -8,7 +8,10 @@ from itertools import islice
 
 import numpy as np
 
-from engine.journal.provenance import read_creations, read_endings
+from engine.database.journal.provenance import read_creations, read_endings
+from engine.database.read.hidden_sentences import find_hidden_sentences, read_memory_versions
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import list_own_versions
 from engine.memory.forgetting.chat import ChatMessage, Sentences, compare, list_texts
 from engine.memory.forgetting.chat_reader import ChatReader
 from engine.memory.forgetting.echoes import find_echoes
@@ -20,9 +23,6 @@ from engine.model.item_names import NameQuery
 from engine.model.message_keys import read_predecessor
 from engine.model.pleas import PLEA_REASON, read_erased_ids
 from engine.model.state import NEVER, ItemState
-from engine.read.hidden_sentences import find_hidden_sentences, read_memory_versions
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import list_own_versions
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.event_text import read_content
 from engine.text.speakers import is_from_person

@@ -10,6 +10,8 @@ from functools import partial
 import numpy as np
 import structlog
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.forgetting.chat_reader import CHAT_EVENTS
 from engine.memory.forgetting.matter import is_possible
 from engine.memory.forgetting.pleas import find_plea
@@ -27,8 +29,6 @@ from engine.model.pleas import OFF_RECORD_STATE, PLEAS_ID, create_plea_key
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
 from engine.text.annotated_text import AnnotatedText
 from engine.text.event_text import read_content

@@ -3,11 +3,11 @@
 from dataclasses import dataclass
 from functools import cached_property
 
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, read_group
 from engine.memory.lifecycle.insights.insight import ActorLookup
 from engine.memory.lifecycle.insights.replaced_facts import ReplacedFact, read_replaced_facts
 from engine.memory.lifecycle.themes.theme import MemoryGroup
-from engine.read.read_view import ReadView
 
 
 @dataclass(frozen=True)

@@ -8,14 +8,14 @@ from datetime import datetime
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.themes.memory_graph import Numbers, Vectors
 from engine.memory.lifecycle.themes.theme import GroupMemory, MemoryGroup
 from engine.memory.reads.fiction import tell_fiction
 from engine.model.local_time import utc_offset
 from engine.model.references import DOMAINS, Domain
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Mask, Scope
-from engine.read.read_view import ReadView
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import WORK_KINDS

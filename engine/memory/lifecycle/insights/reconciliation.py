@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from itertools import count
 from typing import Any, Literal
 
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.lifecycle.insights.insight import SUCCESSOR_MARK, ActorLookup, Category, DerivedInsight
 from engine.memory.reads.overrides import is_forgotten
@@ -27,7 +28,6 @@ from engine.model.commands import (
 from engine.model.key_scopes import item_scope
 from engine.model.label_changes import is_label_change
 from engine.model.state import ItemState, RelationState
-from engine.read.read_view import ReadView
 from memql.types.values import instant
 
 METHOD = "extractive"

@@ -10,13 +10,13 @@ from itertools import takewhile
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions, remove_temporary
 from engine.memory.lifecycle.insights.insight import ActorLookup, DerivedInsight, Quote
 from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import utc_offset
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from engine.text.event_text import clean_content
 from engine.text.speaker_labels import label_speaker
 from engine.text.time_expressions import DAY

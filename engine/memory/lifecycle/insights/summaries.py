@@ -9,13 +9,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from hashlib import sha256
 
+from engine.database.read.read_view import ReadView
+from engine.database.write.decide.dependents import SUMMARY_METHOD
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.lifecycle.insights.insight import DerivedInsight
 from engine.memory.lifecycle.insights.reconciliation import InsightChange, Reconciler
 from engine.memory.reads.doubts import read_doubts
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
-from engine.write.decide.dependents import SUMMARY_METHOD
 from memql.text.cleaning import clean_text
 
 MIN_FACTS, MAX_FACTS = 3, 30

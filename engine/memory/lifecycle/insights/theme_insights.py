@@ -4,13 +4,13 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.insights.insight import DerivedInsight
 from engine.memory.lifecycle.themes.theme import Theme
 from engine.memory.reads.overrides import is_forgotten
 from engine.model.key_scopes import item_scope
 from engine.model.references import DOMAINS
-from engine.read.read_view import ReadView
 
 
 def describe_theme(view: ReadView, theme: Theme) -> DerivedInsight:

@@ -6,13 +6,13 @@ As a property of the thread, it is forgotten and erased with any of them. The tr
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import read_sentence_links, read_tags, read_tracked_items, select_sources
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.insights.reconciliation import STATEMENT, InsightChange
 from engine.memory.reads.overrides import find_overrides
 from engine.model.commands import Curate, ReviseItem
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import read_sentence_links, read_tags, read_tracked_items, select_sources
 from memql.text.cleaning import clean_message
 
 

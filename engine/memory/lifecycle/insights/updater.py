@@ -8,6 +8,9 @@ from functools import partial
 import structlog
 from cachetools import LRUCache
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.embedding.contract import Embedder
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.insights.compression.compressor import Compressor
@@ -34,10 +37,7 @@ from engine.memory.llm.usage import UsageBudget
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log, unwrap
-from engine.tenant_interface import TenantInterface
 from memql.compiler import Store
 from memql.errors import Reason, Refusal
 

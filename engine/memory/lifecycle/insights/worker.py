@@ -12,6 +12,8 @@ from collections.abc import Collection, Sequence
 
 import structlog
 
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.embedding.contract import Embedder
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.insights.groups import (
@@ -26,9 +28,7 @@ from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.record_format import Record
 from engine.priorities import Priority
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_bug, describe_for_log
-from engine.tenant_interface import TenantInterface
 from engine.text.time_expressions import DAY
 from engine.worker import Worker
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY

@@ -1,11 +1,11 @@
 """The step of consolidation that links the sections of documents to the entities that they name. Their memories are
 written with the document, before the names are known."""
 
+from engine.database.read.read_options import ReadOptions
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
 from engine.model.commands import Command, Relate
 from engine.model.documents import is_section
 from engine.model.key_scopes import item_scope
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError
 from memql.errors import Refusal
 

@@ -6,6 +6,16 @@ from dataclasses import dataclass, replace
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.columns.visibility import Mask, Numbers, Scope, isin_codes
+from engine.database.projections.vectors.nearest import (
+    Hits,
+    UnitVectors,
+    find_similar,
+    mean_direction,
+    normalize,
+    rank_newest_first,
+)
+from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
 from engine.memory.lifecycle.batch import Batch, PendingEvent, SimilarMemory, StepContext
 from engine.memory.lifecycle.store_reads import read_when_ready
@@ -14,16 +24,6 @@ from engine.model.documents import is_section
 from engine.model.events import Vector
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Mask, Numbers, Scope, isin_codes
-from engine.projections.vectors.nearest import (
-    Hits,
-    UnitVectors,
-    find_similar,
-    mean_direction,
-    normalize,
-    rank_newest_first,
-)
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION

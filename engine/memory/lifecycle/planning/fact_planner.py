@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
 
+from engine.database.write.decide.fact_text import describe_fact
 from engine.memory.lifecycle.batch import RecordedFact
 from engine.memory.lifecycle.planning.entity_linker import EntityLinker
 from engine.memory.lifecycle.proposals.proposal_writer import to_input
@@ -20,7 +21,6 @@ from engine.text.english import read_words
 from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.gazetteer import EntityRef
 from engine.text.speakers import find_speaker, is_unnamed_speaker
-from engine.write.decide.fact_text import describe_fact
 from memql.catalog.catalog import MODEL_LABELS, PINNED
 from memql.catalog.predicates import OPPOSITES, PREDICATES
 from memql.types.values import Value, instant

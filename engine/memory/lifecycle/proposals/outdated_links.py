@@ -3,16 +3,16 @@
 import numpy as np
 import structlog
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.write.decide.fact_validity import read_assertion
 from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext
 from engine.memory.reads.overrides import has_recorded_link
 from engine.model.commands import Relate
 from engine.model.local_time import known_from
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
-from engine.write.decide.fact_validity import read_assertion
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.types.values import instant
 

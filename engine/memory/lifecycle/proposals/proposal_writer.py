@@ -4,13 +4,13 @@ from collections.abc import Callable, Iterable, Sequence
 
 import structlog
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext, is_temporary
 from engine.model.commands import AcceptProposal, Command, Principal, Propose, Values
 from engine.model.key_scopes import item_scope
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
 from memql.compiler import Store
 from memql.errors import Refusal

@@ -8,6 +8,8 @@ stays taken then, so it isn't given again. The reason is nowhere else, and is er
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from engine.database.read.read_view import ReadView
+from engine.database.write.decide.dependents import VERDICT_CATEGORY
 from engine.memory.lifecycle.batch import StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import to_input, write_once
 from engine.memory.llm.findings import ModelFact, Source
@@ -18,9 +20,7 @@ from engine.model.item_names import normalize_name
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import known_until
 from engine.model.state import NEVER, ItemState
-from engine.read.read_view import ReadView
 from engine.text.speakers import is_unnamed_speaker
-from engine.write.decide.dependents import VERDICT_CATEGORY
 
 _REASON = "a verdict of the language model"
 

@@ -5,6 +5,8 @@ from collections import Counter
 from collections.abc import Mapping
 from datetime import datetime
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.lifecycle.proposals.proposal_writer import find_proposal, read_input, write_once
@@ -16,8 +18,6 @@ from engine.model.commands import AddTask, Command, Curate, Propose, Relate, Rev
 from engine.model.local_time import known_until
 from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
 from memql.types.values import iso, micros
 

@@ -7,7 +7,9 @@ from dataclasses import dataclass
 import numpy as np
 import orjson
 
-from engine.journal.item_index import ItemIndex
+from engine.database.journal.item_index import ItemIndex
+from engine.database.projections.columns.visibility import Numbers, Scope
+from engine.database.read.tracked_items import list_own_versions
 from engine.memory.lifecycle.facts.fact_background import INSTRUCTIONS, MAX_INSTRUCTION_CHARACTERS
 from engine.memory.lifecycle.reading.segments import split_segments
 from engine.memory.lifecycle.reading_progress import find_unread_ranges, find_waiting_ranges, list_events
@@ -18,8 +20,6 @@ from engine.memory.llm.screening import CONTEXT_CHARACTERS, REPLY_CHARACTERS, fi
 from engine.model.documents import is_section
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers, Scope
-from engine.read.tracked_items import list_own_versions
 from engine.text.annotation import read_annotation
 from engine.text.event_text import read_content
 from engine.text.fact_extractor import ModelUsage

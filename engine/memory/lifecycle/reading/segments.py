@@ -8,10 +8,10 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from itertools import groupby
 
+from engine.database.projections.columns.visibility import Columns
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import StepContext
 from engine.memory.lifecycle.state import ConsolidationState
-from engine.projections.columns.visibility import Columns
-from engine.tenant_interface import TenantInterface
 from engine.text.fact_extractor import FactExtractor
 
 

@@ -13,15 +13,15 @@ from dataclasses import replace
 
 import numpy as np
 
+from engine.database.query.queries import compile_cached
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.rules import RetentionRule
 from engine.memory.lifecycle.retention.selection import select_versions
 from engine.model.commands import RETENTION_ID
 from engine.model.events import ItemRetired
-from engine.query.queries import compile_cached
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
-from engine.tenant_interface import TenantInterface
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import ANSWER_KIND
 from memql.errors import Refusal

@@ -10,11 +10,11 @@ from itertools import combinations
 
 import numpy as np
 
+from engine.database.read import activation
+from engine.database.read.answers import read_sources
+from engine.database.read.read_view import ReadView
 from engine.model.commands import FoldState, RecordUse, Relate, ReviseRelation, StateInput
 from engine.model.state import ItemState
-from engine.read import activation
-from engine.read.answers import read_sources
-from engine.read.read_view import ReadView
 from memql.catalog.catalog import ANSWER_KIND, CITED_WITH
 
 _MAX_PAIRED_ITEMS = 8

@@ -3,12 +3,12 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.rules import RetentionRule, rule_principal
 from engine.memory.lifecycle.retention.run import RetentionRun
 from engine.memory.lifecycle.retention.selection import select_current_items
 from engine.model.commands import AddItem, Principal
 from engine.refusals import unwrap
-from engine.tenant_interface import TenantInterface
 from memql.catalog.catalog import RULE_KIND
 
 _COUNT_SECONDS = 2.0

@@ -5,11 +5,11 @@ from itertools import combinations, islice
 
 import numpy as np
 
+from engine.database.projections.columns.grants import Grants
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.retention.learning import strengthen_relations
 from engine.model.commands import Principal, RecordUse
 from engine.model.state import ItemState
-from engine.projections.columns.grants import Grants
-from engine.read.read_view import ReadView
 from memql.catalog.catalog import RETRIEVED_WITH
 
 

@@ -6,10 +6,10 @@ reads and forgets what its owner may see; one with `all_owners`, which only admi
 
 from dataclasses import dataclass, replace
 
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.retention.templates import CAN_AGE
 from engine.model.commands import RETENTION_ID, Principal
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from memql.catalog.catalog import RULE_KIND
 from memql.catalog.tenant_settings import TenantSettings
 from memql.types.values import iso

@@ -7,14 +7,14 @@ also if two rules select it, or if its sources are in two records.
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.erasure import find_due_items
 from engine.memory.lifecycle.retention.rules import RetentionRule
 from engine.memory.lifecycle.retention.selection import RuleSelection, select_current_items
 from engine.model.commands import Curate, EraseItem, RetireItem
 from engine.model.events import Event, ItemRecorded, ItemRetired
-from engine.projections.columns.visibility import Numbers
 from engine.refusals import RefusedError, unwrap
-from engine.tenant_interface import TenantInterface
 from memql.errors import Reason, Refusal
 
 

@@ -9,17 +9,17 @@ from typing import Any
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.batch import Nodes
+from engine.database.query.execution import QueryExecution
+from engine.database.query.plan_runner import run_operator
+from engine.database.query.queries import collect_items, compile_cached, execute
+from engine.database.query.result import to_result_value
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.rules import RetentionRule
-from engine.projections.columns.visibility import Numbers
-from engine.query.batch import Nodes
-from engine.query.execution import QueryExecution
-from engine.query.plan_runner import run_operator
-from engine.query.queries import collect_items, compile_cached, execute
-from engine.query.result import to_result_value
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
-from engine.tenant_interface import TenantInterface
 from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
 from memql.ir import Variable

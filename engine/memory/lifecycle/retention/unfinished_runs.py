@@ -5,9 +5,9 @@ from collections.abc import Hashable, Iterator, Sequence
 
 from cachetools import TTLCache
 
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.rules import RetentionRule
 from engine.memory.lifecycle.retention.run import RetentionRun, RetentionStep
-from engine.tenant_interface import TenantInterface
 
 REQUEST_SECONDS = 5.0
 """Time after which a request takes no further step."""

@@ -12,6 +12,8 @@ from itertools import islice
 
 import structlog
 
+from engine.database.read.search_counts import SearchCount
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.retention.learning import find_unlearned_answers, plan_learning, plan_search_counts
 from engine.memory.lifecycle.retention.retrieval_links import pair_hits, plan_links
@@ -19,9 +21,7 @@ from engine.model.commands import Principal
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.read.search_counts import SearchCount
 from engine.refusals import RefusedError, unwrap
-from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
 from memql.catalog.catalog import ANSWER_KIND
 

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import structlog
 
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.retention.rules import RetentionRule, read_rules
 from engine.memory.lifecycle.retention.run import RetentionRun
 from engine.model.events import ItemRecorded, TenantConfigured
 from engine.model.record_format import Record
 from engine.refusals import RefusedError, describe_for_log
-from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
 from memql.catalog.catalog import RULE_KIND
 

@@ -12,6 +12,8 @@ from itertools import chain, takewhile
 
 import numpy as np
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, Batch
 from engine.memory.lifecycle.reading.segments import ContextPool, split_segments
 from engine.memory.lifecycle.reading_progress import find_lock_keys
@@ -20,9 +22,7 @@ from engine.memory.lifecycle.runs import write_run
 from engine.memory.lifecycle.tracking.steps import track_again
 from engine.model.commands import RememberFact
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError
-from engine.tenant_interface import TenantInterface
 from memql.errors import not_found
 
 _CALLS_PER_SEGMENT = 2

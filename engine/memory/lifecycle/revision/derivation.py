@@ -8,6 +8,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.annotation_step import annotate_events, lacks_annotation
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_state
 from engine.memory.lifecycle.doubts.reply_verdicts import write_with_verdicts
@@ -30,8 +32,6 @@ from engine.memory.lifecycle.runs import count_results, read_annotated_through
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import Command, StateInput
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.turns import finish
 from memql.compiler import Store
 

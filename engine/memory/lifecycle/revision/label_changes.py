@@ -8,6 +8,9 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.tracked_items import list_own_versions
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
 from engine.memory.lifecycle.ignored_sentences import IGNORED_STATE, digest_spans
 from engine.memory.lifecycle.insights.groups import GroupKey
@@ -19,9 +22,6 @@ from engine.model.commands import StateInput
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
-from engine.read.read_options import ReadOptions
-from engine.read.tracked_items import list_own_versions
-from engine.tenant_interface import TenantInterface
 from engine.text.gazetteer import ORGANIZATION
 from engine.turns import InTurns
 from memql.catalog.catalog import FICTION_STATE

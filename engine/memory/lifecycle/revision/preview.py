@@ -4,6 +4,9 @@ from dataclasses import dataclass, field, replace
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
+from engine.database.read.screening_cache import Screening, Verdict
+from engine.database.read.tracked_items import read_sentence_links, select_sources
 from engine.memory.context.messages import MessageReader
 from engine.memory.lifecycle.batch import Batch
 from engine.memory.lifecycle.facts.comparison import Comparison, find_new_pin
@@ -12,9 +15,6 @@ from engine.memory.reads.overrides import find_overrides
 from engine.memory.withholding.prompt_view import WithheldVersions
 from engine.model.state import ItemState
 from engine.model.tracked_items import TRACKED_KINDS, read_sort
-from engine.read.read_view import ReadView
-from engine.read.screening_cache import Screening, Verdict
-from engine.read.tracked_items import read_sentence_links, select_sources
 from engine.text.label_matching import is_ignored_item, read_labels
 from memql.catalog.tenant_settings import TenantSettings
 

@@ -5,13 +5,13 @@ from collections.abc import Iterable, Sequence, Set
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Columns
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.tracking.progress import POSITION_STATE
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS, Domain
-from engine.projections.columns.visibility import Columns
 from engine.text.gazetteer import ORGANIZATION
 from memql.catalog.catalog import READING_KIND
 

@@ -11,6 +11,9 @@ from typing import Any
 
 import numpy as np
 
+from engine.database.read.edited_messages import sort_memories
+from engine.database.read.read_view import ReadView
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.messages import MessageReader
 from engine.memory.lifecycle.tracking.derived_item import read_origin
 from engine.memory.reads.amounts import read_amounts, read_target
@@ -18,9 +21,6 @@ from engine.memory.reads.overrides import find_overrides
 from engine.memory.tracking.readings import AmountEntry, DoubtEntry, PlanEntry, Reading, TargetEntry
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import read_sort
-from engine.read.edited_messages import sort_memories
-from engine.read.read_view import ReadView
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotation import Annotation, SentenceAnnotation
 from engine.text.annotation.annotation import LIKELY
 from engine.text.annotation.spans import CHORES, FIGURES

@@ -5,15 +5,15 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from engine.journal.provenance import read_creations, read_endings
+from engine.database.journal.provenance import read_creations, read_endings
+from engine.database.read.edited_messages import sort_memories
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem
 from engine.memory.lifecycle.tracking.predecessors import Predecessor
 from engine.memory.reads.overrides import INHERITED, find_overrides
 from engine.model.commands import RETENTION_ID
 from engine.model.events import SAME_STATEMENT
 from engine.model.state import ItemState
-from engine.read.edited_messages import sort_memories
-from engine.read.read_view import ReadView
 from engine.text.speakers import is_from_person
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import Value

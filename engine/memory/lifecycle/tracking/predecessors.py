@@ -11,13 +11,13 @@ from dataclasses import dataclass
 import numpy as np
 from rapidfuzz.distance import OSA
 
+from engine.database.read.edited_messages import find_replaced_memories
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import SentenceLink
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem, read_origin
 from engine.memory.reads.overrides import find_erasures
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.read.edited_messages import find_replaced_memories
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import SentenceLink
 from engine.text.corrections import differ_by_typos, join_words
 
 

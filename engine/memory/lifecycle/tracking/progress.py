@@ -9,16 +9,16 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.edited_messages import sort_memories
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import find_linked_memories
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.tracking.stored_readings import find_read_memories
 from engine.model.commands import StateInput
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked, read_sort
-from engine.projections.columns.visibility import Numbers
-from engine.read.edited_messages import sort_memories
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import find_linked_memories
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.types.values import FOREVER
 

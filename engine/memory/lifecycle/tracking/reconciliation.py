@@ -5,6 +5,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import SentenceLink, read_sentence_links
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.insights.insight import SUCCESSOR_MARK
 from engine.memory.lifecycle.insights.reconciliation import find_free_key
@@ -35,8 +37,6 @@ from engine.model.commands import (
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import METHOD
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import SentenceLink, read_sentence_links
 from engine.text.corrections import has_similar_phrase
 from memql.catalog.catalog import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
 from memql.types.values import FOREVER, instant

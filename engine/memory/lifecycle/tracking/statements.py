@@ -5,6 +5,9 @@ from functools import cache
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import list_own_versions, read_tags
+from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.messages import NEGATIONS, Message, Sentence, find_terms
 from engine.memory.context.statements import instructions, tastes
 from engine.memory.context.statements.reading import may_matter
@@ -21,9 +24,6 @@ from engine.model.commands import SupersedeItem
 from engine.model.events import REPLACED_BY_STATEMENT
 from engine.model.instruction_scope import holds_elsewhere, read_scope
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import list_own_versions, read_tags
-from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotation import read_annotation
 from engine.text.labels.classifier import Vector
 from engine.text.labels.labels import MIN_PROBABILITY, Act

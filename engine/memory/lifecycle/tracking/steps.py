@@ -5,6 +5,8 @@ from math import inf
 
 import numpy as np
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.tracked_items import list_own_versions
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.insights.groups import GroupKey
@@ -13,8 +15,6 @@ from engine.memory.lifecycle.tracking.updater import GroupUpdater
 from engine.model.commands import FoldState
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
-from engine.read.tracked_items import list_own_versions
 from engine.refusals import unwrap
 from engine.text.gazetteer import ORGANIZATION
 from engine.turns import InTurns, finish

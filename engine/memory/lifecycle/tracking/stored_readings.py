@@ -5,12 +5,12 @@ from contextlib import suppress
 import numpy as np
 from pydantic import ValidationError
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_view import ReadView
 from engine.memory.context.model_notes import belongs_to, may_have_readings
 from engine.memory.tracking.readings import Reading
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_view import ReadView
 from memql.catalog.catalog import READING_KIND
 
 _NO_READING = Reading()

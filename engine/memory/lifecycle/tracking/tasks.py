@@ -6,6 +6,8 @@ from dataclasses import replace
 from functools import partial
 from itertools import takewhile
 
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import read_sentence_links
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem, describe_task, read_origin
 from engine.memory.lifecycle.tracking.kept_values import find_expired_report
 from engine.memory.lifecycle.tracking.predecessors import find_erased_siblings, read_earlier_items
@@ -14,8 +16,6 @@ from engine.memory.reads.overrides import find_overrides
 from engine.memory.tracking.tasks.tracker import Ending, track_tasks
 from engine.memory.tracking.turns import Source
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import read_sentence_links
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import Value, instant
 

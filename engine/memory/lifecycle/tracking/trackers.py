@@ -7,6 +7,7 @@ update costs the same after a year as after a week, and gives what reading every
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
+from engine.database.read.tracked_items import read_sentence_links, read_tags
 from engine.memory.lifecycle.tracking.derived_item import (
     DerivedItem,
     describe_amount,
@@ -26,7 +27,6 @@ from engine.memory.tracking.turns import PhraseModel, Source, Turn
 from engine.model.commands import Command
 from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
-from engine.read.tracked_items import read_sentence_links, read_tags
 from memql.catalog.catalog import FINISHED_STATUSES
 
 _MAX_UNFINISHED = 100

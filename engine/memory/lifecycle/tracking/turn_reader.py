@@ -9,6 +9,11 @@ from functools import partial
 import numpy as np
 from cachetools import LRUCache
 
+from engine.database.projections.columns.shared_access import isin_sorted
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.edited_messages import sort_memories
+from engine.database.read.read_view import ReadView
+from engine.database.read.time_zones import read_time_zone
 from engine.embedding.contract import Embedder
 from engine.memory.context.messages import Message, MessageReader, read_sentence_vectors
 from engine.memory.lifecycle.annotation_step import read_surroundings
@@ -26,11 +31,6 @@ from engine.model.pleas import create_plea_key
 from engine.model.state import ItemState
 from engine.model.time_zones import prefer_zone
 from engine.model.tracked_items import quotes_event
-from engine.projections.columns.shared_access import isin_sorted
-from engine.projections.columns.visibility import Numbers
-from engine.read.edited_messages import sort_memories
-from engine.read.read_view import ReadView
-from engine.read.time_zones import read_time_zone
 from engine.refusals import unwrap
 from engine.text.annotation import Annotation, Reader, Surroundings, read_annotation
 from engine.text.labels.classifier import Vector, find_classifier

@@ -3,11 +3,11 @@
 from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass
 
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.memory.tracking.amounts.tracker import WINDOW
 from engine.memory.tracking.turns import Turn
 from engine.model.state import ItemState
-from engine.read.read_view import ReadView
 from engine.text.time_expressions import DAY
 
 _RECENT = WINDOW.days * DAY

@@ -9,6 +9,10 @@ from typing import TypeAlias
 import numpy as np
 import structlog
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import find_linked_memories, read_tracked_items
 from engine.memory.lifecycle.batch import WORKER, StepContext, is_temporary
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.store_reads import read_when_ready, wait_for_texts
@@ -23,10 +27,6 @@ from engine.memory.tracking.turns import Turn
 from engine.model.commands import Command, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
-from engine.read.tracked_items import find_linked_memories, read_tracked_items
 from engine.refusals import RefusedError, describe_bug, describe_for_log
 from engine.text.label_matching import is_ignored_item, read_labels
 from engine.turns import InTurns

@@ -11,6 +11,10 @@ from dataclasses import replace
 import numpy as np
 import structlog
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
 from engine.memory.lifecycle.pipeline import write_memories
@@ -25,11 +29,7 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.openai_api.attachment_reader import AttachmentReader
 from engine.openai_api.failure import Failure
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log, unwrap
-from engine.tenant_interface import TenantInterface
 from engine.text import event_attachments
 from engine.text.event_attachments import READABLE_TAGS, READING_PREFIX, TRANSCRIPTION, UNREAD
 from engine.worker import WorkerPhase, WorkerStatus

@@ -13,6 +13,8 @@ from functools import partial
 
 import structlog
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
 from engine.memory.lifecycle.doubts.arbitration import Arbitration
 from engine.memory.lifecycle.reading.backlog import (
@@ -38,9 +40,7 @@ from engine.memory.llm.fact_reading import STALL_CODES
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Record
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, describe_bug, describe_for_log
-from engine.tenant_interface import TenantInterface
 from engine.worker import MAX_BACKOFF, WorkerPhase, WorkerStatus, increase_backoff
 from memql.errors import Problem, Refusal
 

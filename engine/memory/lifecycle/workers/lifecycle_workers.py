@@ -3,8 +3,10 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias
 
+from engine.database.journal.record_log import NOT_OWNER
+from engine.database.read.search_counts import SearchCount
+from engine.database.tenant_interface import TenantInterface
 from engine.embedding.recent_results import RecentResults
-from engine.journal.record_log import NOT_OWNER
 from engine.memory.lifecycle.insights.worker import InsightWorker
 from engine.memory.lifecycle.retention.usage import UsageWorker
 from engine.memory.lifecycle.retention.worker import RetentionWorker
@@ -17,9 +19,7 @@ from engine.model.commands import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.openai_api.attachment_reader import AttachmentReader
-from engine.read.search_counts import SearchCount
 from engine.refusals import RefusedError
-from engine.tenant_interface import TenantInterface
 from engine.worker import WorkerStatus
 
 _LifecycleWorker: TypeAlias = (

@@ -6,6 +6,10 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
 from engine.memory.lifecycle.revision.derivation import revise_events
 from engine.memory.lifecycle.runs import ANNOTATED_STATE, VERSIONS_WITH_READER, read_annotated_through
@@ -14,11 +18,7 @@ from engine.memory.lifecycle.tracking.steps import track_again
 from engine.memory.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.model.commands import StateInput, Values
 from engine.model.record_format import Record
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import unwrap
-from engine.tenant_interface import TenantInterface
 from engine.text.annotation import ANNOTATION_PROPERTY, Reader
 from engine.worker import WorkerPhase, WorkerStatus
 from memql.catalog.catalog import RUN_KIND

@@ -12,6 +12,11 @@ from collections.abc import Sequence
 import numpy as np
 import structlog
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.vectors.projection import SENTENCES
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.embedding.contract import Embedder
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.lifecycle.batch import WORKER, PendingEvent, is_temporary
@@ -20,12 +25,7 @@ from engine.model.commands import RecordVectors, VectorInput
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
-from engine.projections.vectors.projection import SENTENCES
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_bug, unwrap
-from engine.tenant_interface import TenantInterface
 from engine.text.outline import is_outlined
 from engine.text.sentences import find_embedded_sentences
 from engine.text.speakers import is_from_person

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 import structlog
 
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.insights.groups import GroupKey
@@ -28,7 +29,6 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.priorities import Priority
 from engine.refusals import RefusedError, describe_bug
-from engine.tenant_interface import TenantInterface
 from engine.text.noise_filter import Noise
 from engine.turns import InTurns
 from engine.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff

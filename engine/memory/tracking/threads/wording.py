@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from weakref import WeakKeyDictionary
 
-from engine.projections.texts.terms import ANALYZER, normalize_words, tokenize
+from engine.database.projections.texts.terms import ANALYZER, normalize_words, tokenize
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import threads as english
 from engine.text.folding import fold

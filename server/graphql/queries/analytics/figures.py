@@ -7,13 +7,13 @@ from typing import Annotated, Any, cast
 import strawberry
 from graphql import FieldNode, FragmentSpreadNode, SelectionSetNode
 
-from engine.analytics.activity import Activity
-from engine.analytics.memory_use import count_embedded, measure_use
-from engine.analytics.model_use import count_feedback, count_model_use
-from engine.analytics.periods import PeriodRequest
-from engine.journal.record_log import NOT_OWNER
-from engine.read.read_view import ReadView
-from engine.read.search_counts import SearchCounts
+from engine.database.analytics.activity import Activity
+from engine.database.analytics.memory_use import count_embedded, measure_use
+from engine.database.analytics.model_use import count_feedback, count_model_use
+from engine.database.analytics.periods import PeriodRequest
+from engine.database.journal.record_log import NOT_OWNER
+from engine.database.read.read_view import ReadView
+from engine.database.read.search_counts import SearchCounts
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid, over_limit

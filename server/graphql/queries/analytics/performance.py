@@ -4,9 +4,9 @@ from collections import Counter
 
 import strawberry
 
+from engine.database.read.read_view import ReadView
+from engine.database.read.request_times import Durations
 from engine.memory.lifecycle.state import find_pending_events
-from engine.read.read_view import ReadView
-from engine.read.request_times import Durations
 from engine.tenant.tenant import Tenant
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Timestamp

@@ -8,12 +8,12 @@ from typing import Annotated, Any, NamedTuple
 import strawberry
 from strawberry import UNSET
 
+from engine.database.read.read_options import ReadOptions
+from engine.database.write.erasure.plan import ErasurePlan
 from engine.model.command_parsing import parse_command
 from engine.model.commands import Command, EraseItem
 from engine.model.state import ItemState
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
-from engine.write.erasure.plan import ErasurePlan
 from memql.errors import Refusal, over_limit
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context, ResolverInfo

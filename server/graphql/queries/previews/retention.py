@@ -4,9 +4,9 @@ from typing import Annotated, Any
 
 import strawberry
 
+from engine.database.read.read_options import ReadOptions
 from engine.memory.lifecycle.retention.preview import preview_rule
 from engine.memory.lifecycle.retention.templates import TEMPLATES, find_template
-from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid, over_limit

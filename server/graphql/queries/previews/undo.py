@@ -5,10 +5,10 @@ from typing import Annotated, Any
 
 import strawberry
 
+from engine.database.query.write_summary import describe_changes
+from engine.database.read.read_options import ReadOptions
 from engine.model.commands import Undo
 from engine.model.events import Event, ItemRetired, RelationRetired
-from engine.query.write_summary import describe_changes
-from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, over_limit
 from server.graphql.context import ResolverInfo

@@ -6,11 +6,11 @@ from typing import Annotated, Any
 
 import strawberry
 
+from engine.database.query.write_summary import Change, describe_changes
+from engine.database.read.answers import find_consequences
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
-from engine.query.write_summary import Change, describe_changes
-from engine.read.answers import find_consequences
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, over_limit
 from server.graphql.connections.answers import list_answers

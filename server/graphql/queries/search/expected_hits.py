@@ -14,12 +14,12 @@ import strawberry
 from strawberry import Private
 from strawberry.utils.str_converters import to_camel_case
 
+from engine.database.projections.columns.visibility import Mask
+from engine.database.read.lookup import find_item
+from engine.database.search.ranking import Ranking
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Mask
-from engine.read.lookup import find_item
 from engine.refusals import RefusedError
-from engine.search.ranking import Ranking
 from memql.errors import over_limit
 from server.graphql.connections.field_loaders import find_derived_items
 from server.graphql.connections.response_builder import ResponseBuilder

@@ -15,18 +15,18 @@ from graphql import FieldNode
 from numpy.typing import NDArray
 from strawberry import Private
 
+from engine.database.projections.columns.visibility import Mask
+from engine.database.query.read_times import early_read_notice, future_events_notice
+from engine.database.read import lookup
+from engine.database.read.grants import find_facts_without_memory
+from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_view import ReadView
+from engine.database.search.passages import find_passages
+from engine.database.search.ranking import MIN_BEST_RELEVANCE, ZSUM, Fusion, Ranking
+from engine.database.search.search import SearchSession, SearchSignal
+from engine.database.search.signals import SIGNAL_NAMES
 from engine.memory.lifecycle.insights.groups import find_repeating_items
-from engine.projections.columns.visibility import Mask
-from engine.query.read_times import early_read_notice, future_events_notice
-from engine.read import lookup
-from engine.read.grants import find_facts_without_memory
-from engine.read.read_options import ReadOptions
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
-from engine.search.passages import find_passages
-from engine.search.ranking import MIN_BEST_RELEVANCE, ZSUM, Fusion, Ranking
-from engine.search.search import SearchSession, SearchSignal
-from engine.search.signals import SIGNAL_NAMES
 from memql.errors import Refusal, invalid, over_limit
 from server.graphql.connections.cursors import PageCursor, format_cursor, invalid_cursor
 from server.graphql.connections.field_loaders import load_sources, load_told_facts

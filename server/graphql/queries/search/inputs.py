@@ -5,9 +5,9 @@ from typing import Annotated, Any
 
 import strawberry
 
+from engine.database.search.graph_proximity import DEFAULT_MAX_DISTANCE
+from engine.database.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE
 from engine.model.commands import Embedding
-from engine.search.graph_proximity import DEFAULT_MAX_DISTANCE
-from engine.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE
 from server.graphql.execution.input_conversion import use_fast_conversion
 from server.graphql.queries.arguments import AS_OF, AT_LEAST, AsOf
 from server.graphql.types.command_inputs import input_type_for

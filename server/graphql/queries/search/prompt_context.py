@@ -8,6 +8,11 @@ from typing import Annotated, Any
 import numpy as np
 import strawberry
 
+from engine.database.query.read_times import early_read_notice, future_events_notice
+from engine.database.read.lookup import find_visible_item
+from engine.database.read.read_view import ReadView
+from engine.database.search.ranking import Ranking
+from engine.database.search.scoring import IRRELEVANT_NOTICE
 from engine.memory.context.context import Line, WrittenContext, write_context
 from engine.memory.context.draft import Reason
 from engine.memory.context.omissions import Omission
@@ -21,12 +26,7 @@ from engine.model.instruction_scope import RequestedScope
 from engine.model.local_time import to_local
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.time_zones import to_zone
-from engine.query.read_times import early_read_notice, future_events_notice
-from engine.read.lookup import find_visible_item
-from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
-from engine.search.ranking import Ranking
-from engine.search.scoring import IRRELEVANT_NOTICE
 from memql.errors import invalid, not_found, over_limit
 from server.graphql.connections.pages import query_checksum
 from server.graphql.connections.profiles import build_profile

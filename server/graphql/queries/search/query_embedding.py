@@ -4,10 +4,10 @@ from typing import Any
 
 import numpy as np
 
+from engine.database.read.read_view import ReadView
+from engine.database.search.query_vectors import GivenVector
+from engine.database.write.decide.validation import Validator
 from engine.model.commands import Embedding
-from engine.read.read_view import ReadView
-from engine.search.query_vectors import GivenVector
-from engine.write.decide.validation import Validator
 from memql.errors import Refusal, invalid
 
 

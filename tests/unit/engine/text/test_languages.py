@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from engine.database.projections.texts.terms import tokenize, tokenize_query
 from engine.memory.tracking.amounts.other_languages import find_payments
-from engine.projections.texts.terms import tokenize, tokenize_query
 from engine.text.annotated_text import AnnotatedText
 from engine.text.entity_patterns import find_mentions
 from engine.text.languages.detection import find_language

@@ -5,8 +5,8 @@ from collections import Counter
 
 import pytest
 
+from engine.database.projections.texts.terms import tokenize
 from engine.memory.tracking.threads.tracker import extend_threads, may_concern_threads
-from engine.projections.texts.terms import tokenize
 from tests.harness.minilm_model import needs_model
 from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby, zip_longest
 
+from engine.database.write.decide.dependents import SUMMARY_METHOD
 from engine.memory.context.messages import Message
 from engine.memory.context.text import create_entry
 from engine.memory.lifecycle.insights.compression.chosen_sentences import choose_sentences
@@ -18,7 +19,6 @@ from engine.memory.lifecycle.insights.insight import Category, DerivedInsight
 from engine.memory.llm.insight_writer import InsightWriter
 from engine.memory.llm.usage import UsageBudget
 from engine.model.state import ItemState
-from engine.write.decide.dependents import SUMMARY_METHOD
 from memql.errors import Refusal
 
 _MAX_PROCEDURE_CHARACTERS = 1_200

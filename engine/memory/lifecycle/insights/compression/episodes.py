@@ -7,11 +7,11 @@ from hashlib import sha256
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.reads.doubts import read_doubts
 from engine.memory.reads.overrides import tell_erased_facts
-from engine.projections.columns.visibility import Numbers
-from engine.read.read_view import ReadView
 from memql.types.values import FOREVER
 
 MAX_MESSAGES = 60

@@ -5,15 +5,15 @@ from functools import cached_property
 
 import numpy as np
 
+from engine.database.read.lineage import find_source_spans
+from engine.database.read.read_view import ReadView
+from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.memory.context.changes import locate_passage
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Message, Sentence
 from engine.memory.lifecycle.insights.compression.episodes import Episode
 from engine.memory.lifecycle.insights.compression.log_lines import MIN_LOG_LINES, is_long_log, shorten_log
 from engine.model.local_time import to_local, utc_offset
-from engine.read.lineage import find_source_spans
-from engine.read.read_view import ReadView
-from engine.search.passages import NO_PASSAGE_QUERY
 from engine.text.roles import read_role
 from memql.text.cleaning import clean_message
 

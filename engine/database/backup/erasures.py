@@ -1,0 +1,52 @@
+"""Repeat erasures in a restored journal: content that was erased after the backup must not return."""
+
+from contextlib import closing, suppress
+from pathlib import Path
+
+from engine.database.journal.journal import JOURNAL_READ_ERRORS, JournalError
+from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
+from engine.database.journal.recovery import JournalDamage, open_journal
+from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.projections.columns.visibility import Columns
+from engine.database.write.committer import Committer
+from engine.environment import Environment
+from engine.model.commands import CommandRequest, EraseItem, Principal
+from engine.model.events import ItemErased
+from engine.model.record_format import Record, decode_record
+from memql.errors import Refusal
+
+
+def find_erased_items(directory: Path) -> list[str]:
+    """Return the ids of all items that were erased in a journal, as far as it can be read."""
+    ids: list[str] = []
+    with suppress(*JOURNAL_READ_ERRORS), closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+        for row in db.execute(f"SELECT {RECORD_COLUMNS} FROM records WHERE instr(header, ?)", (b'"t":"erased"',)):
+            record = decode_record(unpack_record(row))
+            if isinstance(record, Record):
+                ids += [event.id for event in record.events if isinstance(event, ItemErased)]
+    return ids
+
+
+def repeat_erasures(directory: Path, ids: list[str], environment: Environment, actor: str) -> int:
+    """Erase these items in the journal of `directory`, if they have content there. Return how many had."""
+    journal_and_index = open_journal(directory, environment.clock)
+    if isinstance(journal_and_index, JournalDamage):
+        raise JournalError(str(journal_and_index))
+    journal, index = journal_and_index
+    with closing(journal):
+        remaining_ids = [id_ for id_ in ids if (item := index.item(id_)) and not item.erased]
+        if not remaining_ids:
+            return 0
+        columns = Columns(index, journal.position)
+        adjacency = Adjacency(index, columns, journal.position)
+        committer = Committer(journal, index, columns, adjacency, environment, lambda records: None)
+        principal = Principal(actor, admin=True)
+        count = len(remaining_ids)
+        while remaining_ids:  # One command erases a limited number of items.
+            batch = tuple(remaining_ids[: environment.limits.erased_items])
+            receipt = committer.write(CommandRequest(EraseItem(ids=batch), principal))
+            if isinstance(receipt, Refusal) or not receipt.ids:
+                raise JournalError("an erasure could not be repeated")
+            remaining_ids = [id_ for id_ in remaining_ids if (item := index.item(id_)) and not item.erased]
+    return count

@@ -1,0 +1,200 @@
+"""Select the part of a graph to show: the strongest nodes or those around some items, and their strongest relations."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.database.graph_view.layout import Links
+from engine.database.projections.columns.adjacency import Direction, RelationSteps
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.read.read_view import ReadView
+from memql.types.plain_nodes import PLAIN_KIND
+
+HIDDEN_KINDS = (
+    "Event",
+    "Stream",
+    "SavedQuery",
+    "RetentionRule",
+    "ConsolidationRun",
+    "AgentAnswer",
+    "AccessGrant",
+    "GrantResponse",
+    "ModelReading",
+)
+"""Kinds that a graph leaves out unless they are requested: the memories of events have the same texts."""
+MIN_ENTITIES = 30
+"""Nodes up to which a graph of facts is filled with entities that no fact connects, so that a new tenant has a
+picture. More of them would hide the facts."""
+
+
+@dataclass(frozen=True, slots=True)
+class GraphRequest:
+    """What a graph contains. Without `seeds`, identities by root, it has the strongest part of the tenant.
+
+    `hops` is how many relations away from a seed a node may be. Empty `kinds` stand for all but `HIDDEN_KINDS`, and
+    `relation_kinds` of None for all. With `facts_as_relations`, the nodes are entities whatever these kinds are, and a
+    relation is a fact, from its subject to its object. With `owner`, the nodes are that owner's, or else the facts are.
+    """
+
+    seeds: tuple[int, ...] | None
+    hops: int
+    kinds: tuple[str, ...]
+    relation_kinds: tuple[str, ...] | None
+    min_weight: float
+    max_nodes: int
+    max_relations: int
+    facts_as_relations: bool = False
+    owner: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Subgraph:
+    """Nodes by root, in ascending order, with the number of all of their relations; the row numbers of the relations
+    between them, and the nodes that these connect. The row of a fact is that of its OBJECT relation.
+
+    `node_total` and `relation_total` also count what was left out because of a limit.
+    """
+
+    roots: Numbers
+    degrees: Numbers
+    rows: Numbers
+    links: Links
+    node_total: int
+    relation_total: int
+
+
+def select_subgraph(view: ReadView, request: GraphRequest) -> Subgraph:
+    """Return the requested part of the graph. Raise `RefusedError` if it reads too many relations."""
+    candidates = _find_candidates(view, ["Entity"] if request.facts_as_relations else request.kinds)
+    if request.owner is not None and not request.facts_as_relations:
+        candidates &= _is_owned(view, np.arange(len(candidates)), request.owner)
+    if request.seeds is None and request.facts_as_relations:
+        roots, node_total = _select_entities(view, candidates, request)
+    elif request.seeds is None:
+        roots, node_total = _select_strongest(view, candidates, request)
+    else:
+        roots, node_total = _select_neighbourhood(view, candidates, request)
+    steps = _expand(view, roots, "out", request)
+    inner = np.flatnonzero(np.isin(steps.ends, roots) & (steps.ends != steps.origins))
+    degrees = _count_by_node(view, steps.origins) + _count_by_node(view, _expand(view, roots, "in", request).origins)
+    # The strongest relations first, but each node keeps some, however many the others have.
+    strengths = steps.weights[inner] / np.minimum(degrees[steps.origins[inner]], degrees[steps.ends[inner]])
+    selection = np.sort(inner[np.argsort(-strengths, kind="stable")[: request.max_relations]])
+    sources, targets = (np.searchsorted(roots, ends[selection]) for ends in (steps.origins, steps.ends))
+    links = Links(sources, targets, steps.weights[selection])
+    return Subgraph(roots, degrees[roots], steps.rows[selection], links, node_total, len(inner))
+
+
+def _find_candidates(view: ReadView, kinds: Sequence[str]) -> Mask:
+    """Return, by root, the visible identities of these kinds."""
+    scope = view.scope
+    visible = scope.visible_of_kinds(*kinds) if kinds else scope.visible_mask & ~scope.visible_of_kinds(*HIDDEN_KINDS)
+    mask = np.zeros(scope.count, np.bool_)
+    mask[scope.columns.column("root")[np.flatnonzero(visible)]] = True
+    return mask
+
+
+def _select_strongest(view: ReadView, candidates: Mask, request: GraphRequest) -> tuple[Numbers, int]:
+    """Return the candidates whose relations with other candidates have the highest total weight, and their number
+    without the limit. Of equal ones, the newest are returned."""
+    steps = _expand(view, np.flatnonzero(candidates), "out", request)
+    inner = np.flatnonzero(candidates[steps.ends] & (steps.ends != steps.origins))
+    strengths = np.zeros(len(candidates))
+    for ends in (steps.origins[inner], steps.ends[inner]):
+        strengths += np.bincount(ends, steps.weights[inner], len(candidates))
+    has_relations = strengths > 0
+    # A tenant without relations still has a picture, and so has a node that somebody has just created.
+    selected = (
+        has_relations | (candidates & _find_candidates(view, [PLAIN_KIND])) if has_relations.any() else candidates
+    )
+    return _take_strongest(np.flatnonzero(selected), strengths, request.max_nodes)
+
+
+def _select_entities(view: ReadView, entities: Mask, request: GraphRequest) -> tuple[Numbers, int]:
+    """Return both ends of the facts between the most connected entities, and up to `MIN_ENTITIES` those with most
+    relations of any kind. Choosing entities one by one would show many without any of their neighbours. An owner's
+    graph has only the subjects of their facts besides. Also return the number of entities without the limit."""
+    steps = _expand(view, np.flatnonzero(entities), "out", request)
+    pairs = np.stack([steps.origins, steps.ends], axis=1)[entities[steps.ends] & (steps.ends != steps.origins)]
+    fact_counts = _count_by_node(view, pairs.ravel())
+    # The less connected end counts first, or one entity with many facts would fill the picture with its neighbours.
+    weaker, stronger = np.sort(fact_counts[pairs], axis=1).T
+    ends = pairs[np.lexsort((-pairs.max(axis=1), -stronger, -weaker))].ravel()
+    connected: Numbers = np.sort(ends[np.sort(np.unique(ends, return_index=True)[1])[: request.max_nodes]])
+    others, total = np.flatnonzero(entities & (fact_counts == 0)), int(entities.sum())
+    if request.owner is not None:
+        facts = view.expand(others, "in", ["SUBJECT"])
+        others = np.unique(facts.origins[_is_owned(view, facts.ends, request.owner)])
+        total = len(others) + int(np.count_nonzero(fact_counts))
+    if (missing := min(MIN_ENTITIES, request.max_nodes) - len(connected)) <= 0:
+        return connected, total
+    degrees = _count_by_node(view, view.expand(others, "in").origins)
+    return np.union1d(connected, _take_strongest(others, degrees.astype(np.float64), missing)[0]), total
+
+
+def _select_neighbourhood(view: ReadView, candidates: Mask, request: GraphRequest) -> tuple[Numbers, int]:
+    """Return the seeds and the candidates near them, those with the strongest relations if there are too many, and
+    their number without the limit."""
+    assert request.seeds is not None
+    selected = np.unique(np.array(request.seeds, np.int64))
+    if request.facts_as_relations:
+        selected = selected[candidates[selected]]
+    frontier, total = selected, len(selected)
+    selected = frontier = selected[-request.max_nodes :]
+    for _ in range(request.hops):
+        view.check_deadline()
+        strengths = np.zeros(len(candidates))
+        for steps in (_expand(view, frontier, "out", request), _expand(view, frontier, "in", request)):
+            strengths += np.bincount(steps.ends, steps.weights, len(candidates))
+        strengths[selected] = 0
+        neighbours = np.flatnonzero((strengths > 0) & candidates)
+        frontier, count = _take_strongest(neighbours, strengths, request.max_nodes - len(selected))
+        total += count
+        selected = np.union1d(selected, frontier)
+        if not len(frontier):
+            break
+    return selected, total
+
+
+def _take_strongest(roots: Numbers, strengths: NDArray[np.float64], limit: int) -> tuple[Numbers, int]:
+    order = np.lexsort((-roots, -strengths[roots]))
+    return np.sort(roots[order[:limit]]), len(roots)
+
+
+def _expand(view: ReadView, roots: Numbers, direction: Direction, request: GraphRequest) -> RelationSteps:
+    """Return the relations from these identities that are strong enough, with weights from 0.05 to 1."""
+    if request.facts_as_relations:
+        steps = _follow_facts(view, roots, direction, request.owner)
+    else:
+        steps = view.expand(roots, direction, request.relation_kinds)
+    selection = np.flatnonzero(steps.weights >= request.min_weight)
+    weights = np.clip(steps.weights[selection], 0.05, 1)
+    return RelationSteps(steps.rows[selection], steps.origins[selection], steps.ends[selection], weights)
+
+
+def _follow_facts(view: ReadView, entities: Numbers, direction: Direction, owner: str | None) -> RelationSteps:
+    """Return a step for each visible fact of these entities: "out" from its subject to its object, "in" the reverse."""
+    near_kind, far_kind = ("SUBJECT", "OBJECT") if direction == "out" else ("OBJECT", "SUBJECT")
+    near = view.expand(entities, "in", [near_kind])
+    facts, indexes = np.unique(near.ends, return_index=True)
+    columns = view.scope.columns
+    is_followed = columns.column("kind")[facts] == columns.codes.get("Fact", -1)
+    if owner is not None:
+        is_followed &= _is_owned(view, facts, owner)
+    far = view.expand(facts[is_followed], "out", [far_kind])
+    pairs = indexes[np.searchsorted(facts, far.origins)]
+    rows = far.rows if direction == "out" else near.rows[pairs]
+    return RelationSteps(rows, near.origins[pairs], far.ends, far.weights)
+
+
+def _is_owned(view: ReadView, roots: Numbers, owner: str) -> Mask:
+    columns = view.scope.columns
+    mask: Mask = columns.column("owner")[roots] == columns.codes.get(owner, -1)
+    return mask
+
+
+def _count_by_node(view: ReadView, roots: Numbers) -> Numbers:
+    counts: Numbers = np.bincount(roots, minlength=view.scope.count)
+    return counts

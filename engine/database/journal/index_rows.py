@@ -1,0 +1,194 @@
+"""The rows of versions in the index: their columns, their checksums, and how they become states.
+
+SQLite does not detect a flipped byte. Each row therefore has a checksum of its numbers, and one of its id and content.
+"""
+
+import struct
+import zlib
+from collections.abc import Callable, Sequence
+from functools import cache
+from itertools import chain
+from operator import mul
+from typing import Any, TypeAlias
+
+import numpy as np
+import orjson
+from numpy.typing import NDArray
+
+from engine.database.journal.journal import JournalError
+from engine.model.references import DOMAINS
+from engine.model.state import ItemState, RelationState
+from memql.types.values import Value, properties_from_json
+
+Row: TypeAlias = tuple[Any, ...]
+"""A row of `items` or `relations`: its numbers, their checksum, its id and its content."""
+
+ITEM_COLUMNS = (
+    "dense", "root", "version", "kind", "owner", "domain", "stream", "author", "born", "died", "valid_from",
+    "valid_to", "recorded_at", "retired_at", "crc",
+)  # fmt: skip
+RELATION_COLUMNS = (
+    "row", "root", "version", "kind", "source", "target", "weight", "born", "died", "valid_from", "valid_to",
+    "recorded_at", "retired_at", "read_version", "crc",
+)  # fmt: skip
+WEIGHT_COLUMN = RELATION_COLUMNS.index("weight")
+
+_UINT64_MASK = 2**64 - 1
+_CHECKSUM_FACTORS = tuple((0x9E3779B97F4A7C15 * (2 * n + 1)) & _UINT64_MASK for n in range(16))
+_SIGNED_FACTORS = np.array(_CHECKSUM_FACTORS, np.uint64).view(np.int64)
+_MIN_ARRAY_ROWS = 8
+"""Rows from which an array computes their checksums faster than Python does."""
+
+_DOLLAR = ord("$")
+"""A character in every value that JSON lacks, as `to_json` encodes it. Most items have none."""
+
+BAD_ROW_ERRORS = (TypeError, ValueError, KeyError, IndexError, AttributeError, OverflowError, MemoryError, struct.error)
+"""Exceptions that decoding a damaged row can raise."""
+
+
+# Checksums
+
+
+def row_checksum(numbers: Sequence[int]) -> int:
+    """Return a checksum of a row's numbers that changes with any of them."""
+    total: int = sum(map(mul, numbers, _CHECKSUM_FACTORS)) & _UINT64_MASK
+    return total - 2**64 if total >= 2**63 else total
+
+
+def row_checksums(rows: Sequence[Sequence[int]]) -> list[int]:
+    """Return the checksums of the numbers of several rows, which all have the same columns."""
+    if len(rows) < _MIN_ARRAY_ROWS:
+        return list(map(row_checksum, rows))
+    count = len(rows[0])
+    numbers = np.fromiter(chain.from_iterable(rows), np.int64, count * len(rows)).reshape(-1, count)
+    checksums: list[int] = (numbers @ _SIGNED_FACTORS[:count]).tolist()
+    return checksums
+
+
+def content_checksum(id_: str, body: bytes | None) -> int:
+    return zlib.crc32(body or b"", zlib.crc32(id_.encode()))
+
+
+def float_bits(weight: float) -> int:
+    return int(struct.unpack("<q", struct.pack("<d", weight))[0])
+
+
+@cache
+def _row_type(columns: tuple[str, ...]) -> np.dtype[np.void]:
+    return np.dtype([(name, np.float64 if name == "weight" else np.int64) for name in (*columns, "sum")])
+
+
+def verified_numbers(rows: Sequence[Row], columns: Sequence[str]) -> NDArray[np.int64] | None:
+    """Return the numbers of rows that begin with these columns and their checksum. A weight is returned as the bits of
+    its float. Return None if a row does not match its checksum."""
+    count = len(columns)
+    try:
+        records = np.array([row[: count + 1] for row in rows], _row_type(tuple(columns)))
+        numbers = records.view(np.int64).reshape(-1, count + 1)
+    except (TypeError, ValueError, OverflowError):  # A value has another type than the one it was written with.
+        return None
+    is_valid = np.array_equal(numbers[:, :-1] @ _SIGNED_FACTORS[:count], numbers[:, -1])
+    return numbers[:, :-1] if is_valid else None
+
+
+def check_numbers(rows: Sequence[Row], columns: Sequence[str]) -> None:
+    """Raise `JournalError` if the numbers of a row do not match their checksum."""
+    if len(rows) >= _MIN_ARRAY_ROWS and verified_numbers(rows, columns) is not None:
+        return
+    for row in rows:
+        numbers = list(row[: len(columns)])
+        try:
+            if "weight" in columns:
+                numbers[WEIGHT_COLUMN] = float_bits(numbers[WEIGHT_COLUMN])
+            is_valid = row_checksum(numbers) == row[len(columns)]
+        except BAD_ROW_ERRORS:
+            is_valid = False
+        if not is_valid:
+            raise _damaged_row(row)
+
+
+def _damaged_row(row: Row) -> JournalError:
+    return JournalError(f"the index row of version {row[0]} is damaged")
+
+
+# States
+
+
+def decode_items(rows: Sequence[Row], name_of: Callable[[int], str]) -> list[ItemState]:
+    """Return the states of these rows, after verifying their checksums. `name_of` returns the name with a number."""
+    if not rows:
+        return []
+    check_numbers(rows, ITEM_COLUMNS)
+    *numbers, _, ids, bodies = zip(*rows, strict=True)
+    try:
+        if list(map(content_checksum, ids, bodies)) != list(numbers[-1]):
+            raise ValueError
+        return _create_items(numbers, ids, bodies, name_of)
+    except BAD_ROW_ERRORS:
+        raise JournalError("an index row of an item is damaged") from None
+
+
+def decode_contents(
+    rows: Sequence[tuple[int, str, bytes | None]], numbers: NDArray[np.int64], name_of: Callable[[int], str]
+) -> dict[int, ItemState]:
+    """Return the states of versions by dense id. Each row has the checksum of its numbers, its id and its content.
+
+    `numbers` has the expected numbers, without the last one, which is the checksum of the content. Versions that do not
+    match their checksum are left out.
+    """
+    try:
+        numbers[:, -1] = [content_checksum(id_, body) for _, id_, body in rows]
+        are_valid = numbers @ _SIGNED_FACTORS[: len(ITEM_COLUMNS)] == [checksum for checksum, _, _ in rows]
+        _, ids, bodies = zip(*rows, strict=True)
+        states = _create_items(numbers.T.tolist(), ids, bodies, name_of)
+    except BAD_ROW_ERRORS:
+        return {}
+    return {state.dense: state for state, is_valid in zip(states, are_valid.tolist(), strict=True) if is_valid}
+
+
+def _create_items(
+    numbers: Sequence[Sequence[int]], ids: Sequence[str], bodies: Sequence[bytes | None], name_of: Callable[[int], str]
+) -> list[ItemState]:
+    """Return the states of rows, given by column. This takes a fifth less time than row by row."""
+    (
+        dense, root, version, kind, owner, domain, stream, _, born, died, valid_from, valid_to, recorded_at,
+        retired_at, _,
+    ) = numbers  # fmt: skip
+    labels, properties = zip(*map(_decode_content, bodies), strict=True)
+    states = map(
+        ItemState, ids, root, dense, version, map(name_of, kind), map(name_of, owner), map(DOMAINS.__getitem__, domain),
+        stream, born, died, valid_from, valid_to, recorded_at, retired_at, labels, properties,
+        (body is None for body in bodies),
+    )  # fmt: skip
+    return list(states)
+
+
+def _decode_content(body: bytes | None) -> tuple[tuple[str, ...], dict[str, Value]]:
+    """Return the labels and the properties of an item."""
+    if not body:
+        return (), {}
+    content = orjson.loads(body)
+    properties = content.get("properties", {})
+    return tuple(content.get("labels", ())), properties_from_json(properties) if _DOLLAR in body else properties
+
+
+def decode_relations(rows: Sequence[Row], name_of: Callable[[int], str]) -> list[RelationState]:
+    """Return the states of these rows, after verifying their checksums. `name_of` returns the name with a number."""
+    check_numbers(rows, RELATION_COLUMNS)
+    states = []
+    for row in rows:
+        (
+            number, root, version, kind, source, target, weight, born, died, valid_from, valid_to, recorded_at,
+            retired_at, read_version, crc, _, id_, body,
+        ) = row  # fmt: skip
+        try:
+            if content_checksum(id_, body) != crc:
+                raise ValueError
+            state = RelationState(
+                id_, root, number, version, name_of(kind), source, target, weight, born, died, valid_from, valid_to,
+                recorded_at, retired_at, read_version, properties_from_json(orjson.loads(body or b"{}")),
+            )  # fmt: skip
+        except BAD_ROW_ERRORS:
+            raise _damaged_row(row) from None
+        states.append(state)
+    return states

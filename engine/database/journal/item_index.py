@@ -1,0 +1,445 @@
+"""The index over the journal's records: all versions of items and relations by number, ids, external and idempotency
+keys. It is written in the same transaction and can be rebuilt from the records."""
+
+import hashlib
+import sqlite3
+import struct
+import zlib
+from collections.abc import Callable, Iterable, Sequence
+from typing import TypeAlias
+
+import numpy as np
+import orjson
+from numpy.typing import NDArray
+
+from engine.database.journal.index_rows import (
+    BAD_ROW_ERRORS,
+    ITEM_COLUMNS,
+    RELATION_COLUMNS,
+    WEIGHT_COLUMN,
+    check_numbers,
+    content_checksum,
+    decode_contents,
+    decode_items,
+    decode_relations,
+    float_bits,
+    row_checksum,
+    row_checksums,
+)
+from engine.database.journal.journal import JournalError
+from engine.database.journal.name_index import DOMAIN_NUMBERS, delete_names, find_roots, insert_names
+from engine.model.events import (
+    DECLARATION_EVENTS,
+    ItemErased,
+    ItemRecorded,
+    ItemRetired,
+    RelationRecorded,
+    RelationRetired,
+    RelationsErased,
+    StateFolded,
+    VersionsErased,
+)
+from engine.model.item_names import NameQuery
+from engine.model.key_scopes import holder_rank, scoped_key
+from engine.model.record_format import Record, StoredRecord, content_json, encode_content, split_frames
+from engine.model.state import NEVER, ItemState, RelationState
+from memql.catalog.catalog import LASTING
+from memql.types.values import properties_to_json
+
+_ITEM = ", ".join(f"i.{name}" for name in ITEM_COLUMNS)
+_RELATION = ", ".join(f"r.{name}" for name in RELATION_COLUMNS)
+_INSERT_ITEM = f"INSERT INTO items VALUES ({', '.join('?' * (len(ITEM_COLUMNS) + 3))})"
+_INSERT_RELATION = f"INSERT INTO relations VALUES ({', '.join('?' * (len(RELATION_COLUMNS) + 3))})"
+_SET_CURRENT = "UPDATE ids SET current = ? WHERE id = ?"
+_SET_KEY_HOLDER = "INSERT OR REPLACE INTO externals VALUES (?, ?)"
+
+FindFirstUses: TypeAlias = Callable[[int, Sequence[int]], tuple[int, int]]
+"""Given the number of a name and the versions that lose their authors, returns a dense id and a row of the relations
+before which nothing else uses that name."""
+
+
+class ItemIndex:
+    """Read and write the index through one connection. Writes are part of the journal's open transaction."""
+
+    def __init__(self, db: sqlite3.Connection, names: dict[int, str] | None = None) -> None:
+        self.db = db
+        self._codes: dict[str, int] = {}
+        self._names: dict[int, str] = {} if names is None else names
+        self.find_first_uses: FindFirstUses = lambda code, erased_versions: (1, 1)
+        """Lets an erasure skip the rows that don't use a name; by default it reads all."""
+
+    # Names of kinds, owners and authors
+
+    def code_of(self, name: str) -> int:
+        """Return the number of a name, assigning one on first use. After a rollback call `clear_name_cache`."""
+        if not (code := self._codes.get(name) or self.find_code(name)):
+            code = self._codes[name] = self.db.execute("SELECT count(*) FROM codes").fetchone()[0] + 1
+            self.db.execute("INSERT INTO codes VALUES (?, ?, ?)", (code, zlib.crc32(name.encode(), code), name))
+        return code
+
+    def find_code(self, name: str) -> int:
+        """Return the number of a name; 0 if it has none."""
+        if not self._codes:
+            self._codes = {name: code for code, name in self.read_names().items()}
+        return self._codes.get(name, 0)
+
+    def name_of(self, code: int) -> str:
+        if (name := self._names.get(code)) is None:
+            self._names |= self.read_names([code])
+            if (name := self._names.get(code)) is None:
+                raise JournalError(f"the index has no name with the number {code}")
+        return name
+
+    def read_names(self, codes: Sequence[int] | None = None) -> dict[int, str]:
+        """Return the names with these numbers, or all, by number. Each is verified: a damaged name could be that of
+        another owner."""
+        condition = "" if codes is None else f"WHERE code IN ({', '.join(map(str, codes))})"
+        rows = self.db.execute(f"SELECT code, crc, name FROM codes {condition}").fetchall()
+        try:
+            is_valid = all(zlib.crc32(name.encode(), code) == crc for code, crc, name in rows)
+        except BAD_ROW_ERRORS:
+            is_valid = False
+        if not is_valid:
+            raise JournalError("the names in the index are damaged")
+        return {code: name for code, _, name in rows if name}
+
+    def clear_name_cache(self) -> None:
+        self._codes.clear()
+        self._names.clear()
+
+    # Writing
+
+    def apply(self, record: Record, stored_record: StoredRecord) -> None:
+        """Add a record to the index. The record was decided on this state of the index, so it always fits."""
+        has_declarations = False
+        erased_authors: dict[int, int] = {}
+        frames = zip(record.events, split_frames(stored_record.frames), strict=True)
+        self._insert_items([(event, frame) for event, (_, frame) in frames if isinstance(event, ItemRecorded)], record)
+        if relations := [event for event in record.events if isinstance(event, RelationRecorded)]:
+            self._insert_relations(relations, record)
+        self._end_versions("items", [it.dense for it in record.events if isinstance(it, ItemRetired)], record)
+        self._end_versions("relations", [it.row for it in record.events if isinstance(it, RelationRetired)], record)
+        for event in record.events:
+            match event:
+                case ItemRecorded() | RelationRecorded() | ItemRetired() | RelationRetired():
+                    continue
+                case ItemErased():
+                    erased_authors |= self._erase_versions(event, self.versions(event.root))
+                case VersionsErased():
+                    erased_authors |= self._erase_versions(event, event.versions)
+                case RelationsErased():
+                    self._erase_relations(event.roots)
+                case StateFolded():
+                    self._apply_state(event)
+                case _:
+                    has_declarations = has_declarations or isinstance(event, DECLARATION_EVENTS)
+        for event in record.events:
+            if isinstance(event, ItemRecorded) and event.version > 1 and (key := scoped_key(event)):
+                self._reclaim_key(key, event)
+        for code in set(erased_authors.values()) - {0}:
+            self._erase_name(code, list(erased_authors))
+        if has_declarations:
+            self.db.execute("INSERT INTO declarations VALUES (?)", (record.position,))
+        if record.key:
+            self.db.execute("INSERT INTO keys VALUES (?, ?, ?)", (record.key, record.request, record.position))
+
+    def _insert_items(self, versions: Sequence[tuple[ItemRecorded, bytes | None]], record: Record) -> None:
+        """Insert all item versions of a record. One statement per table takes a third of the time of one per row."""
+        # The properties of a stream in an old record differ from those in its event: see `decode_record`.
+        contents = [
+            (event, None if frame is None else content_json(encode_content(event) if event.kind == "Stream" else frame))
+            for event, frame in versions
+        ]
+        numbers = [self._item_numbers(event, body, record) for event, body in contents]
+        rows = zip(numbers, row_checksums(numbers), contents, strict=True)
+        self.db.executemany(_INSERT_ITEM, [(*each, checksum, event.id, body) for each, checksum, (event, body) in rows])
+        new_items = [event for event, _ in versions if event.version == 1]
+        self.db.executemany("INSERT INTO ids VALUES (?, ?, ?)", [(e.id, e.root, e.dense) for e in new_items])
+        external_keys = [(_key_digest(*key), event.root) for event in new_items if (key := scoped_key(event))]
+        if external_keys:
+            self.db.executemany(_SET_KEY_HOLDER, external_keys)
+        insert_names(self.db, [event for event, _ in versions], self.code_of)
+        if later := [event for event, _ in versions if event.version > 1]:
+            self._end_versions("items", [event.previous for event in later], record)
+            self.db.executemany(_SET_CURRENT, [(event.dense, event.id) for event in later])
+
+    def _reclaim_key(self, key: tuple[str, str], event: ItemRecorded) -> None:
+        """Let a key that another item took over lead to this one again, if it lasts longer than the other."""
+        row = self.db.execute("SELECT root FROM externals WHERE key = ?", (_key_digest(*key),)).fetchone()
+        if row is not None and row[0] != event.root:
+            self._choose_key_holder(key, (row[0], event.root))
+
+    def _choose_key_holder(self, key: tuple[str, str], roots: Iterable[int]) -> None:
+        """Let a key lead to the one of these items that lasts longest, of those that were created with it."""
+        holders = [root for root, first_version in self.items(roots).items() if scoped_key(first_version) == key]
+        if holder := max(self.items(map(self.newest_version, holders)).values(), key=holder_rank, default=None):
+            self.db.execute(_SET_KEY_HOLDER, (_key_digest(*key), holder.root))
+
+    def _release_key(self, key: tuple[str, str], item: ItemState) -> None:
+        """Remove the key of an item that is erased, after its names. An earlier item with that key gets it back."""
+        deletion = self.db.execute("DELETE FROM externals WHERE key = ? AND root = ?", (_key_digest(*key), item.root))
+        if deletion.rowcount and item.kind != "Event":
+            query = NameQuery(key[1], (item.kind,), frozenset([item.owner]))
+            self._choose_key_holder(key, set(find_roots(self.db, query, self.find_code)) - {item.root})
+
+    def _item_numbers(self, event: ItemRecorded, body: bytes | None, record: Record) -> tuple[int, ...]:
+        author = author_of(event)
+        return (
+            event.dense, event.root, event.version, self.code_of(event.kind), self.code_of(event.owner),
+            DOMAIN_NUMBERS[event.domain], event.stream, self.code_of(author) if author else 0, record.position, NEVER,
+            event.valid_from, event.valid_to, record.recorded_at, NEVER, content_checksum(event.id, body),
+        )  # fmt: skip
+
+    def _insert_relations(self, versions: Sequence[RelationRecorded], record: Record) -> None:
+        """Insert all relation versions of a record."""
+        bodies = [orjson.dumps(properties_to_json(event.properties)) for event in versions]
+        numbers = [self._relation_numbers(event, body, record) for event, body in zip(versions, bodies, strict=True)]
+        rows = zip(numbers, row_checksums(numbers), versions, bodies, strict=True)
+        self.db.executemany(
+            _INSERT_RELATION,
+            [
+                (*each[:WEIGHT_COLUMN], event.weight, *each[WEIGHT_COLUMN + 1 :], checksum, event.id, body)
+                for each, checksum, event, body in rows
+            ],
+        )
+        new_relations = [(event.id, event.root, event.row) for event in versions if event.version == 1]
+        self.db.executemany("INSERT INTO ids VALUES (?, ?, ?)", new_relations)
+        if later := [event for event in versions if event.version > 1]:
+            self._end_versions("relations", [event.previous for event in later], record)
+            self.db.executemany(_SET_CURRENT, [(event.row, event.id) for event in later])
+
+    def _relation_numbers(self, event: RelationRecorded, body: bytes, record: Record) -> tuple[int, ...]:
+        """Return the numbers of a row, with the weight as the bits of its float."""
+        return (
+            event.row, event.root, event.version, self.code_of(event.kind), event.source, event.target,
+            float_bits(event.weight), record.position, NEVER, event.valid_from, event.valid_to,
+            record.recorded_at, NEVER, event.read_version, content_checksum(event.id, body),
+        )  # fmt: skip
+
+    def _end_versions(self, table: str, numbers: Sequence[int], record: Record) -> None:
+        """End versions: they were the current ones until the position before this record. One that ended earlier was
+        retired, and stays so until this record."""
+        if not numbers:
+            return
+        columns = ITEM_COLUMNS if table == "items" else RELATION_COLUMNS
+        condition = f"{columns[0]} IN (SELECT value FROM json_each(?)) AND died = ?"
+        query = f"SELECT {', '.join(columns)}, sum FROM {table} WHERE {condition}"
+        rows = self.db.execute(query, (orjson.dumps(numbers).decode(), NEVER)).fetchall()
+        check_numbers(rows, columns)  # A new checksum would hide the damage.
+        ended = [list(row[:-1]) for row in rows]
+        for row in ended:
+            row[columns.index("died")], row[columns.index("retired_at")] = record.position, record.recorded_at
+            if table == "relations":
+                row[WEIGHT_COLUMN] = float_bits(row[WEIGHT_COLUMN])
+        self.db.executemany(
+            f"UPDATE {table} SET died = ?, retired_at = ?, sum = ? WHERE {columns[0]} = ?",
+            [
+                (record.position, record.recorded_at, checksum, row[0])
+                for row, checksum in zip(rows, row_checksums(ended), strict=True)
+            ],
+        )
+
+    def _update_numbers(self, table: str, key: str, number: int, **changes: int) -> None:
+        columns = ITEM_COLUMNS if table == "items" else RELATION_COLUMNS
+        row = self.db.execute(f"SELECT {', '.join(columns)}, sum FROM {table} WHERE {key} = ?", (number,)).fetchone()
+        check_numbers([row], columns)  # A new checksum would hide the damage.
+        numbers = dict(zip(columns, row[:-1], strict=True)) | changes
+        bits = [float_bits(value) if name == "weight" else value for name, value in numbers.items()]
+        setting = ", ".join(f"{name} = ?" for name in changes)
+        self.db.execute(
+            f"UPDATE {table} SET {setting}, sum = ? WHERE {key} = ?", (*changes.values(), row_checksum(bits), number)
+        )
+
+    def _erase_versions(self, event: ItemErased | VersionsErased, versions: Sequence[int]) -> dict[int, int]:
+        """Remove the content of these versions. Return the code of the author of each."""
+        states = self.items(self.versions(event.root))
+        delete_names(self.db, states.values(), versions, self.code_of)
+        if event.root in versions and (key := scoped_key(states[event.root])):
+            self._release_key(key, states[event.root])
+        crc, authors = content_checksum(event.id, None), {}
+        for dense in versions:
+            (authors[dense],) = self.db.execute("SELECT author FROM items WHERE dense = ?", (dense,)).fetchone()
+            self._update_numbers("items", "dense", dense, crc=crc, author=0)
+            self.db.execute("UPDATE items SET body = NULL WHERE dense = ?", (dense,))
+        return authors
+
+    def _erase_relations(self, roots: Iterable[int]) -> None:
+        """Remove the content of all versions of these relations. An empty body marks those that no read returns any
+        more; the others show provenance."""
+        query = "SELECT row, kind, id FROM relations WHERE row = :root OR (root = :root AND version > 1)"
+        for root in roots:
+            for row, kind, id_ in self.db.execute(query, {"root": root}).fetchall():
+                body = b"{}" if self.name_of(kind) in LASTING else b""
+                self._update_numbers("relations", "row", row, crc=content_checksum(id_, body))
+                self.db.execute("UPDATE relations SET body = ? WHERE row = ?", (body, row))
+
+    def _erase_name(self, code: int, erased_versions: Sequence[int]) -> None:
+        """Erase an author's name when no item uses it any more, since it is content. Its number is not reused."""
+        query = """
+            SELECT 1 FROM items WHERE dense >= :dense AND :code IN (author, owner, kind)
+            UNION ALL SELECT 1 FROM relations WHERE row >= :row AND kind = :code
+            UNION ALL SELECT 1 FROM state WHERE name = :code LIMIT 1"""
+        dense, row = self.find_first_uses(code, erased_versions)
+        if not self.db.execute(query, {"code": code, "dense": dense, "row": row}).fetchone():
+            self._codes.pop(self.read_names([code]).get(code, ""), None)
+            self._names.pop(code, None)
+            self.db.execute("UPDATE codes SET name = '', crc = ? WHERE code = ?", (zlib.crc32(b"", code), code))
+
+    def _apply_state(self, event: StateFolded) -> None:
+        query = "SELECT value FROM state WHERE root = ? AND name = ?"
+        for name, pairs in event.set.items():
+            self._store_state(self.code_of(name), pairs)
+        for name, pairs in event.add.items():
+            code = self.code_of(name)
+            previous = [(root, self.db.execute(query, (root, code)).fetchone(), value) for root, value in pairs]
+            self._store_state(code, [(root, (row[0] if row else 0.0) + value) for root, row, value in previous])
+
+    def _store_state(self, code: int, pairs: Iterable[tuple[int, float]]) -> None:
+        rows = [(root, code, value, _state_checksum(root, code, value)) for root, value in pairs]
+        self.db.executemany("INSERT OR REPLACE INTO state VALUES (?, ?, ?, ?)", rows)
+
+    # Reading
+
+    def item(self, id_: str) -> ItemState | None:
+        """Return the newest version of the item with that id, or None."""
+        row = self.db.execute(
+            f"SELECT {_ITEM}, i.sum, i.id, i.body FROM ids JOIN items i ON i.dense = ids.current WHERE ids.id = ?",
+            (id_,),
+        ).fetchone()
+        if row is None or id_.startswith("rel_"):
+            return None
+        (item,) = decode_items([row], self.name_of)
+        if item.id != id_ or (item.retired and self.newest_version(item.root) != item.dense):
+            raise JournalError(f"the index refers to an old version of item {item.root}, or to the wrong item")
+        return item
+
+    def item_roots(self, ids: Iterable[str]) -> dict[str, int]:
+        """Return the roots of the items with these ids. They have no checksum: compare the ids of these items."""
+        ids_json = orjson.dumps([id_ for id_ in ids if not id_.startswith("rel_")]).decode()
+        rows = self.db.execute("SELECT id, root FROM ids WHERE id IN (SELECT value FROM json_each(?))", (ids_json,))
+        return dict(rows.fetchall())
+
+    def item_ids(self, roots: Iterable[int]) -> dict[int, str]:
+        """Return the ids of these items, each verified. Their content is not decoded."""
+        roots_json = orjson.dumps(list(map(int, roots))).decode()
+        query = "SELECT dense, id, crc, body FROM items WHERE dense IN (SELECT value FROM json_each(?))"
+        ids: dict[int, str] = {}
+        for root, id_, crc, body in self.db.execute(query, (roots_json,)):
+            try:
+                is_valid = content_checksum(id_, body) == crc
+            except BAD_ROW_ERRORS:
+                is_valid = False
+            if not is_valid:
+                raise JournalError(f"the index row of version {root} is damaged")
+            ids[root] = id_
+        return ids
+
+    def items(self, dense_ids: Iterable[int]) -> dict[int, ItemState]:
+        """Return versions by their dense ids, each verified against its checksums."""
+        ids_json = orjson.dumps(list(map(int, dense_ids))).decode()
+        rows = self.db.execute(
+            f"SELECT {_ITEM}, i.sum, i.id, i.body FROM items i WHERE i.dense IN (SELECT value FROM json_each(?))",
+            (ids_json,),
+        ).fetchall()
+        return {state.dense: state for state in decode_items(rows, self.name_of)}
+
+    def items_with_numbers(self, numbers: NDArray[np.int64]) -> dict[int, ItemState]:
+        """Return versions by their dense ids, each verified. `numbers` has the rows that are expected for them, ordered
+        by dense id; see `Columns.expected_rows`. Versions whose row differs are left out.
+
+        Only ids and contents are read, so this takes half as long as `items`.
+        """
+        ids_json = orjson.dumps(numbers[:, 0].tolist()).decode()
+        query = "SELECT sum, id, body FROM items WHERE dense IN (SELECT value FROM json_each(?)) ORDER BY dense"
+        return decode_contents(self.db.execute(query, (ids_json,)).fetchall(), numbers, self.name_of)
+
+    def newest_version(self, root: int) -> int:
+        """Return the dense id of the item's newest version."""
+        row = self.db.execute("SELECT max(dense) FROM items WHERE root = ? AND version > 1", (root,)).fetchone()
+        return row[0] or root
+
+    def versions(self, root: int) -> list[int]:
+        rows = self.db.execute("SELECT dense FROM items WHERE root = ? AND version > 1 ORDER BY dense", (root,))
+        return [root, *(dense for (dense,) in rows)]
+
+    def relation(self, id_: str) -> RelationState | None:
+        row = self.db.execute(
+            f"SELECT {_RELATION}, r.sum, r.id, r.body FROM ids JOIN relations r ON r.row = ids.current "
+            "WHERE ids.id = ?",
+            (id_,),
+        ).fetchone()
+        if row is None or not id_.startswith("rel_"):
+            return None
+        (relation,) = decode_relations([row], self.name_of)
+        if relation.id != id_ or (relation.retired and self._has_newer_version(relation)):
+            raise JournalError(f"the index refers to an old version of relation {relation.root}, or to the wrong one")
+        return relation
+
+    def _has_newer_version(self, relation: RelationState) -> bool:
+        """Return whether the relation has a later version."""
+        sql = "SELECT max(row) FROM relations WHERE root = ? AND version > 1"
+        return bool((self.db.execute(sql, (relation.root,)).fetchone()[0] or 0) > relation.row)
+
+    def relations(self, rows: Iterable[int]) -> dict[int, RelationState]:
+        rows_json = orjson.dumps(list(map(int, rows))).decode()
+        index_rows = self.db.execute(
+            f"SELECT {_RELATION}, r.sum, r.id, r.body FROM relations r WHERE r.row IN (SELECT value FROM json_each(?))",
+            (rows_json,),
+        ).fetchall()
+        return {state.row: state for state in decode_relations(index_rows, self.name_of)}
+
+    def root_by_key(self, scope: str, key: str) -> int:
+        """Return the root of the item with that external key in `scope`, or 0. If several have had it, that is the
+        only one that can be true now or later."""
+        row = self.db.execute("SELECT root FROM externals WHERE key = ?", (_key_digest(scope, key),)).fetchone()
+        if row is None:
+            return 0
+        item = self.items(row).get(row[0])
+        if item is None or scoped_key(item) != (scope, key):
+            raise JournalError(f"the index maps an external key to the wrong item, {row[0]}")
+        return item.root
+
+    def items_named(self, query: NameQuery) -> list[ItemState]:
+        """Return the newest versions of the items that have or had a name."""
+        dense_ids = map(self.newest_version, find_roots(self.db, query, self.find_code))
+        return list(self.items(dense_ids).values())
+
+    def find_request(self, key: bytes) -> tuple[bytes, int] | None:
+        """Return the digest of the request with that idempotency key, and its record's position; or None."""
+        row: tuple[bytes, int] | None = self.db.execute(
+            "SELECT request, position FROM keys WHERE key = ?", (key,)
+        ).fetchone()
+        return row
+
+    def state_values(self) -> dict[str, dict[int, float]]:
+        """Return the derived state values: name → root → value."""
+        values: dict[str, dict[int, float]] = {}
+        for root, code, value, crc in self.db.execute("SELECT root, name, value, crc FROM state"):
+            try:
+                is_valid = _state_checksum(root, code, value) == crc
+            except BAD_ROW_ERRORS:
+                is_valid = False
+            if not is_valid:
+                raise JournalError(f"the state values of item {root} are damaged")
+            values.setdefault(self.name_of(code), {})[root] = value
+        return values
+
+    def declaration_positions(self) -> list[int]:
+        """Return the positions of the records that change the catalog."""
+        return [position for (position,) in self.db.execute("SELECT position FROM declarations ORDER BY position")]
+
+
+def _state_checksum(root: int, code: int, value: float) -> int:
+    return zlib.crc32(struct.pack("<qqd", root, code, value))
+
+
+def author_of(event: ItemRecorded | ItemState) -> str | None:
+    """Return the author of an event or a memory; None for other kinds."""
+    author = event.properties.get("author") if event.kind in ("Event", "Memory") else None
+    return author if isinstance(author, str) else None
+
+
+def _key_digest(scope: str, key: str) -> bytes:
+    """Return the digest by which the index finds an external key. The key itself is content: SQLite overwrites deleted
+    rows, but not the copies that it leaves in other pages when it splits one."""
+    return hashlib.sha256(f"{scope}\0{key}".encode()).digest()[:16]

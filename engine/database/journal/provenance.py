@@ -1,0 +1,125 @@
+"""Who created or ended a version, by which command and why. The answer comes from the journal's records, for many
+versions at once.
+
+Of each record only the header and the relevant frames are read, and both are checked: one event in a record of a
+thousand costs a millisecond, not a thousand times as much.
+"""
+
+import sqlite3
+import struct
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from dataclasses import dataclass
+from itertools import count
+from typing import Any, TypeAlias
+
+import orjson
+
+from engine.database.journal.journal import JournalError
+from engine.database.journal.record_rows import unpack_record
+from engine.model.record_format import GENESIS, StoredRecord, chain_hash, content_json, digest, split_frames
+from engine.model.state import ItemState, RelationState
+
+VersionState: TypeAlias = ItemState | RelationState
+
+_RECORDS_WITH_PREVIOUS_HASH = """
+    SELECT r.position, r.at, r.header, r.frames, r.hash,
+        (SELECT b.hash FROM records b WHERE b.position < r.position ORDER BY b.position DESC LIMIT 1)
+    FROM records r WHERE r.position IN (SELECT value FROM json_each(?))
+"""
+_HEX_LENGTH = 64
+"""Hexadecimal characters of one digest in a header."""
+
+_CREATION_FIELDS = {"dense": {"item": "dense"}, "row": {"relation": "row"}}
+"""Per event, the field with the number of the version that it creates; for items (`dense`) and relations (`row`)."""
+_ENDING_FIELDS = {
+    "dense": {"item": "previous", "retired": "dense"},
+    "row": {"relation": "previous", "unrelated": "row"},
+}
+
+
+@dataclass(frozen=True, slots=True)
+class VersionChange:
+    """The creation or end of a version: `actor` sent the `command`. `reason` is empty if none was given."""
+
+    position: int
+    recorded_at: int
+    actor: str
+    command: str
+    reason: str
+
+
+def read_creations(db: sqlite3.Connection, states: Sequence[VersionState]) -> dict[int, VersionChange]:
+    """Return the change that created each of these versions, by dense id or row. All must be items, or all relations.
+    Raises `JournalError` if a record is damaged."""
+    return _read_changes(
+        db, {_version_number(state): state.born for state in states}, _CREATION_FIELDS[_version_column(states)]
+    )
+
+
+def read_endings(db: sqlite3.Connection, states: Sequence[VersionState]) -> dict[int, VersionChange]:
+    """Return the change that ended each of these versions, for those that are retired in the caller's view."""
+    return _read_changes(
+        db,
+        {_version_number(state): state.died for state in states if state.retired},
+        _ENDING_FIELDS[_version_column(states)],
+    )
+
+
+def read_chained_records(db: sqlite3.Connection, positions: Iterable[int]) -> Iterator[StoredRecord]:
+    """Yield the records at these positions. Raises `JournalError` if a header doesn't follow from the record before."""
+    for *row, previous_hash in db.execute(_RECORDS_WITH_PREVIOUS_HASH, (orjson.dumps(list(positions)).decode(),)):
+        record = unpack_record(row)
+        try:
+            is_valid = chain_hash(previous_hash or GENESIS, record.header) == record.hash
+        except TypeError:
+            is_valid = False
+        if not is_valid:
+            raise JournalError(f"the record at position {record.position} is damaged")
+        yield record
+
+
+def _version_number(state: VersionState) -> int:
+    return state.dense if isinstance(state, ItemState) else state.row
+
+
+def _version_column(states: Sequence[VersionState]) -> str:
+    return "row" if states and isinstance(states[0], RelationState) else "dense"
+
+
+def _read_changes(
+    db: sqlite3.Connection, positions: Mapping[int, int], fields: Mapping[str, str]
+) -> dict[int, VersionChange]:
+    numbers: dict[int, set[int]] = defaultdict(set)
+    for number, position in positions.items():
+        numbers[position].add(number)
+    changes: dict[int, VersionChange] = {}
+    for record in read_chained_records(db, sorted(numbers)):
+        try:
+            header = orjson.loads(record.header)
+            for number, reason in _reasons(header, record.frames, fields, numbers[record.position]):
+                changes[number] = VersionChange(
+                    record.position, record.recorded_at, header["actor"], header["command"], reason
+                )
+        except (ValueError, KeyError, TypeError, struct.error):
+            raise JournalError(f"the record at position {record.position} is damaged") from None
+    if len(changes) < len(positions):
+        raise JournalError("the index refers to records that do not hold the versions it lists")
+    return changes
+
+
+def _reasons(
+    header: dict[str, Any], frames: bytes, fields: Mapping[str, str], numbers: Set[int]
+) -> Iterator[tuple[int, str]]:
+    """Yield those of `numbers` whose version the record created or ended, each with the reason given."""
+    for index, structure, (salt, content) in zip(count(), header["events"], split_frames(frames), strict=False):
+        number = structure.get(fields.get(structure["t"], ""))
+        if number not in numbers:
+            continue
+        if content is None:
+            yield number, ""
+            continue
+        if digest(salt, content).hex() != header["digests"][index * _HEX_LENGTH : (index + 1) * _HEX_LENGTH]:
+            raise ValueError
+        content_data = orjson.loads(content_json(content)) if content else {}
+        yield number, content_data.get("reason", "")

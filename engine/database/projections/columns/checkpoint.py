@@ -1,0 +1,183 @@
+"""The checkpoint of a tenant's columns and adjacency lists: a mapped file, after which later records are replayed.
+
+It is derived. One that is missing, damaged, too old or of another journal is deleted, and the columns are read from the
+journal's index instead. It has numbers only, of which an erasure removes the authors.
+"""
+
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import accumulate, chain
+from pathlib import Path
+from typing import Any, BinaryIO, NamedTuple, Self
+
+import numpy as np
+import orjson
+import structlog
+from numpy.typing import NDArray
+
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import Journal
+from engine.database.projections.columns.adjacency import BLOCK_ROWS, Adjacency
+from engine.database.projections.columns.array_file import Arrays, map_arrays, overwrite_array, write_arrays
+from engine.database.projections.columns.end_index import EndIndex
+from engine.database.projections.columns.visibility import Columns, StateValues, Table
+from engine.model.events import LossAccepted
+from engine.model.record_format import Record, decode_record
+
+log = structlog.get_logger(__name__)
+
+FILE_NAME = "columns.checkpoint"
+FORMAT = 1
+_REPLAY_COST = 8
+"""Replaying a row takes as long as reading this many from the index."""
+_MAX_CHEAP_REPLAY = 1_000
+_RECORDS_PER_READ, _READ_BYTES = 1_000, 2_000_000
+
+
+class OpenedColumns(NamedTuple):
+    """`checkpoint_size` is the `measure_size` of the checkpoint from which they were opened, or 0."""
+
+    columns: Columns
+    adjacency: Adjacency
+    checkpoint_size: int
+
+
+def measure_size(columns: Columns, adjacency: Adjacency) -> int:
+    """Return the number of rows and records. The time of a replay follows its growth."""
+    return columns.count + adjacency.count + columns.position
+
+
+@dataclass(frozen=True, slots=True)
+class Checkpoint:
+    """The columns at one position. Later commits don't change it."""
+
+    metadata: dict[str, Any]
+    items: Arrays
+    relations: Arrays
+    ends: dict[str, EndIndex]
+    state: StateValues
+
+    @classmethod
+    def capture(cls, journal: Journal, columns: Columns, adjacency: Adjacency) -> Self:
+        """Capture columns that show the whole journal, while nothing is committed."""
+        metadata = {
+            "identity": _identify(journal, journal.last_hash),
+            "position": journal.position,
+            "items": columns.count,
+            "relations": adjacency.count,
+        }
+        state = {name: values.copy() for name, values in columns.state.items()}
+        return cls(metadata, columns.snapshot(), adjacency.snapshot(), adjacency.ends, state)
+
+    def write(self, file: BinaryIO) -> None:
+        arrays = {f"items.{name}": array for name, array in self.items.items()}
+        arrays |= {f"relations.{name}": array for name, array in self.relations.items()}
+        start_counts = {}
+        for end, index in self.ends.items():
+            merged = index.extend(self.relations[end]).merge()
+            arrays |= {f"{end}.starts": merged.starts, f"{end}.rows": merged.rows}
+            start_counts[end] = len(merged.starts)
+        arrays["state.roots"] = np.fromiter(chain(*self.state.values()), np.int64)
+        arrays["state.values"] = np.fromiter(chain(*(values.values() for values in self.state.values())), np.float64)
+        state_counts = {name: len(values) for name, values in self.state.items()}
+        write_arrays(file, {**self.metadata, "starts": start_counts, "state": state_counts}, arrays)
+
+
+def open_columns(directory: Path, journal: Journal, index: ItemIndex) -> OpenedColumns:
+    """Return the columns at the journal's position, from the checkpoint if there is a valid one."""
+    path = directory / FILE_NAME
+    try:
+        return _restore(path, journal, index)
+    except FileNotFoundError:
+        pass
+    except (OSError, ValueError, LookupError) as error:
+        log.warning("checkpoint not used", problem=str(error))
+        with suppress(OSError):  # A purge tries again, and reports it.
+            path.unlink()
+    columns = Columns(index, journal.position)
+    return OpenedColumns(columns, Adjacency(index, columns, journal.position), 0)
+
+
+def erase_authors(path: Path, columns: Columns) -> None:
+    """Remove the authors of erased versions from the checkpoint of these columns, or else delete it."""
+    try:
+        overwrite_array(path, "items.author", columns.column("author"))
+    except (OSError, ValueError, LookupError):
+        path.unlink(missing_ok=True)
+
+
+def _identify(journal: Journal, record_hash: bytes) -> list[object]:
+    return [FORMAT, journal.uid.hex(), record_hash.hex()]
+
+
+def _restore(path: Path, journal: Journal, index: ItemIndex) -> OpenedColumns:
+    metadata, arrays = map_arrays(path)
+    position = metadata["position"]
+    if [_identify(journal, last.hash) for last in journal.read_records(position - 1, 1)] != [metadata["identity"]]:
+        raise ValueError("it has another format or journal")
+    counts = _count_rows(index)
+    size, full_size = metadata["items"] + metadata["relations"] + position, sum(counts) + journal.position
+    if full_size - size > max(_MAX_CHEAP_REPLAY, full_size // _REPLAY_COST):
+        raise ValueError("it is too old")
+
+    def select_table(table: str) -> Table:
+        own = {name.partition(".")[2]: array for name, array in arrays.items() if name.startswith(f"{table}.")}
+        return Table(metadata[table], own)
+
+    ends = {
+        end: EndIndex(arrays[f"{end}.starts"][:count], arrays[f"{end}.rows"][: metadata["relations"] - 1])
+        for end, count in metadata["starts"].items()
+    }
+    columns = Columns(index, position, select_table("items"), _read_state(metadata["state"], arrays))
+    adjacency = Adjacency(index, columns, position, select_table("relations"), ends)
+    _replay(journal, columns, adjacency)
+    if (columns.count, adjacency.count) != counts or not _has_codes_of(index, columns, adjacency):
+        raise ValueError("it doesn't match the journal's index")
+    if columns.erasure_count:
+        erase_authors(path, columns)
+    columns.erasure_count, columns.owner_erasures = 0, {}
+    return OpenedColumns(columns, adjacency, size)
+
+
+def _read_state(counts: dict[str, int], arrays: Arrays) -> StateValues:
+    roots, values = (
+        np.split(arrays[f"state.{name}"], list(accumulate(counts.values()))) for name in ("roots", "values")
+    )
+    return {name: dict(zip(roots[n].tolist(), values[n].tolist(), strict=True)) for n, name in enumerate(counts)}
+
+
+def _count_rows(index: ItemIndex) -> tuple[int, ...]:
+    """Return the lengths of the columns of items and of relations."""
+    last_rows = index.db.execute("SELECT (SELECT max(dense) FROM items), (SELECT max(row) FROM relations)").fetchone()
+    return tuple((last_row or 0) + 1 for last_row in last_rows)
+
+
+def _replay(journal: Journal, columns: Columns, adjacency: Adjacency) -> None:
+    while stored_records := journal.read_records(columns.position, _RECORDS_PER_READ, _READ_BYTES):
+        for record in map(decode_record, stored_records):
+            # An accepted loss may have removed content of earlier records.
+            if not isinstance(record, Record) or any(isinstance(event, LossAccepted) for event in record.events):
+                raise ValueError("later records are damaged or lost")
+            adjacency.apply(record)
+            columns.apply(record)
+
+
+def _has_codes_of(index: ItemIndex, columns: Columns, adjacency: Adjacency) -> bool:
+    """Return whether the codes of names are those of the index, by one row for each. An index that is rebuilt from the
+    same records skips erased names, and the code of one owner may then be that of another."""
+    checks = [("items", name, columns.column(name)) for name in ("kind", "owner", "author")]
+    for table, name, codes in [*checks, ("relations", "kind", adjacency.column("kind"))]:
+        rows = _sample_codes(codes)
+        query = f"SELECT {name} FROM {table} WHERE rowid IN (SELECT value FROM json_each(?)) ORDER BY rowid"
+        if [code for (code,) in index.db.execute(query, (orjson.dumps(rows).decode(),))] != codes[rows].tolist():
+            return False
+    return True
+
+
+def _sample_codes(codes: NDArray[np.int32]) -> list[int]:
+    """Return one row for each distinct code, in ascending order."""
+    rows = np.zeros(codes.max() + 1, np.int64)
+    for start in range(0, len(codes), BLOCK_ROWS):
+        block = codes[start : start + BLOCK_ROWS]
+        rows[block] = np.arange(start, start + len(block))
+    return sorted(rows[rows > 0].tolist())

@@ -1,0 +1,277 @@
+"""Properties of items as columns, to evaluate conditions over all items without reading them.
+
+A column has one row per version. Versions never change, so a commit only appends. A value that a column cannot
+represent exactly is marked `NOT_STORED`, and its item is read instead.
+"""
+
+import math
+import zlib
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from datetime import UTC, date, datetime
+from itertools import compress
+from typing import Any, Final
+
+import numpy as np
+import orjson
+from numpy.typing import NDArray
+
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import JournalError
+from engine.database.projections.columns.visibility import Numbers
+from memql.types.graph_values import Datum
+from memql.types.values import from_json, instant, micros, to_json
+
+ABSENT: Final = 0
+FLOAT: Final = 1
+INTEGER: Final = 2
+STRING: Final = 3
+BOOLEAN: Final = 4
+DATETIME: Final = 5
+DATE: Final = 6
+STRING_LIST: Final = 7
+NOT_STORED: Final = 8
+"""Type codes of values. The number stored with each is: for numbers the number itself, for a string its index in the
+column's texts, for a short list of strings the index of its JSON, for a datetime microseconds, for a date its ordinal.
+`NOT_STORED` marks integers that a float cannot represent exactly, other lists, maps and other types of time."""
+
+LABELS: Final = "labels"
+"""The column with the labels of each version, if it has any. A property of this name has no column."""
+IDS: Final = "\0id"
+"""The column with the id of each version, by which items are sorted. It is not on disk, and no query can name it."""
+_METADATA_PREFIX = "\0metadata"
+"""The start of the name of a column with one value of the metadata. No query can name such a property."""
+MAX_EXACT_INTEGER: Final = 2**53
+"""Up to this limit a float represents every integer exactly."""
+_MAX_LIST_CHARACTERS = 400
+"""Longest JSON of a list that is stored, such as tags. The limits of a query count longer ones for each row."""
+_ROW_BYTES, _TEXT_BYTES = 9, 80
+"""Bytes per row, and per text in addition to its characters."""
+
+_NO_TYPE_CODES: Final = np.zeros(1, np.int8)
+_NO_NUMBERS: Final = np.zeros(1, np.float64)
+"""Dense ids start from 1."""
+
+
+class PropertyColumn:
+    """One property of every version, by dense id. Rows are only ever added, so readers need no lock."""
+
+    def __init__(
+        self,
+        name: str,
+        type_codes: NDArray[np.int8] = _NO_TYPE_CODES,
+        numbers: NDArray[np.float64] = _NO_NUMBERS,
+        texts: Sequence[str] = (),
+    ) -> None:
+        self.name = name
+        self.type_codes, self.numbers, self.texts = type_codes, numbers, list(texts)
+        self.next_dense = len(type_codes)
+        """The first dense id that the column does not contain yet."""
+        self.is_complete = not (type_codes == NOT_STORED).any()
+        """Whether it represents the values of all its versions."""
+        self._text_indexes: dict[str, int] = {}
+        """The index of each text, from the first time that values are appended."""
+        self._character_count = sum(map(len, texts))
+        self._ranks: NDArray[np.float64] = np.empty(0, np.float64)
+
+    @classmethod
+    def from_values(cls, values: Sequence[Datum]) -> "PropertyColumn | None":
+        """Return a column with one row for each value, from 0 on; None if it can't represent one of them exactly."""
+        column = cls("", _NO_TYPE_CODES[:0], _NO_NUMBERS[:0])
+        rows = [column._encode(value) for value in values]
+        type_codes, numbers = np.array(rows, np.float64).reshape(-1, 2).T
+        column = cls("", type_codes.astype(np.int8), np.ascontiguousarray(numbers), column.texts)
+        return column if column.is_complete else None
+
+    @classmethod
+    def concat(cls, parts: Sequence[tuple["PropertyColumn", Numbers]]) -> "PropertyColumn":
+        """Return a column with these rows of several others, from 0 on."""
+        indexes: dict[str, int] = {}
+        all_codes, all_numbers = [], []
+        for column, rows in parts:
+            type_codes, numbers = column.type_codes[rows], column.numbers[rows]
+            if (is_text := (type_codes == STRING) | (type_codes == STRING_LIST)).any():
+                old_indexes, places = np.unique(numbers[is_text].astype(np.int64), return_inverse=True)
+                new_indexes = [indexes.setdefault(text, len(indexes)) for text in column.texts_at(old_indexes)]
+                numbers[is_text] = np.array(new_indexes)[places]
+            all_codes.append(type_codes)
+            all_numbers.append(numbers)
+        return cls("", np.concatenate(all_codes), np.concatenate(all_numbers), list(indexes))
+
+    @property
+    def size_bytes(self) -> int:
+        return _ROW_BYTES * len(self.type_codes) + _TEXT_BYTES * len(self.texts) + self._character_count
+
+    def without(self, is_erased: NDArray[np.bool_]) -> "PropertyColumn":
+        """Return a copy in which these versions lack the property, and which has none of their texts."""
+        count = self.next_dense
+        type_codes, numbers = self.type_codes[:count].copy(), self.numbers[:count].copy()
+        type_codes[is_erased[:count]], numbers[is_erased[:count]] = ABSENT, 0
+        is_text, is_used = (type_codes == STRING) | (type_codes == STRING_LIST), np.zeros(len(self.texts), np.bool_)
+        indexes = numbers[is_text].astype(np.int64)
+        is_used[indexes] = True
+        numbers[is_text] = is_used.cumsum()[indexes] - 1
+        return PropertyColumn(self.name, type_codes, numbers, list(compress(self.texts, is_used.tolist())))
+
+    def append_values(self, values: list[Any]) -> None:
+        """Append the values of the next versions, as JSON values from the index."""
+        count = len(values)
+        self._reserve(count)
+        rows = slice(self.next_dense, self.next_dense + count)
+        type_codes, numbers = self.type_codes[rows], self.numbers[rows]
+        type_codes[:] = [_TYPE_CODES.get(type(value), NOT_STORED) for value in values]
+        for type_code in np.unique(type_codes).tolist():
+            places = np.flatnonzero(type_codes == type_code)
+            selected_values = [values[place] for place in places.tolist()] if len(places) < count else values
+            if type_code == STRING:
+                numbers[places] = self._index_texts(selected_values)
+            elif type_code in (FLOAT, BOOLEAN):
+                numbers[places] = selected_values
+            elif type_code != ABSENT:
+                encoded_values = np.array([self._encode(from_json(value)) for value in selected_values])
+                type_codes[places], numbers[places] = encoded_values.T
+                self.is_complete = self.is_complete and not (type_codes[places] == NOT_STORED).any()
+        self.next_dense += count
+
+    def append_absent(self, count: int) -> None:
+        """Append versions that do not have the property."""
+        self._reserve(count)
+        self.next_dense += count
+
+    def _encode(self, value: Datum) -> tuple[int, float]:
+        """Return the type code and the number of a value. Its text is added to those of the column."""
+        if type(value) is str:
+            return STRING, self._index_texts([value])[0]
+        if type(value) is list and len(value) < _MAX_LIST_CHARACTERS and all(type(each) is str for each in value):
+            with suppress(orjson.JSONEncodeError):  # Computed strings may have unpaired surrogates.
+                if len(text := orjson.dumps(value).decode()) <= _MAX_LIST_CHARACTERS:
+                    return STRING_LIST, self._index_texts([text])[0]
+        return _encode_scalar(value)
+
+    def _reserve(self, count: int) -> None:
+        missing = self.next_dense + count - len(self.type_codes)
+        if missing > 0:
+            added = max(missing, len(self.type_codes), 1_024)
+            self.type_codes = np.concatenate([self.type_codes, np.zeros(added, np.int8)])
+            self.numbers = np.concatenate([self.numbers, np.zeros(added)])
+
+    def _index_texts(self, texts: Sequence[str]) -> list[int]:
+        """Return the indexes of these texts, after adding those that the column does not have yet."""
+        indexes = self._text_indexes
+        if len(indexes) < len(self.texts):
+            indexes.update(zip(self.texts, range(len(self.texts)), strict=True))
+        new_texts = [text for text in dict.fromkeys(texts) if text not in indexes]
+        indexes.update(zip(new_texts, range(len(self.texts), len(self.texts) + len(new_texts)), strict=True))
+        self._character_count += sum(map(len, new_texts))
+        self.texts += new_texts
+        return [indexes[text] for text in texts]
+
+    def values(self, dense_ids: Numbers) -> list[Datum]:
+        """Return the values of these versions. None of them may be `NOT_STORED`."""
+        decoders = _DECODERS | {
+            STRING: lambda index: self.texts[int(index)],
+            STRING_LIST: lambda index: orjson.loads(self.texts[int(index)]),
+        }
+        pairs = zip(self.type_codes[dense_ids].tolist(), self.numbers[dense_ids].tolist(), strict=True)
+        return [decoders[type_code](number) for type_code, number in pairs]
+
+    def texts_at(self, indexes: Numbers) -> Sequence[str]:
+        """Return the texts with these indexes. They often follow each other, because most texts occur once."""
+        first, count = int(indexes[0]), len(indexes)
+        if indexes[-1] - first == count - 1 and (np.diff(indexes) == 1).all():
+            return self.texts[first : first + count]
+        return [self.texts[index] for index in indexes.tolist()]
+
+    def text_ranks(self) -> NDArray[np.float64]:
+        """Return the rank of each text in sort order."""
+        if len(self._ranks) < len(self.texts):
+            texts = self.texts[:]
+            ranks = np.empty(len(texts))
+            ranks[sorted(range(len(texts)), key=texts.__getitem__)] = np.arange(len(texts))
+            self._ranks = ranks
+        return self._ranks
+
+
+_TYPE_CODES = {type(None): ABSENT, float: FLOAT, int: INTEGER, str: STRING, bool: BOOLEAN}
+
+
+def _encode_scalar(value: Datum) -> tuple[int, float]:
+    """Return the type code and the number of a value that needs no text."""
+    match value:
+        case None:
+            return ABSENT, 0.0
+        case bool():
+            return BOOLEAN, float(value)
+        case int() if -MAX_EXACT_INTEGER <= value <= MAX_EXACT_INTEGER:
+            return INTEGER, float(value)
+        case float() if not math.isnan(value):
+            return FLOAT, value
+        case datetime() if value.tzinfo is UTC and abs(us := micros(value)) <= MAX_EXACT_INTEGER:
+            return DATETIME, float(us)
+        case date() if type(value) is date:
+            return DATE, float(value.toordinal())
+    return NOT_STORED, 0.0
+
+
+_DECODERS: dict[int, Callable[[float], Datum]] = {
+    ABSENT: lambda _: None,
+    FLOAT: lambda number: number,
+    INTEGER: int,
+    BOOLEAN: bool,
+    DATETIME: lambda us: instant(int(us)),
+    DATE: lambda day: date.fromordinal(int(day)),
+}
+
+
+def metadata_column_name(path: Sequence[str]) -> str:
+    """Return the name of the column with the value at this path in the metadata of each version."""
+    return _METADATA_PREFIX + orjson.dumps(path).decode()
+
+
+def find_entry(value: Datum, path: Sequence[str]) -> Datum:
+    """Return the value at a path of keys in nested maps; None if there is none."""
+    for key in path:
+        value = value.get(key) if isinstance(value, dict) else None
+    return value
+
+
+def select_values(versions: Sequence[dict[str, Any]], name: str) -> list[Any]:
+    """Return the values of the column with that name, as JSON values, from the result of `read_properties`."""
+    if not name.startswith(_METADATA_PREFIX):
+        return [version.get(name) for version in versions]
+    path = orjson.loads(name.removeprefix(_METADATA_PREFIX))
+    return [to_json(find_entry(from_json(version.get("metadata")), path)) for version in versions]
+
+
+def read_ids(index: ItemIndex, first: int, count: int) -> list[str]:
+    """Return the ids of `count` versions from the dense id `first` on, after verifying the checksum of each row."""
+    return [id_ for _, _, id_, _ in _read_rows(index, first, count)]
+
+
+def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, Any]]:
+    """Return the properties and `LABELS`, as JSON values, of `count` versions from the dense id `first` on, after
+    verifying the checksum of each row."""
+    rows = _read_rows(index, first, count)
+    try:
+        # Parsing one array takes two thirds of the time of as many objects.
+        contents = orjson.loads(b"[%b]" % b",".join([body or b"{}" for _, _, _, body in rows]))
+        return [
+            {**content.get("properties", {}), LABELS: content.get(LABELS) or None}
+            if LABELS in content or LABELS in content.get("properties", ()) else content.get("properties", {})
+            for content in contents
+        ]  # fmt: skip
+    except (TypeError, ValueError, AttributeError):
+        raise JournalError("rows of items do not match their checksums") from None
+
+
+def _read_rows(index: ItemIndex, first: int, count: int) -> list[tuple[int, int, str, bytes | None]]:
+    """Return dense id, checksum, id and content of consecutive versions, verified."""
+    rows = index.db.execute(
+        "SELECT dense, crc, id, body FROM items WHERE dense >= ? AND dense < ? ORDER BY dense", (first, first + count)
+    ).fetchall()
+    if [row[0] for row in rows] != list(range(first, first + count)):
+        raise JournalError("rows of items are missing")
+    with suppress(TypeError, ValueError, AttributeError):
+        if all(zlib.crc32(body or b"", zlib.crc32(id_.encode())) == crc for _, crc, id_, body in rows):
+            return rows
+    raise JournalError("rows of items do not match their checksums")

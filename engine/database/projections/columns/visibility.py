@@ -1,0 +1,611 @@
+"""Columns of all item versions that decide their visibility, in memory as numpy arrays: one row per dense id.
+
+A `Scope` combines tenant, principal, valid time and position into masks over dense ids. A mask takes one pass over
+all rows, or over those that the principal may access if these are few.
+"""
+
+import sqlite3
+from collections.abc import Callable, Mapping, Sequence, Set
+from copy import copy
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, Literal, Self, TypeAlias
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.database.journal.index_rows import ITEM_COLUMNS, verified_numbers
+from engine.database.journal.item_index import ItemIndex, author_of
+from engine.database.journal.journal import JournalError
+from engine.database.projections.columns.array_file import Arrays, capacity_for
+from engine.database.projections.columns.grouped_rows import GroupedRows
+from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, isin_sorted, unite
+from engine.model.commands import Principal
+from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFolded, VersionsErased
+from engine.model.local_time import MAX_CLOCK_SKEW
+from engine.model.record_format import Record
+from engine.model.references import DOMAINS
+from engine.model.state import NEVER, ItemState
+from memql.types.plain_nodes import PLAIN_KIND
+
+Numbers: TypeAlias = NDArray[np.int64]
+Mask: TypeAlias = NDArray[np.bool_]
+Rows: TypeAlias = Numbers | slice
+StateValues: TypeAlias = dict[str, dict[int, float]]
+"""Numbers that have no versions, such as recalls, by name and root."""
+
+_COLUMN_TYPES: Mapping[str, type[np.generic]] = {
+    "root": np.int64,
+    "version": np.int32,
+    "kind": np.int32,
+    "owner": np.int32,
+    "domain": np.int8,
+    "stream": np.int64,
+    "author": np.int32,
+    "born": np.int64,
+    "died": np.int64,
+    "valid_from": np.int64,
+    "valid_to": np.int64,
+    "recorded_at": np.int64,
+}
+_ALWAYS = np.iinfo(np.int64).min
+_ROWS_PER_FETCH = 2_000
+_MIN_ARRAY_ITEMS = 8
+"""Items from which it is faster to take their numbers from the columns in memory."""
+_MAX_COMPARED_CODES = 6
+_ORGANIZATION = DOMAINS.index("organization")
+_SHARED = -1
+"""In place of the owner's code for items of the organization."""
+_MIN_ROWS_PER_OWN_ROW = 8
+"""Reading a row by its number takes as long as a pass over this many."""
+
+
+@dataclass(frozen=True, slots=True)
+class Table:
+    """Columns by name, of which the first `count` rows are in use. The others are zeros."""
+
+    count: int
+    arrays: dict[str, NDArray[Any]]
+
+
+def load_table(
+    db: sqlite3.Connection, table: str, names: Sequence[str], types: Mapping[str, type[np.generic]]
+) -> Table:
+    """Return those columns of a table of the index that have one of `types`, after verifying the checksums of the rows.
+    `names` are all its columns of numbers."""
+    (count,) = db.execute(f"SELECT count(*) + 1 FROM {table}").fetchone()
+    arrays, start = {name: np.zeros(capacity_for(count), dtype) for name, dtype in types.items()}, 1
+    cursor = db.execute(f"SELECT {', '.join(names)}, sum FROM {table} ORDER BY {names[0]}")
+    while rows := cursor.fetchmany(_ROWS_PER_FETCH):
+        end = start + len(rows)
+        if (numbers := verified_numbers(rows, names)) is None or end > count:
+            raise JournalError(f"rows of {table} do not match their checksums")
+        if not np.array_equal(numbers[:, 0], np.arange(start, end)):
+            break
+        for name, array in arrays.items():
+            values = numbers[:, names.index(name)]
+            array[start:end] = values.view(np.float64) if name == "weight" else values
+        start = end
+    if start != count:
+        raise JournalError(f"rows of {table} are missing")
+    return Table(count, arrays)
+
+
+def isin_codes(column: NDArray[Any], codes: Sequence[int]) -> Mask:
+    """Return where the column holds one of these codes. For a few codes this is much faster than `np.isin`."""
+    if len(codes) > _MAX_COMPARED_CODES:
+        return np.isin(column, codes)
+    mask: Mask = column == codes[0] if len(codes) else np.zeros(len(column), np.bool_)
+    for code in codes[1:]:
+        mask |= column == code
+    return mask
+
+
+def visible_owners(principal: Principal) -> frozenset[str] | None:
+    """Return whose items a principal sees besides shared ones; None for all. Principals with the same owners can share
+    results."""
+    return None if principal.admin else frozenset({principal.id, *principal.owners})
+
+
+def double_capacity(arrays: dict[str, NDArray[Any]]) -> None:
+    """Replace each array by one of twice its length. The new half takes no memory until it is written."""
+    for name, array in arrays.items():
+        larger = np.zeros(2 * len(array), array.dtype)
+        larger[: len(array)] = array
+        arrays[name] = larger
+
+
+def copy_rows(arrays: Mapping[str, NDArray[Any]], count: int, new_count: int) -> dict[str, NDArray[Any]]:
+    """Return copies of the first `count` rows, followed by zeros up to `new_count`."""
+    return {
+        name: np.concatenate([each[:count], np.zeros(new_count - count, each.dtype)]) for name, each in arrays.items()
+    }
+
+
+def _load_items(index: ItemIndex, codes: Mapping[str, int]) -> Table:
+    """Read the columns of all versions from the index, and compute those that it lacks."""
+    table = load_table(index.db, "items", ITEM_COLUMNS, _COLUMN_TYPES)
+    columns, roots = table.arrays, table.arrays["root"]
+    is_first = roots == np.arange(len(roots))
+    newest = columns["newest_version"] = np.where(is_first, roots, 0)  # by root
+    previous = columns["previous_version"] = np.zeros_like(roots)
+    for dense in np.flatnonzero(~is_first[: table.count]).tolist():
+        previous[dense], newest[roots[dense]] = newest[roots[dense]], dense
+    columns["erased"] = np.zeros(len(roots), np.bool_)
+    columns["erased"][[dense for (dense,) in index.db.execute("SELECT dense FROM items WHERE body IS NULL")]] = True
+    valid_from, is_entity = columns["valid_from"], columns["kind"] == codes.get("Entity", -1)
+    recorded_at, is_event = columns["recorded_at"], columns["kind"] == codes.get("Event", -1)
+    is_ahead = is_event & (recorded_at < valid_from) & (valid_from <= recorded_at + MAX_CLOCK_SKEW)
+    columns["exists_from"] = np.select(
+        [is_entity & (valid_from <= recorded_at), is_ahead], [np.int64(_ALWAYS), recorded_at], valid_from
+    )
+    return table
+
+
+class Columns:
+    """The columns of one tenant, as of `position`. Only the committer's thread writes them; row 0 is unused.
+
+    Readers take arrays through a `Scope`, which fixes the number of rows. This is safe because rows are only ever
+    added, and a `died` that is set later is greater than every position that was read before.
+
+    `exists_from` is from when reads at an earlier valid time return an item. Entities existed before somebody mentioned
+    or imported them, so theirs is unlimited, unless `valid_from` was in the future when it was recorded. An event
+    whose time is only a little ahead of the server's clock exists from when it was recorded.
+    """
+
+    def __init__(
+        self, index: ItemIndex, position: int, checkpoint: Table | None = None, state: StateValues | None = None
+    ) -> None:
+        self.position = position
+        self._index = index
+        self.names = index.read_names()
+        self.codes = {name: code for code, name in self.names.items()}
+        table = checkpoint or _load_items(index, self.codes)
+        self.count, self._columns = table.count, table.arrays
+        self._erased_versions = np.flatnonzero(self.column("erased"))
+        self.erased_dense_ids: set[int] = set(self._erased_versions.tolist())
+        self.erasure_count = 0
+        """Records since the start that erased content: caches must not hold it any longer."""
+        self.last_begin = int(self.column("exists_from").max())
+        """No version begins to exist after this time."""
+        self.author_codes = set(np.flatnonzero(np.bincount(self.column("author"))).tolist()) - {0}
+        """All authors that items ever had. Copy it before iterating: the committer's thread adds to it."""
+        self.state = index.state_values() if state is None else state
+        columns = self._columns  # A reference to `self` would be a cycle.
+        self.by_audience = GroupedRows(
+            lambda rows: np.where(columns["domain"][rows] == _ORGANIZATION, _SHARED, columns["owner"][rows])
+        )
+        self.by_stream = GroupedRows(lambda rows: columns["stream"][rows])
+        self._by_name = {
+            "owner": GroupedRows(lambda rows: columns["owner"][rows]),
+            "author": GroupedRows(lambda rows: columns["author"][rows]),
+        }
+        self.owner_erasures: dict[int, int] = {}
+        """For the code of an owner, the `erasure_count` after the last erasure of one of their versions."""
+        self.last_current_mask: tuple[object, Mask] = None, np.empty(0, np.bool_)
+        """What the last `Scope` computed, and for which reads it holds: most reads are of the newest position."""
+        self.last_visible_mask: tuple[Mask | None, int, int, Mask] = None, 0, 0, np.empty(0, np.bool_)
+        """The last visible mask, after the current mask and the valid times, from and until before, for which it
+        holds."""
+
+    def column(self, name: str, count: int = 0) -> NDArray[Any]:
+        """Return the column `name`, one value per dense id; with `count`, only so many."""
+        return self._columns[name][: count or self.count]
+
+    def find_versions(self, role: Literal["owner", "author"], name: str, count: int | None = None) -> Numbers:
+        """Return all versions with this owner or author, ascending; with `count`, only those before it."""
+        code = self.codes.get(name, -1)
+        versions = self._by_name[role].find([code], count or self.count)
+        remaining: Numbers = versions[self._columns[role][versions] == code]  # Erased ones have lost their authors.
+        return remaining
+
+    def snapshot(self) -> Arrays:
+        """Return all columns, with copies of those that later records change."""
+        arrays = {name: self.column(name) for name in self._columns}
+        return arrays | {name: arrays[name].copy() for name in ("died", "author", "erased", "newest_version")}
+
+    def expected_rows(self, dense_ids: Sequence[int]) -> Numbers:
+        """Return the numbers that the index has for these versions if they are current, as `ITEM_COLUMNS`. The last
+        column, the checksum of the content, is undefined."""
+        numbers = np.full((len(dense_ids), len(ITEM_COLUMNS)), NEVER)
+        numbers[:, 0] = dense_ids
+        for name in _COLUMN_TYPES:
+            numbers[:, ITEM_COLUMNS.index(name)] = self._columns[name][numbers[:, 0]]
+        return numbers
+
+    def read_items(self, index: ItemIndex, dense_ids: Sequence[int]) -> dict[int, ItemState]:
+        """Read versions from the index. The numbers of current ones are taken from these columns."""
+        if len(dense_ids) < _MIN_ARRAY_ITEMS:
+            return index.items(dense_ids)
+        items = index.items_with_numbers(self.expected_rows(sorted(set(dense_ids))))
+        remaining_ids = set(dense_ids) - items.keys()
+        return items | index.items(remaining_ids) if remaining_ids else items
+
+    def has_plain_nodes(self, dense_ids: Numbers) -> bool:
+        return PLAIN_KIND in self.codes and bool((self._columns["kind"][dense_ids] == self.codes[PLAIN_KIND]).any())
+
+    def copy_with(
+        self, count: int, position: int, items: Sequence[ItemState], deleted: Set[int], names: Set[str]
+    ) -> Self:
+        """Return a copy of the first `count` rows as of `position`, for a `DraftView`. It has these new or changed
+        versions, without the deleted ones, and codes for `names`. Its indexes by owner and stream lack the new rows."""
+        result = copy(self)
+        result.count = max([count, *(item.dense + 1 for item in items)])
+        result.position = position
+        result.last_current_mask = None, np.empty(0, np.bool_)
+        result.codes, result.names = dict(self.codes), dict(self.names)
+        used_names = {name for item in items for name in (item.kind, item.owner, author_of(item)) if name}
+        for code, name in enumerate((used_names | names) - result.codes.keys(), max(result.names, default=0) + 1):
+            result.codes[name], result.names[code] = code, name
+        columns = result._columns = copy_rows(self._columns, count, result.count)
+        changed_since = np.flatnonzero(columns["newest_version"] >= count)
+        columns["newest_version"][changed_since] = self.newest_versions(changed_since, position)
+        for item in items:
+            row = {name: getattr(item, name) for name in _COLUMN_TYPES if name != "author"} | {
+                "kind": result.codes[item.kind], "owner": result.codes[item.owner],
+                "domain": DOMAINS.index(item.domain), "author": result.codes.get(author_of(item) or "", 0),
+            }  # fmt: skip
+            if item.dense >= count:
+                row["newest_version"] = item.dense
+            for name, value in row.items():
+                columns[name][item.dense] = value
+        columns["died"][list(deleted)] = position
+        return result
+
+    def apply(self, record: Record) -> None:
+        """Add the versions of a committed record, and apply its retirements, erasures and state changes."""
+        item_events = [event for event in record.events if isinstance(event, ItemRecorded)]
+        if item_events:
+            self._append_versions(item_events, record)
+        erasures: list[ItemErased | VersionsErased] = []
+        for event in record.events if len(item_events) < len(record.events) else ():
+            match event:
+                case ItemRetired():
+                    self._columns["died"][event.dense] = record.position
+                case ItemErased() | VersionsErased():
+                    erasures.append(event)
+                case StateFolded():
+                    self._apply_state(event)
+        if erasures:
+            self._erase_items(erasures)
+        self.erasure_count += record.erases_content
+        self.position = record.position
+
+    def _append_versions(self, events: Sequence[ItemRecorded], record: Record) -> None:
+        """Append the versions of these events. Their dense ids are consecutive."""
+        first, count = events[0].dense, len(events)
+        while first + count > len(self._columns["root"]):
+            double_capacity(self._columns)
+        for event in events:
+            self._set_version(event, record)
+        self.count = first + count
+
+    def _set_version(self, event: ItemRecorded, record: Record) -> None:
+        """Write one row, and make it the newest version of its identity. Setting slices would take a third less for a
+        thousand events, and six times as long for one."""
+        columns, dense, root, author = self._columns, event.dense, event.root, author_of(event)
+        columns["root"][dense] = root
+        columns["version"][dense] = event.version
+        columns["kind"][dense] = self.code(event.kind)
+        columns["owner"][dense] = self.code(event.owner)
+        columns["domain"][dense] = DOMAINS.index(event.domain)
+        columns["stream"][dense] = event.stream
+        if author:
+            columns["author"][dense] = author_code = self.code(author)
+            self.author_codes.add(author_code)
+        columns["born"][dense] = record.position
+        columns["died"][dense] = NEVER
+        is_older = event.kind == "Entity" and event.valid_from <= record.recorded_at
+        is_ahead = event.kind == "Event" and 0 < event.valid_from - record.recorded_at <= MAX_CLOCK_SKEW
+        columns["exists_from"][dense] = _ALWAYS if is_older else record.recorded_at if is_ahead else event.valid_from
+        columns["valid_from"][dense] = event.valid_from
+        self.last_begin = max(self.last_begin, event.valid_from)
+        columns["valid_to"][dense] = event.valid_to
+        columns["recorded_at"][dense] = record.recorded_at
+        # A version that was retired before ended then, not with this record.
+        if event.previous and columns["died"][event.previous] == NEVER:
+            columns["died"][event.previous] = record.position
+        if root != dense:
+            columns["previous_version"][dense] = columns["newest_version"][root]
+        columns["newest_version"][root] = dense
+
+    def _erase_items(self, events: Sequence[ItemErased | VersionsErased]) -> None:
+        """Mark the erased versions, and clear their authors: their names may have been erased with them."""
+        roots = [event.root for event in events if isinstance(event, ItemErased)]
+        versions = [dense for event in events if isinstance(event, VersionsErased) for dense in event.versions]
+        dense_ids = np.union1d(self.versions(np.array(roots, np.int64), NEVER - 1)[1], versions).astype(np.int64)
+        self._columns["erased"][dense_ids] = True
+        self.erased_dense_ids = self.erased_dense_ids | set(dense_ids.tolist())  # Readers may iterate over the old set.
+        self._erased_versions = np.union1d(self._erased_versions, dense_ids)
+        authors = np.unique(self._columns["author"][dense_ids]).tolist()
+        self._columns["author"][dense_ids] = 0
+        self.owner_erasures.update(dict.fromkeys(self._columns["owner"][dense_ids].tolist(), self.erasure_count + 1))
+        if erased_codes := (self.names.keys() & authors) - self._index.read_names(authors).keys():
+            names, codes = dict(self.names), dict(self.codes)  # Readers may iterate over the old ones.
+            for code in erased_codes:
+                del codes[names.pop(code)]
+            self.names, self.codes = names, codes
+
+    def remove_erased(self, mask: Mask) -> Mask:
+        """Return the mask without erased versions: itself if it has none."""
+        erased = self._erased_versions
+        erased = erased[: np.searchsorted(erased, len(mask))]
+        if mask[erased].any():
+            mask = mask.copy()
+            mask[erased] = False
+        return mask
+
+    def newest_versions(self, roots: Numbers, position: int) -> Numbers:
+        """Return, for each identity, its newest version recorded at or before `position` (0: none)."""
+        newest, born = self._columns["newest_version"], self._columns["born"]
+        versions: Numbers = np.where(roots < len(newest), newest.take(roots, mode="clip"), 0)
+        while (is_later := born[versions] > position).any():
+            versions[is_later] = self._columns["previous_version"][versions[is_later]]
+        return versions
+
+    def code(self, name: str) -> int:
+        """Return the code of a name. A new name gets the next free code."""
+        if (code := self.codes.get(name)) is None:
+            code = self._index.code_of(name)
+            self.codes[name] = code
+            self.names[code] = name
+        return code
+
+    def _apply_state(self, event: StateFolded) -> None:
+        """Apply the state values that the event sets and adds, such as the recalls of items."""
+        for name, pairs in event.set.items():
+            self.state.setdefault(name, {}).update(pairs)
+        for name, pairs in event.add.items():
+            values = self.state.setdefault(name, {})
+            for root, value in pairs:
+                values[root] = values.get(root, 0.0) + value
+
+    def versions(self, roots: Numbers, position: int) -> tuple[Numbers, Numbers]:
+        """Return every version of these identities recorded at or before `position`, as two arrays: the index of the
+        identity in `roots`, and the dense id of the version. The versions of one identity are adjacent, oldest
+        first."""
+        index_parts, version_parts = [np.empty(0, np.int64)], [np.empty(0, np.int64)]
+        indexes, current = np.arange(len(roots)), self.newest_versions(roots, position)
+        while (active_rows := np.flatnonzero(current)).size:
+            indexes, current = indexes[active_rows], current[active_rows]
+            index_parts.append(indexes)
+            version_parts.append(current)
+            current = self._columns["previous_version"][current]
+        root_indexes, dense_ids = np.concatenate(index_parts), np.concatenate(version_parts)
+        order = np.lexsort((dense_ids, root_indexes))
+        return root_indexes[order], dense_ids[order]
+
+    def scope(
+        self, position: int, principal: Principal, valid_at: int | None, shared: SharedAccess = NO_SHARED_ACCESS
+    ) -> "Scope":
+        """Return what `principal` sees at `position`. With `valid_at` None, items are visible whatever their valid
+        time."""
+        return Scope(self, self.count, position, principal, valid_at, shared=shared)
+
+
+@dataclass(frozen=True)
+class Scope:
+    """What one principal sees at a position and a valid time: masks over all dense ids, and lookups for a few
+    identities.
+
+    `valid_at` is the time at which an item must be valid, in microseconds. With `valid_until` it must be valid at any
+    time from `valid_at` until before `valid_until`. With `history`, all versions recorded by `position` are visible,
+    also those that were superseded by a newer version. `shared` has what grants add to the principal's own items and
+    those of the organization.
+    """
+
+    columns: Columns
+    count: int
+    position: int
+    principal: Principal
+    valid_at: int | None
+    valid_until: int | None = None
+    history: bool = False
+    shared: SharedAccess = NO_SHARED_ACCESS
+
+    def _column(self, name: str) -> NDArray[Any]:
+        return self.columns.column(name, self.count)
+
+    @cached_property
+    def rows(self) -> Rows:
+        """Rows outside of which the principal may access nothing: their dense ids if they are few, else all."""
+        if not self.principal.admin:
+            index, audiences = self.columns.by_audience, [_SHARED, *self._owner_codes]
+            max_rows = self.count // _MIN_ROWS_PER_OWN_ROW - len(self._granted)
+            if (rows := index.find_few(audiences, self.count, max_rows)) is not None:
+                return unite(rows, self._granted) if len(self._granted) else rows
+        return slice(0, self.count)
+
+    @cached_property
+    def _granted(self) -> Numbers:
+        granted = self.shared.granted
+        return granted[: granted.searchsorted(self.count)]
+
+    def remove_erased(self, mask: Mask) -> Mask:
+        """Return a mask of accessible versions without the erased ones: itself if it has none."""
+        has_erased = isinstance(self.rows, slice) or (mask[self.rows] & self._column("erased")[self.rows]).any()
+        return self.columns.remove_erased(mask) if has_erased else mask
+
+    def list_versions(self, mask: Mask) -> Numbers:
+        """Return the dense ids of a mask of accessible versions, ascending. Only `rows` are read."""
+        rows = self.rows
+        return np.flatnonzero(mask) if isinstance(rows, slice) else rows[mask[rows]]
+
+    def select_granted(self, mask: Mask) -> Numbers:
+        """Return the versions of a mask that the principal reads only by a grant, in ascending order."""
+        granted: Numbers = self._granted[mask[self._granted]]
+        return granted
+
+    def for_owner(self, owner: str) -> "Scope":
+        """Return a scope that has at least what this one has of an owner's items and the shared ones, and never more
+        than this one. Its masks may be much cheaper."""
+        return replace(self, principal=Principal(owner)) if self.principal.admin else self
+
+    def select(self, mask: Mask | None, condition: Callable[[Rows], Mask | np.bool_]) -> Mask:
+        """Return a new mask of the versions in `mask` for which the condition is true. It is tested for `rows` only, so
+        the mask must have accessible versions only; without one, the condition must ensure that."""
+        rows = self.rows
+        matches = condition(rows) if mask is None else mask[rows] & condition(rows)
+        if isinstance(rows, slice):
+            return np.asarray(matches)
+        selection = np.zeros(self.count, np.bool_)
+        selection[rows] = matches
+        return selection
+
+    @cached_property
+    def accessible_mask(self) -> Mask:
+        """Versions that the principal may access and that were recorded by `position`, including retired and superseded
+        ones."""
+        mask = self.select(None, self._is_accessible)
+        if self.shared is not NO_SHARED_ACCESS:
+            mask[self._granted] = self._column("born")[self._granted] <= self.position
+            mask[self.shared.withheld[self.shared.withheld < self.count]] = False
+        return mask
+
+    def _is_accessible(self, rows: Rows) -> Mask:
+        mask: Mask = (self._column("born")[rows] <= self.position) & (self._column("root")[rows] > 0)
+        if not self.principal.admin:
+            is_shared = self._column("domain")[rows] == _ORGANIZATION
+            mask &= is_shared | isin_codes(self._column("owner")[rows], self._owner_codes)
+        return mask
+
+    def matches_position(self, born: Numbers, died: Numbers) -> Mask:
+        """Return which rows are current at `position`, given the positions that began and ended them. With `history`,
+        return which were recorded by then."""
+        is_recorded: Mask = born <= self.position
+        return is_recorded if self.history else is_recorded & (died > self.position)
+
+    def matches_valid_time(self, valid_from: Numbers | np.int64, valid_to: Numbers | np.int64) -> Mask | np.bool_:
+        """Return which of these valid times, from inclusive and to exclusive, include the valid time of the scope."""
+        if self.valid_at is None:
+            return np.True_
+        end = self.valid_at + 1 if self.valid_until is None else self.valid_until
+        mask: Mask | np.bool_ = (valid_from < end) & (valid_to > self.valid_at)
+        return mask
+
+    @cached_property
+    def current_mask(self) -> Mask:
+        """Accessible versions that were current at `position`; with `history`, all accessible versions. Other reads
+        share this array."""
+        if self.history:
+            return self.accessible_mask
+        if not isinstance(self.rows, slice):  # Cheap enough not to replace the mask that others share.
+            return self.select(self.accessible_mask, lambda rows: self._column("died")[rows] > self.position)
+        key = self.position, self.count, visible_owners(self.principal), self.shared
+        last_key, mask = self.columns.last_current_mask
+        if key != last_key:
+            is_applied = self.position <= self.columns.position  # Otherwise its record is being applied.
+            mask = self.accessible_mask & (self._column("died") > self.position)
+            mask.flags.writeable = False
+            if is_applied:
+                self.columns.last_current_mask = key, mask
+        return mask
+
+    @cached_property
+    def visible_mask(self) -> Mask:
+        """The versions that reads return: current at `position` and valid at the valid time. Other reads share this
+        array."""
+        exists_from, valid_to, valid_at = self._column("exists_from"), self._column("valid_to"), self.valid_at
+        if valid_at is None or self.valid_until is not None or not isinstance(self.rows, slice):
+            return self.select(
+                self.current_mask, lambda rows: self.matches_valid_time(exists_from[rows], valid_to[rows])
+            )
+        last_current_mask, begin, end, mask = self.columns.last_visible_mask
+        is_repeated = last_current_mask is self.current_mask
+        if is_repeated and begin <= valid_at < end:
+            return mask
+        mask = self.current_mask & self.matches_valid_time(exists_from, valid_to)
+        mask.flags.writeable = False
+        end = valid_at + 1
+        if is_repeated:  # Reads of a position have ever later times: find out when the next version begins or ends.
+            is_upcoming = self.current_mask & (exists_from > valid_at)
+            end = int(min(valid_to.min(where=mask, initial=NEVER), exists_from.min(where=is_upcoming, initial=NEVER)))
+        self.columns.last_visible_mask = self.current_mask, valid_at, end, mask
+        return mask
+
+    @property
+    def ended_mask(self) -> Mask:
+        """Current versions that are no longer valid at the valid time."""
+        return self.select(self.current_mask, lambda rows: self._column("valid_to")[rows] <= (self.valid_at or 0))
+
+    @property
+    def upcoming_mask(self) -> Mask:
+        """Current versions that are valid only after the valid time."""
+        return self.select(self.current_mask, lambda rows: self._column("exists_from")[rows] > (self.valid_at or 0))
+
+    @property
+    def forgotten_mask(self) -> Mask:
+        """The last versions of items that were retired by `position`, without erased ones."""
+        retired = np.flatnonzero(
+            self.select(self.accessible_mask, lambda rows: self._column("died")[rows] <= self.position)
+        )
+        is_last = self.columns.newest_versions(self._column("root")[retired], self.position) == retired
+        mask = np.zeros(self.count, np.bool_)
+        mask[retired[is_last]] = True
+        return self.columns.remove_erased(mask)
+
+    @cached_property
+    def last_visible_versions(self) -> Numbers:
+        """The last visible version of each identity, indexed by root (0: none)."""
+        last = np.zeros(self.count, np.int64)
+        visible = np.flatnonzero(self.visible_mask)
+        last[self._column("root")[visible]] = visible
+        return last
+
+    def visible_versions(self, roots: Numbers) -> Numbers:
+        """Return, for each identity, its visible version, and with `history` the last of them (0: none)."""
+        if self.history:
+            last_versions: Numbers = np.where(
+                (roots > 0) & (roots < self.count), self.last_visible_versions[roots % self.count], 0
+            )
+            return last_versions
+        versions = self.last_known_versions(roots)
+        is_visible = self._column("died")[versions] > self.position
+        is_visible &= self.matches_valid_time(self._column("exists_from")[versions], self._column("valid_to")[versions])
+        return np.where(is_visible, versions, 0)
+
+    def versions(self, roots: Numbers, ignores_valid_time: Mask) -> tuple[Numbers, Numbers]:
+        """Return every version of these identities that is visible with `history`, as two arrays: the index of the
+        identity in `roots`, and the dense id. Where `ignores_valid_time` is true for an identity, its valid times are
+        not checked."""
+        root_indexes, versions = self.columns.versions(roots, self.position)
+        is_visible = self.accessible_mask[versions]
+        is_visible &= ignores_valid_time[root_indexes] | self.matches_valid_time(
+            self._column("exists_from")[versions], self._column("valid_to")[versions]
+        )
+        return root_indexes[is_visible], versions[is_visible]
+
+    def last_known_versions(self, roots: Numbers) -> Numbers:
+        """Return, for each identity, its last accessible version recorded by `position` (0: none). It may be retired
+        since, or no longer valid."""
+        versions = self.columns.newest_versions(roots, self.position)
+        if self.principal.admin:
+            withheld = self.shared.withheld
+            return np.where(isin_sorted(versions, withheld), 0, versions) if len(withheld) else versions
+        is_accessible = self._column("domain")[versions] == _ORGANIZATION
+        is_accessible |= isin_codes(self._column("owner")[versions], self._owner_codes)
+        if self.shared is not NO_SHARED_ACCESS:
+            is_accessible |= isin_sorted(versions, self.shared.granted)
+            is_accessible &= ~isin_sorted(versions, self.shared.withheld)
+        return np.where(is_accessible, versions, 0)
+
+    @cached_property
+    def _owner_codes(self) -> list[int]:
+        codes = self.columns.codes
+        return [codes[name] for name in {self.principal.id, *self.principal.owners} if name in codes]
+
+    def visible_in_stream(self, stream: int, kind: str) -> Numbers:
+        """Return the visible versions of a kind in a stream, ascending, without computing a mask."""
+        versions = self.columns.by_stream.find([stream], self.count)
+        versions = versions[self._column("kind")[versions] == self.columns.codes.get(kind, -1)]
+        visible: Numbers = versions[self.visible_versions(self._column("root")[versions]) == versions]
+        return visible
+
+    def visible_of_kinds(self, *kinds: str) -> Mask:
+        """Return the mask of visible versions of these kinds."""
+        return self.of_kinds(self.visible_mask, *kinds)
+
+    def of_kinds(self, mask: Mask, *kinds: str) -> Mask:
+        """Return the part of a mask of accessible versions with those of these kinds."""
+        codes = [self.columns.codes[kind] for kind in kinds if kind in self.columns.codes]
+        return self.select(mask, lambda rows: isin_codes(self._column("kind")[rows], codes))

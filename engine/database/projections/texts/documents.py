@@ -1,0 +1,158 @@
+"""The documents of the text index. A document is a text or a passage of a long one.
+
+A word that occurs again in a document is indexed as another term (`tea`, `tea×2`, `tea×3`), so that every term occurs
+once. Tantivy's score is then a product of which the statistics of the whole index can be divided out (`word_query`).
+"""
+
+import hashlib
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from functools import lru_cache
+from pathlib import Path
+from typing import NamedTuple, TypeAlias
+
+import numpy as np
+from numpy.typing import NDArray
+from tantivy import (
+    DocAddress,
+    Document,
+    FieldType,
+    Index,
+    Query,
+    SchemaBuilder,
+    Searcher,
+    TextAnalyzerBuilder,
+    Tokenizer,
+)
+
+from engine.database.projections.texts.bm25 import COUNTED_OCCURRENCES
+from engine.database.projections.texts.terms import tokenize
+from engine.text.names import count_names
+from engine.text.questions import question_share
+
+DenseIds: TypeAlias = NDArray[np.int64]
+Scores: TypeAlias = NDArray[np.float32]
+Mask: TypeAlias = NDArray[np.bool_]
+Spans: TypeAlias = NDArray[np.int64]
+"""The first character of each passage, and the one after its last."""
+Hits: TypeAlias = tuple[DenseIds, Scores]
+"""Dense ids and their BM25 scores, highest first; equal scores are ordered by dense id."""
+
+SHARED = 0
+"""The audience of the organization's items."""
+_FILLER = "×"
+"""The term for other occurrences: they count toward the length. No word contains this character."""
+WRITER_HEAP_BYTES = 15_000_000
+"""Memory budget of a writer; Tantivy accepts no less."""
+PAGE_SIZE = 20_000
+"""Range of dense ids per page when all documents are read."""
+
+# One field for all kinds, so that their scores can be compared.
+SCHEMA = (
+    SchemaBuilder()
+    .add_integer_field("dense", stored=True, indexed=True, fast=True)
+    .add_integer_field("root", stored=True, indexed=True, fast=True)
+    .add_integer_field("audience", stored=True, indexed=True, fast=True)
+    .add_integer_field("start", stored=True, fast=True)
+    .add_integer_field("end", stored=True, fast=True)
+    .add_integer_field("length", stored=True, fast=True)
+    .add_integer_field("question_percent", stored=True, fast=True)
+    .add_integer_field("names", stored=True, fast=True)
+    .add_text_field("words", stored=True, tokenizer_name="terms", index_option="freq")
+    .build()
+)
+TERM_SPLITTER = TextAnalyzerBuilder(Tokenizer.whitespace()).build()
+
+
+def open_index(folder: Path) -> Index:
+    """Open the index in a folder, or create it if there is none."""
+    folder.mkdir(parents=True, exist_ok=True)
+    index = Index(SCHEMA, path=str(folder))
+    index.register_tokenizer("terms", TERM_SPLITTER)
+    # Otherwise Tantivy starts a thread per tenant that watches the folder for commits, which we make ourselves.
+    index.config_reader("manual")
+    return index
+
+
+class Passage(NamedTuple):
+    """A text to index. `start` is its first character in the text of the version."""
+
+    dense: int
+    root: int
+    audience: int
+    start: int
+    text: str
+
+
+class DocumentNumbers(NamedTuple):
+    """What is kept in memory about some documents, one value for each. The names are those of their fields."""
+
+    dense: DenseIds
+    audience: NDArray[np.int64]
+    length: NDArray[np.int64]
+    question_percent: NDArray[np.int64]
+    names: NDArray[np.int64]
+
+
+@lru_cache(maxsize=1_024)
+def audience_of(owner: str) -> int:
+    """Return the number that stands for the private items of an owner."""
+    return int.from_bytes(hashlib.blake2b(owner.encode(), digest_size=8).digest(), signed=True) | 1
+
+
+def occurrence_term(word: str, occurrence: int) -> str:
+    """Return the term of the documents in which a word occurs at least so often."""
+    if occurrence == 1:
+        return word
+    return f"{word}{_FILLER}{occurrence}" if occurrence in COUNTED_OCCURRENCES else _FILLER
+
+
+def create_document(passage: Passage) -> tuple[Document, tuple[int, ...]]:
+    """Return the document of a passage, and its values for `DocumentNumbers`."""
+    dense, root, audience, start, text = passage
+    words = tokenize(text)
+    counts = Counter(words)
+    terms = list(counts)
+    if len(terms) < len(words):
+        terms += [occurrence_term(word, n) for word, count in counts.items() for n in range(2, count + 1)]
+    numbers = dense, audience, len(words), round(100 * question_share(text)), count_names(text)
+    document = Document()
+    for name, value in zip(DocumentNumbers._fields, numbers, strict=True):
+        document.add_integer(name, value)
+    document.add_integer("root", root)
+    document.add_integer("start", start)
+    document.add_integer("end", start + len(text))
+    document.add_text("words", " ".join(terms))
+    return document, numbers
+
+
+def read_field(searcher: Searcher, name: str, addresses: list[DocAddress]) -> NDArray[np.int64]:
+    return np.array(searcher.fast_field_values(name, addresses), np.int64)
+
+
+def read_numbers(searcher: Searcher, addresses: list[DocAddress]) -> DocumentNumbers:
+    return DocumentNumbers(*(read_field(searcher, name, addresses) for name in DocumentNumbers._fields))
+
+
+def select_values(field: str, values: Sequence[int]) -> Query:
+    """Return a query for the documents with one of these values, which adds nothing to their scores."""
+    if len(values) == 1:  # Tantivy skips through the documents of one term, but reads all of those of a set.
+        return Query.const_score_query(Query.term_query(SCHEMA, field, values[0], "basic"), 0.0)
+    return Query.const_score_query(Query.term_set_query(SCHEMA, field, values), 0.0)
+
+
+def find_documents(searcher: Searcher, query: Query, expected_count: int) -> list[tuple[float, DocAddress]]:
+    """Return all documents that match, with their scores. Tantivy allocates memory for as many as are requested."""
+    limit = expected_count + 1
+    while len(hits := searcher.search(query, limit, count=False).hits) == limit:
+        limit *= 8
+    return hits
+
+
+def read_pages(searcher: Searcher, first_dense: int = 0) -> Iterator[list[DocAddress]]:
+    """Yield the addresses of all documents from a dense id on, some thousands at a time. The passages of a version are
+    on one page."""
+    last = searcher.search(Query.all_query(), 1, count=False, order_by_field="dense").hits
+    for start in range(first_dense, last[0][0] + 1 if last else 0, PAGE_SIZE):
+        page = Query.range_query(SCHEMA, "dense", FieldType.Integer, start, start + PAGE_SIZE, include_upper=False)
+        yield [address for _, address in find_documents(searcher, page, min(2 * PAGE_SIZE, searcher.num_docs))]

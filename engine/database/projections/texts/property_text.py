@@ -1,0 +1,184 @@
+"""Full-text search in single properties, such as a title, a description or an alias.
+
+The text index covers the text property of each kind, which most searches use. For other properties, the words and their
+frequencies are kept in memory: they are read from the index of the journal when a property is first searched, and
+extended as versions are added. Scores are those of the text index, over the versions that the principal
+sees.
+"""
+
+import threading
+from array import array
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from operator import attrgetter
+from typing import TypeAlias
+
+import numpy as np
+from cachetools import LRUCache
+
+from engine.database.journal.item_index import ItemIndex
+from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.projections.texts.bm25 import (
+    COUNTED_OCCURRENCES,
+    divide_weights,
+    inverse_frequency,
+    length_factors,
+)
+from engine.database.projections.texts.documents import DenseIds, Scores
+from engine.database.projections.texts.terms import tokenize, tokenize_query
+from engine.limits import Limits
+from memql.errors import Problem, Reason, Refusal
+
+VERSIONS_PER_READ = 2_000
+"""Versions read at once, between two checks of the deadline."""
+
+
+@dataclass(slots=True)
+class _Postings:
+    """The inverted index of one property of one kind: dense id and length of each version that has words, and for each
+    word which of these versions contain it, and how often. Complete up to the version `last_dense`."""
+
+    last_dense: int = 0
+    word_count: int = 0
+    dense_ids: "array[int]" = field(default_factory=lambda: array("q"))
+    lengths: "array[int]" = field(default_factory=lambda: array("q"))
+    by_word: dict[str, tuple["array[int]", "array[int]"]] = field(default_factory=dict)
+
+    def add(self, dense: int, words: Sequence[str]) -> None:
+        for word, count in Counter(words).items():
+            indexes, counts = self.by_word.setdefault(word, (array("q"), array("q")))
+            indexes.append(len(self.dense_ids))
+            counts.append(count)
+        self.dense_ids.append(dense)
+        self.lengths.append(len(words))
+        self.word_count += len(words)
+
+
+KindProperty: TypeAlias = tuple[str, str]
+"""A kind, and the name of one of its properties."""
+DeadlineCheck: TypeAlias = Callable[[], None]
+"""Called between two steps. Raises an exception to end the read."""
+
+
+class PropertyTextIndex:
+    """The words of those properties of a tenant that have been searched. Thread-safe."""
+
+    def __init__(self, limits: Limits) -> None:
+        self._cache: LRUCache[KindProperty, _Postings] = LRUCache(limits.named_words, attrgetter("word_count"))
+        self._erased_count = 0
+        self._lock = threading.Lock()
+
+    def scores(
+        self,
+        text: str,
+        properties: Sequence[KindProperty],
+        scope: Scope,
+        index: ItemIndex,
+        check_deadline: DeadlineCheck,
+    ) -> tuple[DenseIds, Scores, float] | Refusal:
+        """Return dense id and score of every visible version that has a word of the text in one of these properties, by
+        dense id. The score is the sum over the properties. Also return the score of a version that has every word once
+        in one property of mean length."""
+        with self._lock:
+            totals: dict[int, float] = {}
+            full_score = 0.0
+            for name in sorted({name for _, name in properties}):
+                postings = []
+                for kind in sorted(kind for kind, property_name in properties if property_name == name):
+                    kind_postings = self._load_postings((kind, name), scope, index, check_deadline)
+                    if isinstance(kind_postings, Refusal):
+                        return kind_postings
+                    postings.append(kind_postings)
+                scores, property_full_score = _bm25_scores(text, postings, scope.visible_mask)
+                for dense, score in scores:
+                    totals[dense] = totals.get(dense, 0.0) + score
+                full_score = max(full_score, property_full_score)
+        dense_ids = np.array(sorted(totals), np.int64)
+        return dense_ids, np.array([totals[dense] for dense in dense_ids.tolist()], np.float32), full_score
+
+    def _load_postings(
+        self, kind_property: KindProperty, scope: Scope, index: ItemIndex, check_deadline: DeadlineCheck
+    ) -> _Postings | Refusal:
+        """Return the postings of that property for all versions in the scope."""
+        columns = scope.columns
+        if len(columns.erased_dense_ids) != self._erased_count:
+            # Erased words must not stay in memory. Erasures are rare, and reading again is fast.
+            self._cache.clear()
+            self._erased_count = len(columns.erased_dense_ids)
+        postings = self._cache.setdefault(kind_property, _Postings())
+        kind, name = kind_property
+        code = columns.codes.get(kind, -1)
+        new_dense_ids = (
+            np.flatnonzero(columns.column("kind")[postings.last_dense + 1 : scope.count] == code)
+            + postings.last_dense
+            + 1
+        )
+        for start in range(0, len(new_dense_ids), VERSIONS_PER_READ):
+            check_deadline()
+            chunk = [
+                dense
+                for dense in new_dense_ids[start : start + VERSIONS_PER_READ].tolist()
+                if dense not in columns.erased_dense_ids
+            ]
+            items = index.items(chunk)
+            for dense in chunk:
+                if text := _text_of(items[dense].properties, name):
+                    postings.add(dense, tokenize(text))
+            postings.last_dense = int(new_dense_ids[min(start + VERSIONS_PER_READ, len(new_dense_ids)) - 1])
+            try:
+                self._cache[kind_property] = postings  # Again, by its new size.
+            except ValueError:
+                del self._cache[kind_property]
+                message = f"`{name}` has more than {self._cache.maxsize:,} words (`named_words`)"
+                hint = "search the text of the kind, or raise `limits.named_words`"
+                return Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))
+        postings.last_dense = max(postings.last_dense, scope.count - 1)
+        return postings
+
+
+def _text_of(properties: Mapping[str, object], name: str) -> str:
+    value = properties.get(name)
+    if isinstance(value, list):
+        return "\n".join(text for text in value if isinstance(text, str))
+    return value if isinstance(value, str) else ""
+
+
+def _bm25_scores(
+    text: str, postings_of_kinds: Iterable[_Postings], visible_mask: Mask
+) -> tuple[list[tuple[int, float]], float]:
+    """Return the BM25 scores of each word over the visible versions of all these postings, and the score of a version
+    of mean length that has every word once."""
+    word_scores: list[tuple[int, float]] = []
+    full_score = 0.0
+    parts = []
+    count, length = 0, 0
+    for postings in postings_of_kinds:
+        dense_ids, lengths = np.array(postings.dense_ids, np.int64), np.array(postings.lengths, np.int64)
+        is_visible = (dense_ids < len(visible_mask)) & visible_mask[np.minimum(dense_ids, len(visible_mask) - 1)]
+        parts.append((postings, dense_ids, lengths, is_visible))
+        count += int(is_visible.sum())
+        length += int(lengths[is_visible].sum())
+    if not count:
+        return word_scores, full_score
+    weights, matches_by_word = {}, {}
+    for word, occurrences in tokenize_query(text).items():
+        matches = []
+        for postings, dense_ids, lengths, is_visible in parts:
+            if word in postings.by_word:
+                indexes, counts = (np.array(numbers, np.int64) for numbers in postings.by_word[word])
+                visible_entries = is_visible[indexes]
+                indexes, counts = indexes[visible_entries], counts[visible_entries]
+                matches.append((dense_ids[indexes], counts, lengths[indexes]))
+        document_frequency = sum(len(dense_ids) for dense_ids, _, _ in matches)
+        weight = occurrences * inverse_frequency(document_frequency, count)
+        full_score += weight
+        if document_frequency:
+            weights[word], matches_by_word[word] = weight, matches
+    unit, units_by_word = divide_weights(weights)
+    for word, matches in matches_by_word.items():
+        for dense_ids, counts, lengths in matches:
+            units = (counts[:, None] >= np.array(COUNTED_OCCURRENCES)) @ np.array(units_by_word[word])
+            scores = units * unit * length_factors(lengths, length / count)
+            word_scores += zip(dense_ids.tolist(), scores.tolist(), strict=True)
+    return word_scores, full_score

@@ -1,0 +1,419 @@
+"""Batches of rows, with one column per bound variable.
+
+Nodes and relations are represented by numbers (dense ids and row numbers), and are read only when an expression needs
+their values. Most of the rows that a query processes are never read.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Protocol, Self, TypeAlias
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.database.projections.columns.properties import (
+    ABSENT,
+    DATE,
+    DATETIME,
+    FLOAT,
+    INTEGER,
+    STRING,
+    STRING_LIST,
+    PropertyColumn,
+)
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.query.lazy_values import LazyGraph
+from memql.ir import Variable
+from memql.types.comparison import group_key
+from memql.types.graph_values import Datum, Node, Relation
+
+Indexes: TypeAlias = NDArray[np.int64]
+
+
+FIRST_BATCH_ROWS, MAX_BATCH_ROWS = 512, 16_384
+"""Rows of the first batch, and the maximum of later ones: a LIMIT is met early, and a long scan takes few steps."""
+OUTER_ROW_BASE = -(2**31) + 1
+"""Variables numbered below this hold, within a subplan, the outer row that each row belongs to."""
+
+
+class Column(Protocol):
+    """The values of one variable, one per row."""
+
+    def __len__(self) -> int: ...
+
+    def take(self, rows: Indexes) -> "Column":
+        """Return the values of these rows, in their order."""
+        ...
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        """Return the values in the form that expressions work on."""
+        ...
+
+    def keys(self) -> Sequence[object]:
+        """Return a hashable key per row; equal keys mean the same value."""
+        ...
+
+    def not_null(self) -> Mask:
+        """Return where the values are not null."""
+        ...
+
+
+@dataclass(frozen=True, slots=True)
+class _Versions:
+    """Versions by number; 0 is null.
+
+    `time` is the index of the query's read time at which they were found. `roots` identifies the items or relations
+    where one may occur in several versions.
+    """
+
+    numbers: Numbers
+    time: int = 0
+    roots: Numbers | None = None
+
+    @property
+    def identities(self) -> Numbers:
+        return self.numbers if self.roots is None else self.roots
+
+    def __len__(self) -> int:
+        return len(self.numbers)
+
+    def take(self, rows: Indexes) -> Self:
+        return type(self)(self.numbers[rows], self.time, None if self.roots is None else self.roots[rows])
+
+    def keys(self) -> Sequence[object]:
+        return [number or None for number in self.identities.tolist()]
+
+    def not_null(self) -> Mask:
+        return self.numbers > 0
+
+
+class Nodes(_Versions):
+    """Item versions by dense id."""
+
+    __slots__ = ()
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return graph.nodes(self.numbers, self.time)
+
+
+class Relations(_Versions):
+    """Relation versions by row number."""
+
+    __slots__ = ()
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return graph.relations(self.numbers, self.time)
+
+
+@dataclass(frozen=True, slots=True)
+class RelationChains:
+    """A list of relations per row, as a tuple of row numbers; None is null. `time` is as for `Nodes`. `roots` maps row
+    numbers to identities."""
+
+    chains: list[tuple[int, ...] | None]
+    time: int = 0
+    roots: Numbers | None = None
+
+    def __len__(self) -> int:
+        return len(self.chains)
+
+    def take(self, rows: Indexes) -> "RelationChains":
+        return RelationChains([self.chains[row] for row in rows.tolist()], self.time, self.roots)
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        numbers = sorted({number for chain in self.chains if chain for number in chain})
+        by_number = dict(zip(numbers, graph.relations(np.array(numbers, np.int64), self.time), strict=True))
+        return [None if chain is None else [by_number[number] for number in chain] for chain in self.chains]
+
+    def keys(self) -> Sequence[object]:
+        if (roots := self.roots) is None:
+            return self.chains
+        return [None if chain is None else tuple(roots[list(chain)].tolist()) for chain in self.chains]
+
+    def not_null(self) -> Mask:
+        return np.array([chain is not None for chain in self.chains], np.bool_)
+
+
+@dataclass(frozen=True, slots=True)
+class NodeChains:
+    """A list of nodes per row, as a tuple of dense ids; None is null. `time` is as for `Nodes`."""
+
+    chains: list[tuple[int, ...] | None]
+    time: int = 0
+
+    def __len__(self) -> int:
+        return len(self.chains)
+
+    def take(self, rows: Indexes) -> "NodeChains":
+        return NodeChains([self.chains[row] for row in rows.tolist()], self.time)
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        numbers = sorted({number for chain in self.chains if chain for number in chain})
+        by_number = dict(zip(numbers, graph.nodes(np.array(numbers, np.int64), self.time), strict=True))
+        return [None if chain is None else [by_number[number] for number in chain] for chain in self.chains]
+
+    def keys(self) -> Sequence[object]:
+        return self.chains
+
+    def not_null(self) -> Mask:
+        return np.array([chain is not None for chain in self.chains], np.bool_)
+
+
+@dataclass(frozen=True, slots=True)
+class Values:
+    """Values of any other type."""
+
+    values: list[Datum]
+
+    def __len__(self) -> int:
+        return len(self.values)
+
+    def take(self, rows: Indexes) -> "Values":
+        return Values([self.values[row] for row in rows.tolist()])
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return self.values
+
+    def keys(self) -> Sequence[object]:
+        return [group_key(value) for value in self.values]
+
+    def not_null(self) -> Mask:
+        return np.array([value is not None for value in self.values], np.bool_)
+
+
+@dataclass(frozen=True, slots=True)
+class Floats:
+    """Floats. Where `absent` is True the value is null."""
+
+    numbers: NDArray[np.float64]
+    absent: Mask
+
+    def __len__(self) -> int:
+        return len(self.numbers)
+
+    def take(self, rows: Indexes) -> "Floats":
+        return Floats(self.numbers[rows], self.absent[rows])
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return self.as_list()
+
+    def as_list(self) -> list[Datum]:
+        values = self.numbers.tolist()
+        return [None if is_null else value for value, is_null in zip(values, self.absent.tolist(), strict=True)]
+
+    def keys(self) -> Sequence[object]:
+        return [group_key(value) for value in self.as_list()]
+
+    def not_null(self) -> Mask:
+        return ~self.absent
+
+
+@dataclass(frozen=True, slots=True)
+class Ids:
+    """Public ids of items, read only when needed. `roots` identifies the items; 0 is null."""
+
+    numbers: Numbers
+    roots: Numbers
+
+    def __len__(self) -> int:
+        return len(self.numbers)
+
+    def take(self, rows: Indexes) -> "Ids":
+        return Ids(self.numbers[rows], self.roots[rows])
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return [None if node is None else node.id for node in graph.nodes(self.numbers)]
+
+    def keys(self) -> Sequence[object]:
+        return [root or None for root in self.roots.tolist()]
+
+    def not_null(self) -> Mask:
+        return self.numbers > 0
+
+
+@dataclass(frozen=True, slots=True)
+class PropertyValues:
+    """Rows of a `PropertyColumn`: one property of item versions, or values that were computed for a batch."""
+
+    property_column: PropertyColumn
+    numbers: Numbers
+
+    @classmethod
+    def of(cls, column: PropertyColumn) -> Self:
+        return cls(column, np.arange(column.next_dense))
+
+    def __len__(self) -> int:
+        return len(self.numbers)
+
+    def take(self, rows: Indexes) -> "PropertyValues":
+        return PropertyValues(self.property_column, self.numbers[rows])
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return self.as_list()
+
+    def as_list(self) -> list[Datum]:
+        return self.property_column.values(self.numbers)
+
+    def keys(self) -> Sequence[object]:
+        return [group_key(value) for value in self.as_list()]
+
+    def not_null(self) -> Mask:
+        mask: Mask = self.property_column.type_codes.take(self.numbers) != ABSENT
+        return mask
+
+    def has_texts_and_times(self) -> bool:
+        codes = self.property_column.type_codes.take(self.numbers)
+        return bool(((codes == DATE) | (codes == DATETIME)).any() and (codes == STRING).any())
+
+    def has_lists(self) -> bool:
+        return bool((self.property_column.type_codes.take(self.numbers) == STRING_LIST).any())
+
+
+@dataclass(frozen=True, slots=True)
+class Batch:
+    size: int
+    columns: Mapping[Variable, Column]
+
+    def take(self, rows: Indexes) -> "Batch":
+        return Batch(len(rows), {variable: column.take(rows) for variable, column in self.columns.items()})
+
+    def filter(self, mask: Mask) -> "Batch":
+        return self if mask.all() else self.take(np.flatnonzero(mask))
+
+    def select(self, variables: frozenset[Variable]) -> "Batch":
+        """Keep only these variables, and those that hold the rows of an outer plan."""
+        if self.columns.keys() <= variables:
+            return self
+        columns = {
+            variable: column
+            for variable, column in self.columns.items()
+            if variable in variables or variable.number < OUTER_ROW_BASE
+        }
+        return Batch(self.size, columns)
+
+    def with_columns(self, columns: Mapping[Variable, Column]) -> "Batch":
+        return Batch(self.size, {**self.columns, **columns})
+
+
+UNIT = Batch(1, {})
+
+
+def concat_batches(batches: Sequence[Batch]) -> Batch:
+    """Concatenate batches that have the same variables."""
+    if len(batches) == 1:
+        return batches[0]
+    variables = batches[0].columns if batches else {}
+    columns = {variable: concat_columns([batch.columns[variable] for batch in batches]) for variable in variables}
+    return Batch(sum(batch.size for batch in batches), columns)
+
+
+def concat_columns(columns: Sequence[Column]) -> Column:
+    """Concatenate columns of one variable."""
+    column_types = {type(column) for column in columns}
+    if column_types in ({Nodes}, {Relations}):
+        return _concat_items([column for column in columns if isinstance(column, Nodes | Relations)])
+    if column_types == {RelationChains}:
+        timed = next((column for column in columns if column.time), columns[0])  # type: ignore[attr-defined]
+        chains = [chain for column in columns for chain in column.chains]  # type: ignore[attr-defined]
+        return RelationChains(chains, timed.time, timed.roots)  # type: ignore[attr-defined]
+    if column_types == {NodeChains}:
+        time = max(column.time for column in columns)  # type: ignore[attr-defined]
+        return NodeChains([chain for column in columns for chain in column.chains], time)  # type: ignore[attr-defined]
+    if column_types == {Floats}:
+        return Floats(
+            np.concatenate([column.numbers for column in columns]),  # type: ignore[attr-defined]
+            np.concatenate([column.absent for column in columns]),  # type: ignore[attr-defined]
+        )
+    if column_types == {Ids}:
+        return Ids(
+            np.concatenate([column.numbers for column in columns]),  # type: ignore[attr-defined]
+            np.concatenate([column.roots for column in columns]),  # type: ignore[attr-defined]
+        )
+    if column_types == {PropertyValues}:
+        parts = [(each.property_column, each.numbers) for each in columns if isinstance(each, PropertyValues)]
+        if all(property_column is parts[0][0] for property_column, _ in parts):
+            return PropertyValues(parts[0][0], np.concatenate([numbers for _, numbers in parts]))
+        return PropertyValues.of(PropertyColumn.concat(parts))
+    return Values([value for column in columns for value in _stored_values(column)])
+
+
+def _concat_items(columns: Sequence[Nodes | Relations]) -> Column:
+    """Concatenate columns of nodes or relations of one read time. Columns of nulls may have any."""
+    column_type = type(columns[0])
+    numbers, time = np.concatenate([column.numbers for column in columns]), max(column.time for column in columns)
+    if all(column.roots is None for column in columns):
+        return column_type(numbers, time)
+    return column_type(numbers, time, np.concatenate([column.identities for column in columns]))
+
+
+def _stored_values(column: Column) -> Sequence[Datum]:
+    """Return the values of a column that needs no read. Numbers may be in different kinds of columns from one batch to
+    the next."""
+    if isinstance(column, Floats | PropertyValues):
+        return column.as_list()
+    assert isinstance(column, Values), "all columns of a variable have the same kind"
+    return column.values
+
+
+def as_floats(column: Column) -> Floats | None:
+    """Return the column as floats, or None unless every value is a float or null."""
+    if isinstance(column, PropertyValues):
+        type_codes = column.property_column.type_codes.take(column.numbers)
+        absent = type_codes == ABSENT
+        if not (absent | (type_codes == FLOAT)).all():
+            return None
+        return Floats(column.property_column.numbers.take(column.numbers), absent)
+    return column if isinstance(column, Floats) else None
+
+
+def as_integers(column: Column) -> NDArray[np.float64] | None:
+    """Return the column as floats that are whole numbers, or None unless every value is an integer."""
+    if isinstance(column, PropertyValues) and (column.property_column.type_codes[column.numbers] == INTEGER).all():
+        return column.property_column.numbers[column.numbers]
+    return None
+
+
+def count_characters(columns: Iterable[Column]) -> int:
+    """Return the total number of characters of texts and members of lists in these columns."""
+    values = (value for column in columns if isinstance(column, Values) for value in column.values)
+    return sum(len(value) for value in values if isinstance(value, str | list))
+
+
+def null_column(like: Column, size: int) -> Column:
+    """Return a column of `size` nulls, of the same kind as `like`."""
+    match like:
+        case Nodes():
+            return Nodes(np.zeros(size, np.int64))
+        case Relations():
+            return Relations(np.zeros(size, np.int64))
+        case RelationChains():
+            return RelationChains([None] * size)
+        case Ids():
+            return Ids(np.zeros(size, np.int64), np.zeros(size, np.int64))
+        case NodeChains():
+            return NodeChains([None] * size, like.time)
+    return Values([None] * size)
+
+
+def dense_ids_of(column: Column) -> Numbers:
+    """Return the dense ids of any column of nodes; 0 where the value is null or not a node."""
+    if isinstance(column, Nodes):
+        return column.numbers
+    return np.array([it.state.dense if isinstance(it, Node) else 0 for it in _stored_values(column)], np.int64)
+
+
+def relations_per_row(column: Column) -> list[tuple[int, ...]]:
+    """Return the relations of each row, from a column of relations or of lists of relations. Null has none."""
+    match column:
+        case RelationChains(chains=chains):
+            return [chain or () for chain in chains]
+        case Values(values=values) if any(isinstance(value, list) for value in values):
+            return [tuple(relation.state.row for relation in value or ()) for value in values]
+    return [(row,) if row else () for row in row_numbers(column).tolist()]
+
+
+def row_numbers(column: Column) -> Numbers:
+    """Return the row numbers of any column of relations; 0 where the value is null or not a relation."""
+    if isinstance(column, Relations):
+        return column.numbers
+    return np.array([it.state.row if isinstance(it, Relation) else 0 for it in _stored_values(column)], np.int64)

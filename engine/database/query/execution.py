@@ -1,0 +1,439 @@
+"""Hold the state of one query execution, and evaluate expressions on batches.
+
+Limits are checked between batches. An aborted query raises `RefusedError` internally; callers receive its refusal.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from itertools import islice, repeat
+from typing import Any, TypeVar
+
+import numpy as np
+
+from engine.database.projections.columns.properties import PropertyColumn
+from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.query.batch import (
+    Batch,
+    Column,
+    Nodes,
+    PropertyValues,
+    RelationChains,
+    Relations,
+    Values,
+    count_characters,
+)
+from engine.database.query.columns.column_filters import ColumnarCondition, ConditionContext, compile_condition
+from engine.database.query.columns.column_values import (
+    ColumnarComparison,
+    ColumnarValue,
+    ColumnSources,
+    compile_comparison,
+    compile_value,
+)
+from engine.database.query.columns.distinct_inputs import (
+    LONG_VALUE_SIZE,
+    DistinctInputs,
+    find_distinct_inputs,
+    fold_constants,
+)
+from engine.database.query.columns.identities import identity_mask
+from engine.database.query.columns.stream_conditions import streams_of
+from engine.database.query.columns.version_overlap import overlap_mask
+from engine.database.query.expression_traits import ExpressionTraits, analyze_expression
+from engine.database.query.lazy_values import LazyGraph
+from engine.database.query.read_times import early_read_notice, resolve_read_time, view_at
+from engine.database.read.draft_view import DraftView
+from engine.database.read.read_view import ReadView
+from engine.refusals import RefusedError
+from memql import ir
+from memql.catalog.statistics import UNKNOWN, Statistics
+from memql.errors import Problem, Reason, Refusal
+from memql.explain.store_calls import StoreCall
+from memql.functions.function import UndefinedResultError, measure_value
+from memql.interpreter import CompiledExpression, Evaluator, evaluation_error
+from memql.ir import Expression, Variable
+from memql.planner.operators import Operator, ReadTime
+from memql.types.comparison import Truth
+from memql.types.graph_values import Datum
+
+T = TypeVar("T")
+
+ROWS_PER_DEADLINE_CHECK = 64
+"""Rows between two checks of the deadline: evaluating one expression can take milliseconds."""
+MIN_COLUMN_ROWS = 64
+"""Below this number of rows, items are read one by one instead of loading the column of a property for all versions."""
+
+
+@dataclass(slots=True)
+class Cost:
+    """Measured cost of one operator: the rows it returned, and the seconds it took, sources included."""
+
+    rows: int = 0
+    seconds: float = 0.0
+
+
+@dataclass(slots=True)
+class StepBudget:
+    """Counts the steps of a query towards the limit `query_steps`."""
+
+    graph: LazyGraph
+    maximum: int
+    steps: int = 0
+
+    def count(self, steps: int) -> None:
+        """Count steps towards the limit, and check the deadline."""
+        self.graph.check()
+        self.steps += steps
+        if self.steps > self.maximum:
+            message = f"the query takes more than {self.maximum:,} steps"
+            raise RefusedError(
+                limit_refusal("query_steps", message, "start from fewer rows: use a label, an id or a LIMIT")
+            )
+
+
+@dataclass(slots=True)
+class QueryExecution:
+    """State of one query execution: its read view, parameters, caches and resource usage.
+
+    `monotonic` returns seconds for PROFILE; None disables the measurement.
+    """
+
+    view: ReadView
+    graph: LazyGraph
+    parameters: Mapping[str, Datum]
+    monotonic: Callable[[], float] | None = None
+    costs: dict[int, Cost] = field(default_factory=dict)
+    notices: list[str] = field(default_factory=list)
+    embedder: str = ""
+    rows_held: int = 0
+    characters_held: int = 0
+    """Characters and members of the values held in memory."""
+    required_variables: Mapping[int, frozenset[Variable]] = field(default_factory=dict)
+    """Variables that the sources of an operator must supply, by its identity; all where there is no entry."""
+    analysis_cache: dict[int, object] = field(default_factory=dict)
+    """Results of expression analysis by the expression's identity, shared by all runs of the compiled query."""
+    statistics: Statistics = UNKNOWN
+    """The counts of what the caller can see, by which the plan was chosen."""
+    unread_scores: frozenset[Variable] = frozenset()
+    """Scores of searches that nothing reads, and that are null instead."""
+    store_calls: dict[int, list[StoreCall]] = field(default_factory=dict)
+    """The calls that operators have recorded for PROFILE, by their identity."""
+    wants_graph: bool = False
+    """Whether an operator has used the graph store, or would have if it had been ready."""
+    evaluator: Evaluator = field(init=False)
+    _step_budget: StepBudget = field(init=False)
+    _time_indexes: dict[ReadTime, int] = field(default_factory=dict)
+    _operator_states: dict[int, Any] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        # The evaluator refers to the budget alone. If it referred to this object, the masks of the view would stay in
+        # memory after the query, until the next search for reference cycles.
+        self._step_budget = StepBudget(self.graph, self.view.limits.query_steps)
+        self.evaluator = Evaluator(self.graph, self.parameters, self._step_budget.count, self.notices)
+
+    def view_at(self, time: ReadTime | None) -> ReadView:
+        """Return the read view for a read time; None is the time of the query itself."""
+        return self.graph.views[self.time_index(time)]
+
+    def time_index(self, time: ReadTime | None) -> int:
+        """Return the index of a read time, under which `LazyGraph` caches what it reads."""
+        if time is None:
+            return 0
+        if (index := self._time_indexes.get(time)) is None:
+            view = view_at(self.view, resolve_read_time(time, self.constant))
+            index = self._time_indexes[time] = self.graph.add_view(view, past=time.as_of is not None)
+            if time.as_of is not None and (notice := early_read_notice(view)):
+                self.add_notice(notice)
+        return index
+
+    def nodes(self, dense_ids: Numbers, time: ReadTime | None) -> Nodes:
+        """Return a column of these item versions, as known at that time."""
+        scope = self.view_at(time).scope
+        return Nodes(
+            dense_ids, self.time_index(time), scope.columns.column("root")[dense_ids] if scope.history else None
+        )
+
+    def relations(self, rows: Numbers, time: ReadTime | None) -> Relations:
+        view = self.view_at(time)
+        roots = view.adjacency.column("root")[rows] if view.scope.history else None
+        return Relations(rows, self.time_index(time), roots)
+
+    def relation_chains(self, chains: list[tuple[int, ...] | None], time: ReadTime | None) -> RelationChains:
+        view = self.view_at(time)
+        return RelationChains(
+            chains, self.time_index(time), view.adjacency.column("root") if view.scope.history else None
+        )
+
+    def operator_state(self, operator: Operator, create: Callable[[], T]) -> T:
+        """Return the state that an operator keeps for the whole query, even if a subplan runs it repeatedly."""
+        if id(operator) not in self._operator_states:
+            self._operator_states[id(operator)] = create()
+        state: T = self._operator_states[id(operator)]
+        return state
+
+    def count(self, steps: int) -> None:
+        """Count steps towards the limit `query_steps`, and check the deadline."""
+        self._step_budget.count(steps)
+
+    def count_members(self, columns: Iterable[Column]) -> None:
+        """Count the members of lists and maps in these columns as steps, since comparing them reads each."""
+        for column in columns:
+            for value in column.values if isinstance(column, Values) else ():
+                if isinstance(value, list | dict):
+                    self.count(measure_value(value))
+
+    def hold_rows(self, rows: int) -> None:
+        """Count rows that are held in memory for sorting or grouping towards the limit `query_rows_held`."""
+        self.rows_held += rows
+        maximum = self.view.limits.query_rows_held
+        if self.rows_held > maximum:
+            message = f"more than {maximum:,} rows would be sorted or grouped at once"
+            raise RefusedError(
+                limit_refusal("query_rows_held", message, "filter before ORDER BY, DISTINCT or an aggregate")
+            )
+
+    def hold_values(self, columns: Iterable[Column]) -> int:
+        """Count the texts and lists of these columns towards the limit `query_characters_held`. Returns their total
+        length in characters and members."""
+        length = count_characters(columns)
+        self.characters_held += length
+        maximum = self.view.limits.query_characters_held
+        if self.characters_held > maximum:
+            message = f"values of more than {maximum:,} characters would be sorted or grouped at once"
+            raise RefusedError(
+                limit_refusal(
+                    "query_characters_held", message, "sort and group by ids, and return the texts afterwards"
+                )
+            )
+        return length
+
+    def record_call(self, operator: Operator, call: StoreCall) -> None:
+        """Note for PROFILE that an operator calls a store. Equal calls are listed once."""
+        if self.monotonic is not None and call not in (calls := self.store_calls.setdefault(id(operator), [])):
+            calls.append(call)
+
+    def add_notice(self, text: str) -> None:
+        """Add a notice to the result, once per text."""
+        if text not in self.notices:
+            self.notices.append(text)
+
+    def hold_paths(self, relations: int) -> None:
+        """Check the total number of relations of the paths held in memory against the limit `query_path_relations`."""
+        maximum = self.view.limits.query_path_relations
+        if relations > maximum:
+            message = f"the paths of one pattern would have more than {maximum:,} relations in total"
+            hint = "limit their length, as in {1,4}, or select fewer paths with ANY SHORTEST"
+            raise RefusedError(limit_refusal("query_path_relations", message, hint))
+
+    def prepare(self, expression: Expression) -> "PreparedExpression":
+        return PreparedExpression(self, expression, analyze_expression(expression, self.analysis_cache))
+
+    def root(self, id_: str) -> int:
+        """Return the identity of the item with this id, visible or not; 0 if there is none."""
+        return self.view.root_of(id_)
+
+    def constant(self, expression: Expression) -> Datum:
+        return self.evaluator.evaluate_constant(expression)
+
+    def property_column(self, name: str, rows: int) -> PropertyColumn | None:
+        """Return the in-memory column of a property; None where reading the few rows is cheaper."""
+        if rows < MIN_COLUMN_ROWS or isinstance(self.view, DraftView):
+            return None
+        view = self.view
+        return view.properties.get_column(name, view.scope.count, rows, view.index, self.graph.check)
+
+    def predicate(self, expression: Expression, variable: Variable) -> Callable[[Datum], Truth]:
+        """Compile a condition on a single variable into a function of the variable's value."""
+        compiled = self.evaluator.compile(expression, {variable: 0})
+        return lambda value: compiled((value,))
+
+    @property
+    def column_sources(self) -> ColumnSources:
+        """The columns from which numbers of many rows are computed at once."""
+        return ColumnSources(self.graph, self.property_column, self.constant, MIN_COLUMN_ROWS)
+
+    def constant_count(self, expression: Expression, clause: str) -> int:
+        """Return the value of an expression that must be a constant non-negative integer; `clause` names it in the
+        error."""
+        value = self.constant(expression)
+        if isinstance(value, bool) or not isinstance(value, int) or value < 0:
+            span = expression.span
+            location = f"line {span.line}, column {span.column}"
+            problem = Problem("Q213", f"{clause} takes a whole number that is not negative", location, "", span)
+            raise RefusedError(Refusal(Reason.INVALID, (problem,)))
+        return value
+
+    def profile(self, operator: Operator, batches: Iterable[Batch]) -> Iterator[Batch]:
+        """Yield the batches unchanged, and record the rows and time of the operator."""
+        assert self.monotonic is not None
+        cost = self.costs.setdefault(id(operator), Cost())
+        source = iter(batches)
+        while True:
+            started_at = self.monotonic()
+            batch = next(source, None)
+            cost.seconds += self.monotonic() - started_at
+            if batch is None:
+                return
+            cost.rows += batch.size
+            yield batch
+
+
+def limit_refusal(limit: str, message: str, hint: str) -> Refusal:
+    """Return the refusal for an exceeded query limit. `limit` is the name of the setting that raises it."""
+    return Refusal(Reason.LIMIT, (Problem("Q404", f"{message} (`{limit}`)", "", f"{hint}; or raise `limits.{limit}`"),))
+
+
+class PreparedExpression:
+    """An expression prepared for the batches of one execution. Its compiled forms are created at first use."""
+
+    def __init__(self, execution: QueryExecution, expression: Expression, traits: ExpressionTraits) -> None:
+        self._execution, self._graph = execution, execution.graph
+        self._columns = execution.view.scope.columns
+        self._expression = expression
+        self._traits = traits
+        self._variables = self._traits.variables
+
+    @cached_property
+    def _compiled(self) -> CompiledExpression:
+        return self._execution.evaluator.compile(self._expression, self._traits.positions)
+
+    @cached_property
+    def _condition(self) -> Callable[[tuple[Datum, ...]], bool]:
+        assert self._traits.is_condition
+        return self._execution.evaluator.compile_condition(self._expression, self._traits.positions)
+
+    @cached_property
+    def _kind_codes(self) -> list[int] | None:
+        kinds, codes = self._traits.tested_kinds, self._columns.codes
+        return None if kinds is None else [codes[name] for name in kinds if name in codes]
+
+    @cached_property
+    def _columnar_condition(self) -> ColumnarCondition | None:
+        execution = self._execution
+        if not self._traits.is_columnar_safe:
+            return None
+        context = ConditionContext(
+            self._columns, execution.constant, execution.root, execution.property_column, execution.predicate
+        )
+        return compile_condition(self._expression, context)
+
+    @cached_property
+    def _stream_condition(self) -> "PreparedExpression | None":
+        condition = self._traits.stream_condition
+        return None if condition is None else self._execution.prepare(condition)
+
+    @cached_property
+    def _columnar_value(self) -> ColumnarValue | None:
+        return compile_value(self._execution.column_sources, self._expression)
+
+    @cached_property
+    def _comparison(self) -> ColumnarComparison | None:
+        return compile_comparison(self._execution.column_sources, self._expression)
+
+    @cached_property
+    def _folded_expression(self) -> Expression:
+        return fold_constants(self._execution.column_sources, self._expression)
+
+    def _find_inputs(self, batch: Batch) -> "tuple[DistinctInputs, PreparedExpression] | None":
+        """Return the distinct inputs of many rows, and the expression for them."""
+        if batch.size < max(MIN_COLUMN_ROWS, 1):
+            return None
+        inputs = find_distinct_inputs(self._execution.column_sources, self._folded_expression, batch)
+        if inputs is None:
+            return None
+        return inputs, PreparedExpression(self._execution, inputs.expression, analyze_expression(inputs.expression, {}))
+
+    def column(self, batch: Batch) -> Column:
+        """Return the value of the expression for each row. A variable returns its column unchanged."""
+        if isinstance(self._expression, ir.Local):
+            return batch.columns[self._expression.variable]
+        if (column := self._columnar_value and self._columnar_value(batch)) is not None:
+            return column
+        if match := self._find_inputs(batch):
+            inputs, remainder = match
+            return inputs.expand(remainder.datums(inputs.batch), self._execution.count)
+        return Values(self.datums(batch))
+
+    def iterate_values(self, batch: Batch) -> Iterator[Datum]:
+        """Yield the values row by row, evaluated lazily."""
+        return self._iterate(self._compiled, batch)
+
+    def iterate_members(self, batch: Batch) -> Iterator[Datum]:
+        """Yield the lists row by row, whose members are to be read in their order. Those of `range` are Python
+        ranges."""
+        if isinstance(column := self._columnar_value and self._columnar_value(batch), PropertyValues):
+            self._execution.count(batch.size * self._traits.steps)
+            return iter(column.as_list())
+        compiled = self._execution.evaluator.compile_members(self._expression, self._traits.positions)
+        return self._iterate(compiled, batch)
+
+    def _iterate(self, compiled: CompiledExpression, batch: Batch) -> Iterator[Datum]:
+        for row in self._argument_rows(batch):
+            value = compiled(row)
+            if isinstance(value, list | dict | str) and (size := self._measure(value)) > LONG_VALUE_SIZE:
+                self._execution.count(size)
+            yield value
+
+    def _measure(self, value: Datum) -> int:
+        try:
+            return len(value) // 8 if isinstance(value, str) else measure_value(value)
+        except UndefinedResultError as error:
+            raise evaluation_error(error, self._expression.span) from None
+
+    def datums(self, batch: Batch) -> list[Datum]:
+        return list(self.iterate_values(batch))
+
+    def mask(self, batch: Batch) -> Mask:
+        """Return the rows for which the condition is true."""
+        if self._kind_codes is not None and isinstance(column := batch.columns[self._variables[0]], Nodes):
+            kinds = self._columns.column("kind").take(column.numbers)
+            return isin_codes(kinds, self._kind_codes) & (column.numbers > 0)
+        if self._stream_condition and isinstance(column := batch.columns[self._variables[0]], Nodes):
+            streams = streams_of(self._graph, column)
+            numbers, rows = np.unique(streams.numbers, return_inverse=True)
+            distinct_streams = Batch(len(numbers), {self._variables[0]: Nodes(numbers, column.time)})
+            return self._stream_condition.mask(distinct_streams)[rows]
+        if isinstance(self._expression, ir.VersionOverlap):
+            return overlap_mask(self._execution.view_at(self._expression.time), self._expression, batch)
+        if (mask := identity_mask(self._expression, self._graph, batch)) is not None:
+            return mask
+        if self._columnar_condition and isinstance(column := batch.columns[self._variables[0]], Nodes):
+            decision = self._columnar_condition(column.numbers)
+            undecided_rows = np.flatnonzero(decision.is_undecided)
+            if not len(undecided_rows):
+                return decision.is_true
+            mask = decision.is_true.copy()
+            mask[undecided_rows] = self._evaluate_rows(batch.take(undecided_rows))
+            return mask
+        return self._evaluate_rows(batch)
+
+    def _evaluate_rows(self, batch: Batch) -> Mask:
+        if self._comparison and (result := self._comparison(batch)):
+            return result.matches & ~result.is_null
+        if match := self._find_inputs(batch):
+            inputs, remainder = match
+            mask = remainder._interpret_condition(inputs.batch)
+            return mask if inputs.rows is None else mask[inputs.rows]
+        return self._interpret_condition(batch)
+
+    def _interpret_condition(self, batch: Batch) -> Mask:
+        condition = self._condition
+        return np.fromiter((condition(row) for row in self._argument_rows(batch)), np.bool_, batch.size)
+
+    def _argument_rows(self, batch: Batch) -> Iterator[tuple[Datum, ...]]:
+        """Yield the arguments of the expression for each row, and count the steps of its evaluation."""
+        columns = [batch.columns[variable].datums(self._graph) for variable in self._variables]
+        rows = zip(*columns, strict=True) if columns else repeat((), batch.size)
+        for start in range(0, batch.size, ROWS_PER_DEADLINE_CHECK):
+            self._execution.count(min(ROWS_PER_DEADLINE_CHECK, batch.size - start) * self._traits.steps)
+            yield from islice(rows, ROWS_PER_DEADLINE_CHECK)
+
+
+def kind_mask(execution: QueryExecution, dense_ids: Numbers, kinds: frozenset[str] | None) -> Mask:
+    """Return which of these versions have one of the kinds."""
+    if kinds is None:
+        return np.ones(len(dense_ids), np.bool_)
+    columns = execution.view.scope.columns
+    codes = [columns.codes[kind] for kind in kinds if kind in columns.codes]
+    return isin_codes(columns.column("kind").take(dense_ids), codes)

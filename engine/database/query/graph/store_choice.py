@@ -1,0 +1,101 @@
+"""Choose between the graph store and its cache for a pattern. EXPLAIN and the execution make the same choice."""
+
+from dataclasses import dataclass
+from functools import partial
+
+from engine.database.query.execution import QueryExecution
+from engine.database.query.graph.availability import has_pattern_data, may_test_values
+from engine.database.query.graph.costs import estimate_cache_ms, estimate_graph_ms
+from engine.database.query.graph.statements import Statement, pattern_statement
+from memql import ir
+from memql.explain.store_calls import StoreCall
+from memql.optimizer.graph_engine import step_lengths
+from memql.planner.operators import GraphMatch
+
+MIN_SAVED_SHARE, MIN_SAVED_MS = 0.5, 5.0
+"""The cache answers if it is expected to save more than this share of the store's time, and more than this time."""
+_DEADLINE_FACTOR = 4
+"""How many times its estimate the store may take."""
+
+BEHIND = "the graph store lacks the latest changes to what the pattern reads"
+
+
+@dataclass(frozen=True, slots=True)
+class StoreChoice:
+    """Who matches a pattern, and why: the graph store if there is a `statement`, else the cache. `wants_graph` is also
+    true if the store would have been chosen, had it been ready."""
+
+    reason: str
+    wants_graph: bool = False
+    statement: Statement | None = None
+    deadline_ms: int = 0
+
+    @property
+    def call(self) -> StoreCall:
+        if self.statement is None:
+            return StoreCall("adjacency", self.reason)
+        return StoreCall("graph", self.reason, self.statement.text)
+
+
+def max_graph_rows(execution: QueryExecution) -> int:
+    """Return the most rows that are taken from the store. They include invisible ones, so more are no reason to refuse
+    a query: the cache runs it."""
+    limits = execution.view.limits
+    return min(limits.query_steps, limits.query_rows_held)
+
+
+def choose_store(execution: QueryExecution, operator: GraphMatch) -> StoreChoice:
+    view, limits = execution.view, execution.view.limits
+    if limits.pattern_store == "cache":
+        return StoreChoice("`limits.pattern_store` is `cache`")
+    if execution.graph.is_past(0) or view.scope.history:
+        return StoreChoice("the query reads the past, and the graph store has only the newest versions")
+    max_relations = sum(step_lengths(expand.step).stop - 1 for expand in operator.expands)
+    if max_relations > 1 and not view.stores.graph.joins_relations:
+        return StoreChoice("Ladybug gets only patterns of one relation")
+    statement = write_statement(execution, operator)
+    # The other half is left for the cache.
+    reason, deadline_ms = "`limits.pattern_store` is `graph`", max(1, limits.read_ms // 2)
+    if limits.pattern_store == "auto":
+        cache_ms, graph_ms = estimate_times(execution, operator, statement)
+        # The reasons have no numbers: those of the store would tell how much the caller can't see.
+        if graph_ms - cache_ms > max(MIN_SAVED_SHARE * graph_ms, MIN_SAVED_MS):
+            return StoreChoice(f"the cache is expected to save more than half the time, and {MIN_SAVED_MS:.0f} ms")
+        reason = "a pattern without a bound start"
+        deadline_ms = min(deadline_ms, max(limits.graph_match_ms, int(_DEADLINE_FACTOR * graph_ms)))
+    graph = view.stores.graph
+    if unavailability := graph.unavailability:
+        return StoreChoice(f"the graph store {unavailability}", wants_graph=True)
+    if not has_pattern_data(view, operator, graph.written_position, tests_values=bool(statement.conditions)):
+        return StoreChoice(BEHIND, wants_graph=True)
+    return StoreChoice(reason, True, statement, deadline_ms)
+
+
+def write_statement(execution: QueryExecution, operator: GraphMatch) -> Statement:
+    """Return the statement that the store gets for this caller."""
+    write = partial(
+        pattern_statement, operator, execution.parameters, execution.statistics, max_graph_rows(execution) + 1
+    )
+    statement = write(with_conditions=True)
+    if statement.conditions and not may_test_values(execution.view):
+        return write(with_conditions=False)
+    return statement
+
+
+def estimate_times(execution: QueryExecution, operator: GraphMatch, statement: Statement) -> tuple[float, float]:
+    """Return the milliseconds that the cache and the store are expected to take."""
+    view, statistics = execution.view, execution.statistics
+    return (
+        estimate_cache_ms(operator, statistics, _needed_rows(execution, operator)),
+        estimate_graph_ms(operator, statistics, statement.conditions, view.scope.count, view.adjacency.count),
+    )
+
+
+def _needed_rows(execution: QueryExecution, operator: GraphMatch) -> int | None:
+    """Return the rows after which the query stops; None if it reads all. Only constants and parameters count."""
+    counts = [
+        execution.parameters.get(count.name) if isinstance(count, ir.Parameter) else count.value
+        for count in operator.first
+        if isinstance(count, ir.Parameter | ir.Constant)
+    ]
+    return sum(count for count in counts if isinstance(count, int)) if operator.first else None

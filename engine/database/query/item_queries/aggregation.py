@@ -1,0 +1,253 @@
+"""Group items and aggregate their numbers and times, with MemQL's own aggregate functions.
+
+If a key has several values for an item, such as its tags, the item is in the group of each; without any value it is in
+no group. For other keys, null is a group of its own.
+"""
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import Literal, TypeAlias
+
+import numpy as np
+
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.batch import Batch, Column, Floats, Nodes, Values, concat_batches
+from engine.database.query.execution import QueryExecution
+from engine.database.query.item_queries.conditions import ITEM, time_column
+from engine.database.query.lazy_values import LazyGraph
+from engine.database.query.plan_runner import run_operator
+from engine.database.query.run_result import run_or_refuse
+from engine.database.read.read_view import ReadView
+from engine.model.references import DOMAINS
+from memql import ir
+from memql.binder.binder import ItemExpressions, bind_item_expressions
+from memql.errors import Refusal
+from memql.ir import AggregateCall, Variable
+from memql.planner import operators
+from memql.syntax import ast
+from memql.types.comparison import sort_key
+from memql.types.expression_types import ANY, Type
+from memql.types.graph_values import Datum
+
+PeriodUnit: TypeAlias = Literal["day", "week", "month"]
+_DAY = 86_400_000_000
+_WEEK_OFFSET = 3
+"""Days from a Monday to 1 January 1970."""
+FUNCTIONS = ("avg", "min", "max", "sum")
+
+
+@dataclass(frozen=True, slots=True)
+class ExpressionKey:
+    """Group by the value of an expression, or by each of its members if it is a list (`is_list`)."""
+
+    expression: ast.Expression
+    is_list: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class ColumnKey:
+    """Group by a column of every item: its kind, owner or domain."""
+
+    column: Literal["kind", "owner", "domain"]
+
+
+@dataclass(frozen=True, slots=True)
+class PeriodKey:
+    """Group by the day, week (from Monday) or month of a time, in UTC. The key is the first day of the period."""
+
+    column: Literal["valid_from", "recorded_at"]
+    unit: PeriodUnit
+
+
+@dataclass(frozen=True, slots=True)
+class StreamKey:
+    """Group by the stream of an event, or of a memory that has one. The key is a node, or null for items without a
+    stream."""
+
+
+@dataclass(frozen=True, slots=True)
+class MentionKey:
+    """Group by each entity that an item mentions. The key is a node."""
+
+
+GroupingKey: TypeAlias = ExpressionKey | ColumnKey | PeriodKey | StreamKey | MentionKey
+
+
+@dataclass(frozen=True, slots=True)
+class Measure:
+    """A numeric expression to aggregate or, if `time` is set, that time of the item in microseconds."""
+
+    expression: ast.Expression
+    time: Literal["", "valid_from", "recorded_at"] = ""
+
+
+@dataclass(frozen=True, slots=True)
+class GroupAggregates:
+    """One group: its keys, the number of its items, and the results of `FUNCTIONS` for each measure; null without
+    values."""
+
+    keys: tuple[Datum, ...]
+    count: int
+    measures: tuple[tuple[Datum, ...], ...]
+
+
+def group_items(
+    view: ReadView,
+    kinds: Sequence[str],
+    dense_ids: Numbers,
+    keys: Sequence[GroupingKey],
+    measures: Sequence[Measure] = (),
+) -> list[GroupAggregates] | Refusal:
+    """Group these items of these kinds, largest group first, then by key. Without keys there is one group."""
+    expressions = [key.expression for key in keys if isinstance(key, ExpressionKey)]
+    bound_expressions = bind_item_expressions(
+        [*expressions, *(measure.expression for measure in measures)], ITEM, kinds, view.catalog
+    )
+    if isinstance(bound_expressions, Refusal):
+        return bound_expressions
+    execution = QueryExecution(view, LazyGraph(view, view.scope.valid_at or 0), {})
+    return run_or_refuse(lambda: _GroupBuilder(execution, bound_expressions, keys, measures).aggregate(dense_ids))
+
+
+class _GroupBuilder:
+    """Computes each key and each measure as a column for all items, and aggregates them with an operator of MemQL."""
+
+    def __init__(
+        self,
+        execution: QueryExecution,
+        bound_expressions: ItemExpressions,
+        keys: Sequence[GroupingKey],
+        measures: Sequence[Measure],
+    ) -> None:
+        self._execution, self._view = execution, execution.view
+        self._item, self._keys, self._measures = bound_expressions.variable, keys, measures
+        expressions = iter(bound_expressions.expressions)
+        self._key_expressions = [next(expressions) if isinstance(key, ExpressionKey) else None for key in keys]
+        self._measure_expressions = list(expressions)
+        self._variables = [
+            Variable(bound_expressions.variable.number + 1 + n, "", ANY) for n in range(len(keys) + len(measures))
+        ]
+
+    def aggregate(self, dense_ids: Numbers) -> list[GroupAggregates]:
+        self._execution.hold_rows(len(dense_ids))
+        batch = Batch(len(dense_ids), {self._item: Nodes(dense_ids)})
+        for n, key in enumerate(self._keys):
+            batch = self._add_key_column(batch, n, key)
+        for n, measure in enumerate(self._measures, len(self._keys)):
+            batch = batch.with_columns({self._variables[n]: self._measure_column(batch, n - len(self._keys), measure)})
+        key_variables = self._variables[: len(self._keys)]
+        aggregates = [(Variable(-1, "count", ANY), AggregateCall("count", None, False, type=Type("integer")))]
+        for n, variable in enumerate(self._variables[len(self._keys) :]):
+            aggregates += [
+                (Variable(-2 - n * len(FUNCTIONS) - position, name, ANY), _aggregate_call(name, variable))
+                for position, name in enumerate(FUNCTIONS)
+            ]
+        operator = operators.Aggregate(
+            operators.Argument((self._item, *self._variables)),
+            tuple((variable, ir.local(variable)) for variable in key_variables),
+            tuple(aggregates),
+        )
+        output = (*key_variables, *(name for name, _ in aggregates))
+        groups = []
+        for part in run_operator(self._execution, operator, batch):
+            for row in zip(*(part.columns[variable].datums(self._execution.graph) for variable in output), strict=True):
+                starts = range(len(key_variables) + 1, len(row), len(FUNCTIONS))
+                values = tuple(row[start : start + len(FUNCTIONS)] for start in starts)
+                groups.append(GroupAggregates(row[: len(key_variables)], row[len(key_variables)], values))
+        formatters = [_key_formatter(key, self._view) for key in self._keys]
+        formatted_groups = [
+            GroupAggregates(
+                tuple(format_key(key) for format_key, key in zip(formatters, group.keys, strict=True)),
+                group.count,
+                group.measures,
+            )
+            for group in groups
+        ]
+        return sorted(formatted_groups, key=lambda group: (-group.count, [sort_key(key) for key in group.keys]))
+
+    def _add_key_column(self, batch: Batch, n: int, key: GroupingKey) -> Batch:
+        """Return the batch with the column of a key. An item with several values gets a row for each."""
+        variable, items = self._variables[n], batch.columns[self._item]
+        assert isinstance(items, Nodes)
+        columns, dense_ids = self._view.scope.columns, items.numbers
+        match key:
+            case ExpressionKey(is_list=False):
+                expression = self._key_expressions[n]
+                assert expression is not None
+                return batch.with_columns({variable: self._execution.prepare(expression).column(batch)})
+            case ExpressionKey():
+                expression = self._key_expressions[n]
+                assert expression is not None
+                unwound = operators.Unwind(operators.Argument(tuple(batch.columns)), expression, variable)
+                parts = list(run_operator(self._execution, unwound, batch))
+                return _concat_or_empty(parts, batch, variable)
+            case ColumnKey(column=name):
+                return batch.with_columns({variable: _integer_column(columns.column(name)[dense_ids])})
+            case PeriodKey(column=name, unit=unit):
+                return batch.with_columns(
+                    {variable: _integer_column(_period_starts(columns.column(name)[dense_ids], unit))}
+                )
+            case StreamKey():
+                streams = self._view.scope.last_known_versions(columns.column("stream")[dense_ids].astype(np.int64))
+                return batch.with_columns({variable: Nodes(streams)})
+        return self._add_mention_column(batch, variable, dense_ids)
+
+    def _add_mention_column(self, batch: Batch, variable: Variable, dense_ids: Numbers) -> Batch:
+        roots = self._view.scope.columns.column("root")[dense_ids]
+        steps = self._view.expand(np.unique(roots), "out", ["MENTIONS"])
+        # Several relations to the same entity count as one mention.
+        pairs = np.unique(np.stack([steps.origins, steps.ends]), axis=1)
+        order = np.argsort(roots, kind="stable")
+        begins = np.searchsorted(roots[order], pairs[0], "left")
+        ends = np.searchsorted(roots[order], pairs[0], "right")
+        lengths = ends - begins
+        indexes = np.repeat(begins - np.concatenate([[0], np.cumsum(lengths)[:-1]]), lengths) + np.arange(lengths.sum())
+        self._execution.count(len(indexes))
+        entities = self._view.scope.visible_versions(np.repeat(pairs[1], lengths))
+        return batch.take(order[indexes.astype(np.int64)]).with_columns({variable: Nodes(entities)})
+
+    def _measure_column(self, batch: Batch, n: int, measure: Measure) -> Column:
+        items = batch.columns[self._item]
+        assert isinstance(items, Nodes)
+        if measure.time:
+            return time_column(self._view.scope.columns, measure.time, items.numbers)
+        return self._execution.prepare(self._measure_expressions[n]).column(batch)
+
+
+def _aggregate_call(name: str, variable: Variable) -> AggregateCall:
+    return AggregateCall(name, ir.local(variable), False, type=ANY)
+
+
+def _concat_or_empty(parts: Sequence[Batch], empty: Batch, variable: Variable) -> Batch:
+    return (
+        concat_batches(list(parts)) if parts else empty.take(np.empty(0, np.int64)).with_columns({variable: Values([])})
+    )
+
+
+def _integer_column(numbers: Numbers) -> Floats:
+    return Floats(numbers.astype(np.float64), np.zeros(len(numbers), np.bool_))
+
+
+def _period_starts(microseconds: Numbers, unit: PeriodUnit) -> Numbers:
+    """Return the first day of the period of each time, in days since 1970."""
+    days = microseconds // _DAY
+    match unit:
+        case "day":
+            return days
+        case "week":
+            return days - (days + _WEEK_OFFSET) % 7
+    months = days.astype("datetime64[D]").astype("datetime64[M]")
+    first_days: Numbers = months.astype("datetime64[D]").astype(np.int64)
+    return first_days
+
+
+def _key_formatter(key: GroupingKey, view: ReadView) -> Callable[[Datum], Datum]:
+    """Return a function that converts a key from its number to its value."""
+    match key:
+        case ColumnKey(column="domain"):
+            return lambda code: DOMAINS[int(code)]
+        case ColumnKey():
+            return lambda code: view.scope.columns.names[int(code)]
+        case PeriodKey():
+            return lambda day: str(np.datetime64(int(day), "D"))
+    return lambda value: value

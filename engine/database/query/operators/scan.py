@@ -1,0 +1,177 @@
+"""Scan: join each row with each visible item, found by id or key, through the graph store or by a full scan.
+
+The graph store only narrows the candidates. It holds the current versions of its own position, which may be before or
+after that of the read view. Versions that may differ between the two positions are therefore added, and every condition
+is tested again on the items themselves. The rows do not depend on what the store returns.
+"""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import chain
+
+import numpy as np
+
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.graph.database import GraphError
+from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
+from engine.database.query.execution import QueryExecution, kind_mask
+from engine.database.query.graph.availability import may_test_values
+from engine.database.query.graph.statements import Statement, scan_statement
+from engine.database.query.key_lookup import find_by_values
+from memql.explain.store_calls import StoreCall
+from memql.interpreter import EvaluationError
+from memql.planner.operators import Scan
+from memql.types.graph_values import NODE_PROPERTIES, Datum
+
+FULL_BATCH_ROWS = 65_536
+"""Rows of each batch if all rows are needed."""
+MIN_GRAPH_SCAN_ITEMS = 400
+"""Items below which reading them all is faster than a query of the graph store (about 3 ms)."""
+GRAPH_QUERY_READS = 2_000
+"""Items that can be read in the time of one query of the graph store."""
+_GRAPH_REASON = "the property has no column in memory yet"
+
+
+def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) -> Iterator[Batch]:
+    ids = execution.prepare(operator.ids) if operator.ids is not None else None
+    candidates: Numbers | None = None
+    if operator.kinds is None and operator.labels:
+        operator = replace(operator, kinds=execution.view.catalog.kinds_with_labels(operator.labels))
+    for batch in batches:
+        if operator.keys and (matches := _find_by_keys(execution, operator, batch)) is not None:
+            yield from _join_matches(execution, operator, batch, matches)
+            continue
+        if ids is not None:
+            yield from _scan_by_id(execution, operator, batch, ids.datums(batch))
+            continue
+        if candidates is None:
+            candidates = _visible_items(execution, operator)
+            if operator.equals:
+                candidates = _filter_by_graph(execution, operator, candidates)
+        yield from _cross_join(execution, operator, batch, candidates)
+
+
+def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: list[Datum]) -> Iterator[Batch]:
+    """Join each row with the items whose ids it lists, each once."""
+    view = execution.view_at(operator.time)
+    ids_per_row = [dict.fromkeys(id_ for id_ in row_ids or () if isinstance(id_, str)) for row_ids in ids]
+    roots_by_id = view.roots_of({id_ for row_ids in ids_per_row for id_ in row_ids})
+    pairs = [
+        (row, roots_by_id[id_]) for row, row_ids in enumerate(ids_per_row) for id_ in row_ids if id_ in roots_by_id
+    ]
+    rows, roots = np.array(pairs, np.int64).reshape(-1, 2).T
+    if view.scope.history:
+        positions, dense_ids = view.scope.versions(roots, np.full(len(roots), operator.includes_retired))
+        rows = rows[positions]
+    else:
+        dense_ids = (
+            view.scope.last_known_versions(roots) if operator.includes_retired else view.scope.visible_versions(roots)
+        )
+    selection = np.flatnonzero((dense_ids > 0) & kind_mask(execution, dense_ids, operator.kinds))
+    execution.count(len(selection))
+    if len(selection):
+        yield batch.take(rows[selection]).with_columns(
+            {operator.variable: execution.nodes(dense_ids[selection], operator.time)}
+        )
+
+
+def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> list[list[int]] | None:
+    """Return for each row the items that may have its keys; None if all items have to be tested."""
+    view, names = execution.view_at(operator.time), tuple(name for name, _ in operator.keys)
+    # An index of all kinds reads the whole tenant, which a single lookup without a label doesn't justify.
+    if view.scope.history or not (operator.kinds or operator.labels or batch.size > 1 or "id" in names):
+        return None
+    try:
+        columns = [execution.prepare(value).datums(batch) for _, value in operator.keys]
+    except EvaluationError:
+        return None  # The filter reports it, unless another condition rejects the row first.
+    rows, check = list(zip(*columns, strict=True)), execution.graph.check
+    return find_by_values(view, operator.kinds, names, rows, check, includes_retired=operator.includes_retired)
+
+
+def _join_matches(execution: QueryExecution, operator: Scan, batch: Batch, matches: list[list[int]]) -> Iterator[Batch]:
+    lengths = list(map(len, matches))
+    execution.count(sum(lengths))
+    rows, dense_ids = np.arange(batch.size).repeat(lengths), np.fromiter(chain.from_iterable(matches), np.int64)
+    for start in range(0, len(rows), MAX_BATCH_ROWS):
+        part = slice(start, start + MAX_BATCH_ROWS)
+        yield batch.take(rows[part]).with_columns({operator.variable: execution.nodes(dense_ids[part], operator.time)})
+
+
+def _cross_join(execution: QueryExecution, operator: Scan, batch: Batch, dense_ids: Numbers) -> Iterator[Batch]:
+    """Join each row with each of these items."""
+    size, max_size = (FULL_BATCH_ROWS,) * 2 if operator.reads_all else (FIRST_BATCH_ROWS, MAX_BATCH_ROWS)
+    per_row = max(1, len(dense_ids))
+    for start in range(0, batch.size, max(1, MAX_BATCH_ROWS // per_row)):
+        rows = np.arange(start, min(batch.size, start + max(1, MAX_BATCH_ROWS // per_row)))
+        offset = 0
+        while offset < len(dense_ids):
+            chunk = dense_ids[offset : offset + size] if len(rows) == 1 else dense_ids
+            offset += len(chunk)
+            size = min(max_size, size * 2)
+            execution.count(len(rows) * len(chunk))
+            if len(rows) == 1 and not batch.columns:
+                yield Batch(len(chunk), {operator.variable: execution.nodes(chunk, operator.time)})
+                continue
+            repeated = batch.take(np.repeat(rows, len(chunk)))
+            yield repeated.with_columns({operator.variable: execution.nodes(np.tile(chunk, len(rows)), operator.time)})
+
+
+def _visible_items(execution: QueryExecution, operator: Scan) -> Numbers:
+    """Return the dense ids of the items of the scan's kinds, in order."""
+    view = execution.view_at(operator.time)
+    if operator.includes_retired and view.scope.history:
+        dense_ids = np.flatnonzero(view.scope.accessible_mask)
+        dense_ids = dense_ids[kind_mask(execution, dense_ids, operator.kinds)]
+    elif operator.includes_retired:
+        roots = np.flatnonzero(view.scope.columns.column("root")[: view.scope.count] == np.arange(view.scope.count))
+        dense_ids = np.sort(view.scope.last_known_versions(roots[roots > 0]))
+        dense_ids = dense_ids[dense_ids > 0]
+        dense_ids = dense_ids[kind_mask(execution, dense_ids, operator.kinds)]
+    else:
+        kinds = operator.kinds
+        mask = view.scope.visible_mask if kinds is None else view.scope.visible_of_kinds(*kinds)
+        dense_ids = view.scope.list_versions(mask)
+    return dense_ids
+
+
+def plan_scan_calls(execution: QueryExecution, operator: Scan) -> list[StoreCall]:
+    """Return the calls that a scan by values would make now."""
+    item_count = len(_visible_items(execution, replace(operator, time=None)))
+    statement = _choose_statement(execution, operator, item_count, is_read=False)
+    if statement is None or execution.view.stores.graph.unavailability:
+        return [StoreCall("columns")]
+    return [StoreCall("columns"), StoreCall("graph", _GRAPH_REASON, statement.text)]
+
+
+def _choose_statement(execution: QueryExecution, operator: Scan, item_count: int, *, is_read: bool) -> Statement | None:
+    """Return the statement that narrows so many items; None if the graph store is of no use. A column in memory finds
+    them faster, and repeated scans cause it to be loaded."""
+    view = execution.view
+    if not operator.kinds or item_count <= MIN_GRAPH_SCAN_ITEMS or view.limits.pattern_store == "cache":
+        return None
+    for name in (name for name, _ in operator.equals if name not in NODE_PROPERTIES):
+        count, check = view.scope.count, execution.graph.check
+        if view.properties.get_column(name, count, GRAPH_QUERY_READS, view.index, check, is_read=is_read) is not None:
+            return None
+    statement = scan_statement(operator, execution.parameters)
+    return statement if statement.conditions and may_test_values(view) else None
+
+
+def _filter_by_graph(execution: QueryExecution, operator: Scan, dense_ids: Numbers) -> Numbers:
+    """Return the items that may have the required values: all of them, unless the graph store narrows them."""
+    graph, columns = execution.view.stores.graph, execution.view.scope.columns
+    execution.record_call(operator, StoreCall("columns"))
+    statement = _choose_statement(execution, operator, len(dense_ids), is_read=True)
+    execution.wants_graph |= statement is not None
+    if statement is None or graph.unavailability:
+        return dense_ids
+    execution.record_call(operator, StoreCall("graph", _GRAPH_REASON, statement.text))
+    deadline_ms = execution.view.limits.graph_match_ms
+    try:
+        (matches,), position = graph.read_columns(statement.text, statement.parameters, deadline_ms=deadline_ms)
+    except GraphError as error:
+        execution.record_call(operator, StoreCall("columns", f"fallback: {error}"))
+        return dense_ids
+    is_undecided = (columns.column("born")[dense_ids] > position) | (columns.column("died")[dense_ids] <= position)
+    return np.intersect1d(dense_ids, np.concatenate([matches, dense_ids[is_undecided]]))

@@ -1,0 +1,249 @@
+"""Run plans: each operator lazily draws batches from its sources."""
+
+from collections.abc import Iterator
+from functools import partial
+from typing import cast
+
+import numpy as np
+
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.batch import (
+    OUTER_ROW_BASE,
+    UNIT,
+    Batch,
+    Column,
+    Floats,
+    NodeChains,
+    Nodes,
+    RelationChains,
+    Relations,
+    Values,
+    concat_columns,
+    null_column,
+)
+from engine.database.query.columns.built_in_properties import create_column
+from engine.database.query.execution import QueryExecution
+from engine.database.query.operators.aggregation import aggregate
+from engine.database.query.operators.expand import expand, trace_paths
+from engine.database.query.operators.graph_match import match_pattern
+from engine.database.query.operators.row_operators import distinct, filter_rows, order, page, project, union, unwind
+from engine.database.query.operators.scan import scan
+from engine.database.query.operators.search import search_rows
+from engine.database.query.operators.semi_join import semi_join
+from engine.database.query.paths.path_search import find_paths
+from engine.database.query.paths.path_selection import choose_paths, filter_acyclic
+from engine.database.query.paths.quantified_groups import repeat_group
+from engine.database.query.paths.visibility_check import filter_visible_matches
+from engine.database.query.procedures import call_procedure
+from memql.ir import Variable
+from memql.planner import operators, traversal
+from memql.planner.operators import Operator
+from memql.types.expression_types import INTEGER
+from memql.types.graph_values import Datum
+
+
+def run_operator(execution: QueryExecution, operator: Operator, argument: Batch = UNIT) -> Iterator[Batch]:
+    """Return the rows of a plan as batches. `argument` holds the rows of the outer plan, or those of the last `Update`,
+    which has run before."""
+    if isinstance(operator, operators.Update):
+        return iter((argument,) if argument.size else ())
+    result = _dispatch(execution, operator, argument)
+    return result if execution.monotonic is None else execution.profile(operator, result)
+
+
+def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) -> Iterator[Batch]:
+    sources = [
+        run_operator(execution, source, argument)
+        for name, source in traversal.inputs(operator)
+        if name in ("source", "parts")
+    ]
+    if isinstance(operator, _COPYING) and (variables := execution.required_variables.get(id(operator))) is not None:
+        sources = [(batch.select(variables) for batch in source) for source in sources]
+    match operator:
+        case operators.Unit():
+            return iter((UNIT,))
+        case operators.Argument():
+            return iter((argument,))
+        case operators.TimeScope():
+            return sources[0]
+        case operators.Scan():
+            return scan(execution, operator, sources[0])
+        case operators.Expand():
+            return expand(execution, operator, sources[0])
+        case operators.Repeat():
+            return repeat_group(execution, operator, sources[0], lambda rows: _run_subplan(execution, operator, rows))
+        case operators.PathSelection():
+            return choose_paths(execution, operator, sources[0], lambda rows: _run_subplan(execution, operator, rows))
+        case operators.PathSearch():
+            return find_paths(execution, operator, sources[0])
+        case operators.VisibilityCheck():
+            return filter_visible_matches(execution, operator, sources[0])
+        case operators.AcyclicFilter():
+            return filter_acyclic(execution, operator, sources[0])
+        case operators.GraphMatch():
+            return match_pattern(execution, operator, sources[0])
+        case operators.PathConstruction():
+            return trace_paths(execution, operator, sources[0])
+        case operators.Filter():
+            return filter_rows(execution, operator, sources[0])
+        case operators.Project():
+            return project(execution, operator, sources[0])
+        case operators.Unwind():
+            return unwind(execution, operator, sources[0])
+        case operators.ProcedureCall():
+            return call_procedure(execution, operator, sources[0])
+        case operators.Page():
+            return page(execution, operator, sources[0])
+        case operators.Order():
+            return order(execution, operator, sources[0])
+        case operators.Distinct():
+            return distinct(execution, operator, sources[0])
+        case operators.Aggregate():
+            return aggregate(execution, operator, sources[0])
+        case operators.Union():
+            return union(execution, operator, sources)
+        case operators.Search(candidates=candidate_plan, row_filter=row_filter_plan):
+            candidates = run_operator(execution, candidate_plan) if candidate_plan else None
+            row_filter = partial(run_operator, execution, row_filter_plan) if row_filter_plan else None
+            return search_rows(execution, operator, sources[0], candidates, row_filter)
+        case operators.Apply():
+            return _apply(execution, operator, sources[0])
+        case operators.OptionalMatch():
+            return _left_apply(execution, operator, sources[0])
+        case operators.SubqueryApply():
+            return _evaluate_subquery(execution, operator, sources[0])
+        case operators.SemiJoin(matches=matches):
+            return semi_join(execution, operator, sources[0], lambda: run_operator(execution, matches))
+    raise AssertionError(f"{type(operator)} is not an operator")
+
+
+_COPYING = (
+    operators.Scan,
+    operators.Expand,
+    operators.Repeat,
+    operators.PathSelection,
+    operators.PathSearch,
+    operators.Unwind,
+    operators.ProcedureCall,
+    operators.Search,
+    operators.Apply,
+    operators.Order,
+)
+"""Operators that copy the rows of their source. Columns that are not needed any more are dropped before the copy."""
+_ROW_COMBINING = (operators.Aggregate, operators.Distinct, operators.Order, operators.Page, operators.Union)
+"""Operators that combine different rows."""
+_SubplanOperator = (
+    operators.OptionalMatch | operators.Apply | operators.SubqueryApply | operators.Repeat | operators.PathSelection
+)
+
+
+def _combines_rows(operator: Operator) -> bool:
+    """Return whether a subplan must be run separately for each outer row."""
+    match operator:
+        case operators.Project(keeps_input=False) | operators.Search(ranks_rows=True):
+            return True
+    sources = (source for name, source in traversal.inputs(operator) if name in ("source", "parts"))
+    return isinstance(operator, _ROW_COMBINING) or any(map(_combines_rows, sources))
+
+
+def _run_subplan(execution: QueryExecution, operator: _SubplanOperator, batch: Batch) -> tuple[list[Batch], Numbers]:
+    """Run the subplan for the rows of a batch.
+
+    Returns its batches, and for each of their rows the outer row it belongs to.
+    """
+    if _combines_rows(operator.inner):
+        return _run_subplan_per_row(execution, operator, batch)
+    depth = sum(1 for variable in batch.columns if variable.number < OUTER_ROW_BASE)
+    row = Variable(OUTER_ROW_BASE - 1 - depth, "row", INTEGER)
+    tagged = batch.with_columns({row: Floats(np.arange(batch.size, dtype=np.float64), np.zeros(batch.size, np.bool_))})
+    result = list(run_operator(execution, operator.inner, tagged))
+    parts = [cast(Floats, batch.columns[row]).numbers.astype(np.int64) for batch in result]
+    return result, np.concatenate([np.empty(0, np.int64), *parts])
+
+
+def _run_subplan_per_row(
+    execution: QueryExecution, operator: _SubplanOperator, batch: Batch
+) -> tuple[list[Batch], Numbers]:
+    result, numbers = [], [np.empty(0, np.int64)]
+    first_row_suffices = isinstance(operator, operators.SubqueryApply) and operator.operation == "exists"
+    for row in range(batch.size):
+        execution.count(1)
+        for part in run_operator(execution, operator.inner, batch.take(np.array([row]))):
+            execution.hold_rows(part.size)
+            result.append(part)
+            numbers.append(np.full(part.size, row, np.int64))
+            if first_row_suffices and part.size:
+                break
+    return result, np.concatenate(numbers)
+
+
+def _apply(execution: QueryExecution, operator: operators.Apply, source: Iterator[Batch]) -> Iterator[Batch]:
+    for batch in source:
+        subplan_batches, numbers = _run_subplan(execution, operator, batch)
+        if len(numbers):
+            columns = {
+                variable: concat_columns([part.columns[variable] for part in subplan_batches])
+                for variable in operator.variables
+            }
+            execution.count(len(numbers))
+            yield batch.take(numbers).with_columns(columns)
+
+
+def _left_apply(
+    execution: QueryExecution, operator: operators.OptionalMatch, source: Iterator[Batch]
+) -> Iterator[Batch]:
+    """Join each row with its rows of the subplan, in the order of the source. Rows without any get nulls."""
+    for batch in source:
+        subplan_batches, numbers = _run_subplan(execution, operator, batch)
+        missing = np.setdiff1d(np.arange(batch.size), numbers)
+        joined = batch.take(np.concatenate([numbers, missing]))
+        columns: dict[Variable, Column] = {}
+        for variable in operator.variables:
+            parts = [part.columns[variable] for part in subplan_batches]
+            template = parts[0] if parts else _empty_column(variable)
+            columns[variable] = concat_columns([*parts, null_column(template, len(missing))])
+        order_ = np.argsort(np.concatenate([numbers, missing]), kind="stable")
+        execution.count(len(order_))
+        yield joined.with_columns(columns).take(order_)
+
+
+def _empty_column(variable: Variable) -> Column:
+    """Return an empty column of the kind that the variable would have."""
+    match variable.type.name:
+        case "node":
+            return Nodes(np.empty(0, np.int64))
+        case "relation":
+            return Relations(np.empty(0, np.int64))
+        case "list" if variable.type.member is not None:
+            columns: dict[str, Column] = {"node": NodeChains([]), "relation": RelationChains([])}
+            return columns.get(variable.type.member.name, Values([]))
+    return Values([])
+
+
+def _evaluate_subquery(
+    execution: QueryExecution, operator: operators.SubqueryApply, source: Iterator[Batch]
+) -> Iterator[Batch]:
+    for batch in source:
+        subplan_batches, numbers = _run_subplan(execution, operator, batch)
+        column = _subquery_values(execution, operator, batch.size, subplan_batches, numbers)
+        yield batch.with_columns({operator.variable: column})
+
+
+def _subquery_values(
+    execution: QueryExecution,
+    operator: operators.SubqueryApply,
+    size: int,
+    subplan_batches: list[Batch],
+    numbers: Numbers,
+) -> Column:
+    if operator.column is not None:
+        execution.hold_rows(len(numbers))
+        lists: list[list[Datum]] = [[] for _ in range(size)]
+        values = (
+            value for batch in subplan_batches for value in batch.columns[operator.column].datums(execution.graph)
+        )
+        for row, value in zip(numbers.tolist(), values, strict=True):
+            lists[row].append(value)
+        return Values(list(lists))
+    counts = np.bincount(numbers, minlength=size)
+    return create_column(counts > 0 if operator.operation == "exists" else counts)

@@ -1,0 +1,92 @@
+"""Compute the rows of the procedures that `memql.functions.procedures` lists."""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import TypeAlias
+
+import numpy as np
+
+from engine.database.query.batch import MAX_BATCH_ROWS, Batch, Values
+from engine.database.query.centrality import compute_centrality
+from engine.database.query.execution import QueryExecution
+from engine.database.query.graph_schema import GraphSchema, Summary
+from memql.planner.operators import ProcedureCall
+from memql.syntax import ast
+from memql.syntax.printer import print_tree
+from memql.syntax.quoting import quote_member
+from memql.types.graph_values import Datum
+
+Row: TypeAlias = dict[str, Datum]
+
+
+def call_procedure(execution: QueryExecution, operator: ProcedureCall, batches: Iterator[Batch]) -> Iterator[Batch]:
+    """Join each row with the rows of the procedure, which are computed once for the query."""
+
+    for batch in batches:
+        rows = execution.operator_state(operator, lambda: _compute_rows(execution, operator))
+        total = batch.size * rows.size
+        for start in range(0, total, MAX_BATCH_ROWS):
+            outer, inner = np.divmod(np.arange(start, min(start + MAX_BATCH_ROWS, total)), rows.size)
+            execution.count(len(outer))
+            yield batch.take(outer).with_columns(rows.take(inner).columns)
+
+
+def _compute_rows(execution: QueryExecution, operator: ProcedureCall) -> Batch:
+    if operator.name.startswith("centrality."):
+        columns = compute_centrality(execution, operator)
+        return Batch(len(columns["node"]), {variable: columns[name] for name, variable in operator.outputs})
+    rows = list(_PROCEDURES[operator.name](GraphSchema(execution, execution.view_at(operator.time))))
+    return Batch(len(rows), {variable: Values([row[name] for row in rows]) for name, variable in operator.outputs})
+
+
+def _describe_schema(schema: GraphSchema) -> Iterator[Row]:
+    for label, summary in sorted(schema.nodes.items()):
+        keys = (each.keys for each in schema.catalog.constraints if each.label == label)
+        yield _schema_row("node", _node_pattern(label), summary, keys)
+    for (source, kind, target), summary in sorted(schema.summarize_relations().items()):
+        pattern = f"{_node_pattern(source)}-[:{quote_member(kind)}]->{_node_pattern(target)}"
+        yield _schema_row("relation", pattern, summary, ())
+
+
+def _node_pattern(label: str) -> str:
+    return f"(:{quote_member(label)})" if label else "()"
+
+
+def _schema_row(type_name: str, pattern: str, summary: Summary, unique_keys: Iterable[tuple[str, ...]]) -> Row:
+    properties: dict[str, Datum] = {}
+    for name, value_type in sorted(summary.properties):
+        properties[name] = f"{properties[name]} | {value_type}" if name in properties else value_type
+    unique: list[Datum] = [list(keys) for keys in unique_keys]
+    return {"type": type_name, "pattern": pattern, "count": summary.count, "properties": properties, "unique": unique}
+
+
+def _list_property_keys(schema: GraphSchema) -> Iterator[Row]:
+    summaries = (*schema.nodes.values(), *schema.summarize_relations().values())
+    return _list_names("propertyKey", {name for summary in summaries for name, _ in summary.properties})
+
+
+def _list_names(column: str, names: Iterable[str]) -> Iterator[Row]:
+    return ({column: name} for name in sorted(names) if name)
+
+
+def _list_indexes(schema: GraphSchema, *, is_constraint: bool) -> Iterator[Row]:
+    for index in sorted(schema.catalog.indexes, key=lambda each: each.name):
+        if index.is_constraint == is_constraint:
+            yield {
+                "name": index.name,
+                "type": "UNIQUENESS" if is_constraint else index.type.upper(),
+                "entityType": "NODE",
+                "labelsOrTypes": [index.label],
+                "properties": list(index.keys),
+                "createStatement": print_tree(ast.CreateIndex(index.type, index.label, index.keys, index.name)),
+            }
+
+
+_PROCEDURES: Mapping[str, Callable[[GraphSchema], Iterable[Row]]] = {
+    "db.schema": _describe_schema,
+    "db.labels": lambda schema: _list_names("label", schema.nodes),
+    "db.relationshipTypes": lambda schema: _list_names("relationshipType", schema.find_relation_types()),
+    "db.propertyKeys": _list_property_keys,
+    "db.constraints": lambda schema: _list_indexes(schema, is_constraint=True),
+    "db.indexes": lambda schema: _list_indexes(schema, is_constraint=False),
+    "db.awaitIndexes": lambda schema: [{}],
+}

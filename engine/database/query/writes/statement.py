@@ -1,0 +1,363 @@
+"""Execute statements that write: read rows, draft the writes, commit them as one command, and read the result.
+
+The command is decided on what was read: if any of it has changed since, the whole statement is refused. Repeated with
+the same key, a statement writes nothing. It reads again at its original position, and so returns its original result.
+"""
+
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+import numpy as np
+import orjson
+
+from engine.clock import Clock
+from engine.database.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
+from engine.database.query.draft import Draft, add_hint, locate_refusal
+from engine.database.query.execution import QueryExecution
+from engine.database.query.lazy_values import LazyGraph, as_node
+from engine.database.query.result import QueryResult, result_columns
+from engine.database.query.run_result import collect_rows, run_or_refuse
+from engine.database.query.updates.draft_graph import DraftGraph
+from engine.database.query.updates.plan import RowBatch, draft_updates, suggest_transactions
+from engine.database.query.updates.result import committed_rows
+from engine.database.query.write_summary import count_actions, format_preview, preview_changes
+from engine.database.query.writes.verbs import build_draft
+from engine.database.read.read_view import ReadView
+from engine.database.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
+from engine.database.write.decide.decision import Decision
+from engine.model.commands import Command, Curate, Principal, RetireItem, SupersedeItem
+from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired, StatementExecuted
+from engine.model.record_format import Receipt, Record
+from engine.refusals import RefusedError
+from memql.compiler import CompiledQuery
+from memql.errors import Problem, Reason, Refusal
+from memql.explain.plan_tree import explain_query, plan_tree
+from memql.explain.store_calls import StoreCall
+from memql.ir import Variable
+from memql.planner import operators, traversal
+from memql.planner.operators import Operator
+from memql.types.graph_values import Datum, Node, Path, Relation
+from memql.types.values import FOREVER, to_json
+
+_STEP_PLACE = re.compile(r"steps\[(\d+)\]")
+READ_ONLY_CODE = "Q503"
+NOTHING_MATCHED = "no rows matched; nothing was written"
+NOTHING_CHANGED = "everything was already in this state; nothing was changed"
+RESULT_UNAVAILABLE = "this statement was executed before with the same key; its original result is no longer available"
+
+
+@dataclass(slots=True)
+class WriteStatement:
+    """One execution of a statement that writes.
+
+    `decide` returns what a command would do now, without writing. `request` identifies the statement for its key.
+    """
+
+    compiled: CompiledQuery
+    parameters: Mapping[str, Any]
+    principal: Principal
+    clock: Clock
+    decide: Callable[[Command, Principal], Decision | Refusal]
+    request: Curate
+    costs: dict[int, tuple[int, float]]
+    """Rows and seconds of each operator, by its identity; filled for PROFILE."""
+    store_calls: dict[int, list[StoreCall]] = field(default_factory=dict)
+    """The calls of stores that each operator made; filled for EXPLAIN too, which also reads the rows."""
+    batch: RowBatch | None = None
+    """With IN TRANSACTIONS, the rows of the current one."""
+
+    @property
+    def write_operator(self) -> operators.WriteOperator:
+        """The last operator that writes."""
+        return self.compiled.write_operators[-1]
+
+    def create_execution(self, view: ReadView, graph: LazyGraph | None = None) -> QueryExecution:
+        is_profiled = self.compiled.statement.prefix in ("explain", "profile")
+        return QueryExecution(
+            view, graph or LazyGraph(view, min(view.scope.valid_at or 0, FOREVER - 1), self.clock.entropy),
+            self.parameters, self.clock.monotonic if is_profiled else None,
+            required_variables=self.compiled.required_columns, analysis_cache=self.compiled.runtime_cache,
+            statistics=self.compiled.statistics,
+        )  # fmt: skip
+
+
+def build_request(compiled: CompiledQuery, parameters: Mapping[str, Any]) -> Curate:
+    """Return the command that identifies the statement and its parameters. It has no steps yet."""
+    text = orjson.dumps({name: to_json(value) for name, value in sorted(parameters.items())}).decode()
+    return Curate(statement=compiled.text, parameters=text, read_at=0, read=(), steps=())
+
+
+def refuse_writes(compiled: CompiledQuery) -> Refusal | None:
+    """Return a refusal if running the plan would write, for callers that only allow reads."""
+    if not compiled.writes or compiled.statement.prefix == "explain":
+        return None
+    span = compiled.write_operators[0].span
+    hint = "run it with the mutation `memqlWrite`, or preview it with EXPLAIN"
+    place = f"line {span.line}, column {span.column}"
+    return Refusal(Reason.INVALID, (Problem(READ_ONLY_CODE, "a query cannot write", place, hint, span),))
+
+
+def original_read(record: Record) -> tuple[int, int]:
+    """Return the position and the time at which the statement of a record read its rows."""
+    position = next(
+        (event.read for event in record.events if isinstance(event, StatementExecuted)), record.position - 1
+    )
+    return position, record.recorded_at
+
+
+# Reading, before the write
+
+
+def draft_statement(statement: WriteStatement, view: ReadView, known_ids: Sequence[str] = ()) -> Draft | Refusal:
+    """Read the rows of the statement and draft its writes. `known_ids` are those of its record if it is repeated."""
+    if isinstance(operator := statement.write_operator, operators.Write):
+        execution = statement.create_execution(view)
+        draft = run_or_refuse(lambda: build_draft(execution, operator))
+    else:
+        graph = DraftGraph(view, statement.clock.entropy, known_ids, lambda: suggest_transactions(statement.compiled))
+        execution = statement.create_execution(graph.view, graph)
+        draft = run_or_refuse(lambda: draft_updates(execution, graph, statement.compiled, statement.batch))
+    statement.costs.update({key: (cost.rows, cost.seconds) for key, cost in execution.costs.items()})
+    statement.store_calls.update(execution.store_calls)
+    return draft
+
+
+def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> Iterator[str]:
+    """Yield notices of what a statement forgets without naming it, and of memories and facts that stay although they
+    tell the same as what it forgets."""
+    dependents = [event for event in events if isinstance(event, ItemRetired) and event.reason == FOLLOWED_SOURCE]
+    if dependents:
+        first_items = view.last_known_items([event.root for event in dependents[:MAX_LISTED_ITEMS]])
+        yield f"forgotten too, since nothing else supports it: {list_items(view, first_items, len(dependents))}"
+    told = [it for it in events if isinstance(it, ItemRetired | ItemRecorded) and it.reason == SAME_STATEMENT]
+    if told:
+        yield f"the sentences that tell or repeat it leave {len(told):,} {'memories' if len(told) > 1 else 'memory'}"
+    ended_ids = {command.id for command in draft.commands if isinstance(command, RetireItem | SupersedeItem)}
+    ended_ids |= {event.id for event in dependents} | {event.id for event in told}
+    forgotten_ids = [command.id for command in draft.commands if isinstance(command, RetireItem) and command.id]
+    try:
+        restatements = find_restatements(view, sorted(view.roots_of(forgotten_ids).values()))
+    except RefusedError:  # There are too many relations. The statement itself is valid.
+        return
+    remaining = {item.id: item for items in restatements.values() for item in items if item.id not in ended_ids}
+    if remaining:
+        yield describe_restatements(view, list(remaining.values()))
+
+
+def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult | Refusal:
+    """Execute EXPLAIN: return what the statement would change now, or why it would be refused."""
+    compiled = statement.compiled
+    stage = compiled.statement.stage
+    if stage in ("AST", "BOUND"):
+        return _empty_result(statement, view, view.position, (), explain_query(compiled, stage))
+    draft = draft_statement(statement, view)
+    if isinstance(draft, Refusal):
+        return draft
+    events: tuple[Event, ...] = ()
+    if draft.commands:
+        decision = statement.decide(build_command(statement, draft), statement.principal)
+        if isinstance(decision, Refusal):
+            return locate_at_verb(decision, draft)
+        events = decision.events
+    first, counts = preview_changes(view, events), count_actions(events)
+    text = f"{explain_query(compiled, calls=statement.store_calls)}\n\n{format_preview(counts, first)}"
+    return replace(
+        _empty_result(statement, view, draft.position, (*draft.notices, *_describe_effects(view, draft, events)), text),
+        plan=plan_tree(compiled.plan, calls=statement.store_calls),
+        changes=first,
+        change_count=sum(counts),
+    )
+
+
+def _empty_result(
+    statement: WriteStatement,
+    view: ReadView,
+    position: int,
+    notices: tuple[str, ...],
+    text: str = "",
+    requested_at: int = 0,
+) -> QueryResult:
+    compiled = statement.compiled
+    columns = result_columns(compiled, view.catalog)
+    return QueryResult(columns, [], position, (*compiled.notices, *notices), text, at=requested_at)
+
+
+# Writing
+
+
+def build_command(statement: WriteStatement, draft: Draft) -> Curate:
+    return statement.request.model_copy(
+        update={
+            "read_at": draft.position,
+            "read": tuple(sorted(draft.read_ids)),
+            "steps": tuple(draft.commands),
+            "absences": draft.absences,
+            "new_ids": draft.new_ids,
+        }
+    )
+
+
+def write_draft(
+    statement: WriteStatement, draft: Draft, write: Callable[[Curate], Receipt | Refusal]
+) -> Receipt | Refusal | None:
+    """Write the draft and return the receipt; None if there is nothing to write."""
+    if not draft.commands:
+        return None
+    started_at = statement.clock.monotonic()
+    receipt = write(build_command(statement, draft))
+    costs, operator = statement.costs, statement.write_operator
+    read_seconds = (costs.get(id(operator)) or costs.get(id(operator.source), (0, 0.0)))[1]
+    statement.costs[id(statement.write_operator)] = (
+        draft.rows.size,
+        read_seconds + statement.clock.monotonic() - started_at,
+    )
+    return locate_at_verb(receipt, draft) if isinstance(receipt, Refusal) else receipt
+
+
+def locate_at_verb(refusal: Refusal, draft: Draft) -> Refusal:
+    """Return the refusal of a step with the place of its verb in the text."""
+    match = _STEP_PLACE.match(refusal.problems[0].place)
+    if match and refusal.reason is Reason.INVALID and (hint := draft.hints.get(int(match[1]))):
+        refusal = add_hint(refusal, hint)
+    return locate_refusal(refusal, draft.spans[int(match[1])]) if match else refusal
+
+
+# Reading, after the write
+
+
+def build_result(
+    statement: WriteStatement, view: ReadView, draft: Draft, receipt: Receipt | None, record: Record | None
+) -> QueryResult | Refusal:
+    """Return the rows of RETURN or, without it, how many items and relations were changed."""
+    compiled = statement.compiled
+    result = replace(
+        _empty_result(statement, view, view.position, draft.notices, requested_at=view.scope.valid_at or 0),
+        receipt=receipt,
+    )
+    events = _recorded_events(record, draft) if receipt else ()
+    if not events:
+        result = replace(
+            result, notices=(*result.notices, NOTHING_CHANGED if receipt or draft.has_rows else NOTHING_MATCHED)
+        )
+    result = replace(result, notices=(*result.notices, *_describe_effects(view, draft, events)))
+    ids, operator = receipt.ids if receipt else (), statement.write_operator
+    if compiled.plan is operator:
+        rows: list[tuple[Any, ...]] | Refusal = [count_actions(events)]
+    elif receipt is not None and len(receipt.ids) != len(draft.commands):
+        rows, result = [], replace(result, notices=(*result.notices, RESULT_UNAVAILABLE))
+    elif not isinstance(operator, operators.Write):
+        rows = committed_rows(view, draft, ids)
+    else:
+        execution = statement.create_execution(view)
+        read_plan, original_operators = _plan_after_write(compiled.plan)
+        rows = run_or_refuse(
+            lambda: collect_rows(execution, read_plan, compiled.columns, _refresh_rows(execution, operator, draft, ids))
+        )
+        write_seconds = statement.costs.get(id(statement.write_operator), (0, 0.0))[1]
+        for key, cost in execution.costs.items():
+            if key in original_operators:
+                statement.costs[original_operators[key]] = cost.rows, write_seconds + cost.seconds
+            else:  # An operator of a nested plan, which was not copied.
+                statement.costs[key] = cost.rows, cost.seconds
+        for key, calls in execution.store_calls.items():
+            statement.store_calls[original_operators.get(key, key)] = calls
+    if isinstance(rows, Refusal):
+        return rows
+    if compiled.statement.prefix == "profile":
+        text = explain_query(compiled, "", statement.costs, statement.store_calls)
+        tree = plan_tree(compiled.plan, statement.costs, calls=statement.store_calls)
+        result = replace(result, plan_text=text, plan=tree)
+    return replace(result, rows=rows)
+
+
+def _recorded_events(record: Record | None, draft: Draft) -> tuple[Event, ...]:
+    """Return the events of this statement; none if it changed nothing, and the record belongs to another one."""
+    events = record.events if record else ()
+    is_own_record = any(isinstance(event, StatementExecuted) and event.read == draft.position for event in events)
+    return events if is_own_record else ()
+
+
+def _plan_after_write(operator: Operator) -> tuple[Operator, dict[int, int]]:
+    """Return the part of the plan that runs after the write, with its rows as an argument.
+
+    The dict maps the identity of each of its operators to that of the original operator.
+    """
+    if isinstance(operator, operators.Write):
+        copy: Operator = operators.Argument(
+            tuple(sorted(traversal.row_variables(operator), key=lambda variable: variable.number))
+        )
+        return copy, {id(copy): id(operator)}
+    source, original_operators = _plan_after_write(operator.source)  # type: ignore[attr-defined]
+    copy = replace(operator, source=source)  # type: ignore[type-var]
+    return copy, {**original_operators, id(copy): id(operator)}
+
+
+def _refresh_rows(execution: QueryExecution, operator: operators.Write, draft: Draft, ids: tuple[str, ...]) -> Batch:
+    """Return the rows that were read in their current versions, with the items and relations that each step created."""
+    current_versions = _CurrentVersions(execution)
+    columns: dict[Variable, Column] = {v: current_versions.column(column) for v, column in draft.rows.columns.items()}
+    for step in operator.steps:
+        if step.creates_subject:
+            names = draft.references.get(step.subject, [])
+            result_ids = [ids[int(name[1:])] if name.startswith("@") else name for name in names]
+            columns[step.subject] = (
+                current_versions.relations(result_ids)
+                if step.operation == "link"
+                else current_versions.nodes(result_ids)
+            )
+    return Batch(draft.rows.size, columns)
+
+
+class _CurrentVersions:
+    """Replaces items and relations by their newest versions, including those of retired ones."""
+
+    def __init__(self, execution: QueryExecution) -> None:
+        self._graph = execution.graph
+        self._view = execution.view
+
+    def nodes(self, ids: list[str]) -> Nodes:
+        items = {id_: self._view.index.item(id_) for id_ in set(ids)}
+        roots = [item.root if (item := items[id_]) else 0 for id_ in ids]
+        return Nodes(self._view.scope.last_known_versions(np.array(roots, np.int64)))
+
+    def relations(self, ids: list[str]) -> Relations:
+        relations = {id_: self._view.index.relation(id_) for id_ in set(ids)}
+        return Relations(np.array([relation.row if (relation := relations[id_]) else 0 for id_ in ids], np.int64))
+
+    def column(self, column: Column) -> Column:
+        match column:
+            case Nodes(numbers=numbers):
+                roots = self._view.scope.columns.column("root")[numbers]
+                return Nodes(self._view.scope.last_known_versions(roots))
+            case Relations(numbers=rows):
+                newest = self._newest_rows({int(row) for row in rows if row})
+                return Relations(np.array([newest.get(int(row), 0) for row in rows], np.int64))
+            case RelationChains(chains=chains):
+                newest = self._newest_rows({row for chain in chains if chain for row in chain})
+                return RelationChains(
+                    [None if chain is None else tuple(newest[row] for row in chain) for chain in chains]
+                )
+        return Values([self.value(value) for value in column.datums(self._graph)])
+
+    def _newest_rows(self, rows: set[int]) -> dict[int, int]:
+        """Return the newest version of each of these versions of relations, by row number."""
+        states = self._view.index.relations(rows)
+        newest = {state.id: self._view.index.relation(state.id) for state in states.values()}
+        return {row: last.row if (last := newest[state.id]) else row for row, state in states.items()}
+
+    def value(self, value: Datum) -> Datum:
+        match value:
+            case Node():
+                (state,) = self._view.last_known_items([value.state.root]) or [value.state]
+                return as_node(state)
+            case Relation():
+                return self._graph.as_relation(self._view.index.relation(value.id) or value.state)
+            case Path(nodes=nodes, relations=relations):
+                return Path(tuple(map(self.value, nodes)), tuple(map(self.value, relations)))
+            case list():
+                return [self.value(member) for member in value]
+            case dict():
+                return {key: self.value(member) for key, member in value.items()}
+        return value

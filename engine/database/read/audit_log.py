@@ -1,0 +1,284 @@
+"""The audit log of a tenant: what was changed, by whom and why. It consists of the journal's records, limited to the
+changes that the principal may see.
+
+The columns tell which records match; only the records of the requested page are read and checked.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Literal, TypeAlias
+
+import numpy as np
+import orjson
+
+from engine.database.journal.journal import JournalError
+from engine.database.journal.provenance import read_chained_records
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.read.read_view import ReadView
+from engine.model.events import (
+    FOLLOWED_SOURCE,
+    CatalogSet,
+    Event,
+    IndexDeclared,
+    IndexDropped,
+    ItemErased,
+    ItemRecorded,
+    ItemRetired,
+    KindDeclared,
+    LabelDeclared,
+    LossAccepted,
+    PredicateDeclared,
+    PropertyDeclared,
+    RecordUndone,
+    RelationKindDeclared,
+    RelationRecorded,
+    RelationRetired,
+    StateFolded,
+    StatementExecuted,
+    TenantConfigured,
+    VersionsErased,
+)
+from engine.model.record_format import Record, decode_record
+from engine.model.state import NEVER
+
+Action: TypeAlias = Literal[
+    "remembered", "linked", "corrected", "superseded", "forgotten", "erased", "declared", "state_updated",
+    "loss_accepted",
+]  # fmt: skip
+
+_RECORDS_PER_CHECK = 20_000
+"""Records searched between two checks of the deadline."""
+
+
+@dataclass(frozen=True, slots=True)
+class AuditedChange:
+    """One change. `version` is the version that was created or ended: the dense id for an item, the row for a relation;
+    `previous` is the version before it (0: none). `name` is the declared name."""
+
+    action: Action
+    id: str = ""
+    version: int = 0
+    previous: int = 0
+    name: str = ""
+    reason: str = ""
+
+    @property
+    def is_of_relation(self) -> bool:
+        return self.id.startswith("rel_")
+
+
+@dataclass(frozen=True, slots=True)
+class AuditEntry:
+    """One record. `statement` is the MemQL statement that wrote it, if there is one and the principal may see it.
+    `undone_positions` are those of the records that it undid."""
+
+    position: int
+    recorded_at: int
+    actor: str
+    command: str
+    statement: str
+    changes: tuple[AuditedChange, ...]
+    undone_positions: tuple[int, ...]
+
+    @property
+    def reason(self) -> str:
+        """The reason that the caller gave."""
+        return next((change.reason for change in self.changes if change.reason not in ("", FOLLOWED_SOURCE)), "")
+
+
+def find_positions(
+    view: ReadView,
+    target: str | None = None,
+    actor: str | None = None,
+    command: str | None = None,
+    since: int | None = None,
+    until: int | None = None,
+    except_commands: Iterable[str] = (),
+    except_actors: Iterable[str] = (),
+) -> Numbers:
+    """Return the positions of the matching records that changed something visible to the principal, oldest first.
+    `since` and `until` (exclusive) are times in microseconds."""
+    scope, relation_count = view.scope, view.adjacency.count
+    if target is not None:
+        matches = _positions_of_target(view, target)
+    elif scope.principal.admin:
+        matches = np.array(
+            [position for (position,) in view.index.db.execute(
+                "SELECT position FROM records WHERE position <= ? ORDER BY position", (view.position,)
+            )],
+            np.int64,
+        )  # fmt: skip
+    else:
+        matches = _change_positions(view, scope.accessible_mask, _visible_rows(view, np.arange(relation_count)))
+        matches = np.union1d(matches, _erasure_positions(view, scope.accessible_mask))
+    if since is not None:
+        matches = matches[matches > view.position_at(since - 1)]
+    if until is not None:
+        matches = matches[matches <= view.position_at(until - 1)]
+    for name, value in (("actor", actor), ("command", command)):
+        if value is not None and len(matches):
+            matches = _filter_by_header(view, matches, f'"{name}":'.encode() + orjson.dumps(value))
+    headers = [b'"actor":' + orjson.dumps(name) for name in except_actors]
+    for header in (*headers, *(b'"command":' + orjson.dumps(name) for name in except_commands)):
+        matches = np.setdiff1d(matches, _filter_by_header(view, matches, header), assume_unique=True)
+    return matches
+
+
+def read_entries(view: ReadView, positions: Sequence[int]) -> list[AuditEntry]:
+    """Return the records at `positions`, in that order, with their visible changes. Raises `JournalError` if one is
+    damaged."""
+    entries_by_position: dict[int, AuditEntry] = {}
+    for stored_record in read_chained_records(view.index.db, positions):
+        record = decode_record(stored_record)
+        if not isinstance(record, Record):
+            raise JournalError(f"the record at position {record.position} is damaged")
+        entries_by_position[record.position] = create_entry(view, record)
+    return [entries_by_position[position] for position in positions]
+
+
+def create_entry(view: ReadView, record: Record) -> AuditEntry:
+    """Return the audit entry of a record, with the changes that the principal may see."""
+    principal = view.scope.principal
+    statements = (event.statement for event in record.events if isinstance(event, StatementExecuted))
+    statement = next(statements, "") if principal.admin or record.actor == principal.id else ""
+    changes = tuple(change for event in record.events for change in _event_changes(event) if is_visible(view, event))
+    # A grant shows no version from before it.
+    changes = tuple(
+        each if each.is_of_relation or view.scope.accessible_mask[each.previous] else replace(each, previous=0)
+        for each in changes
+    )
+    undone_positions = tuple(event.position for event in record.events if isinstance(event, RecordUndone))
+    return AuditEntry(
+        record.position, record.recorded_at, record.actor, record.command, statement, changes, undone_positions
+    )
+
+
+def _event_changes(event: Event) -> Iterator[AuditedChange]:
+    match event:
+        case ItemRecorded():
+            action: Action = "superseded" if event.by else "remembered" if event.version == 1 else "corrected"
+            yield AuditedChange(action, event.id, event.dense, event.previous, reason=event.reason)
+        case ItemRetired():
+            action = "superseded" if event.by else "forgotten"
+            yield AuditedChange(action, event.id, event.dense, reason=event.reason)
+        case ItemErased() | VersionsErased():
+            yield AuditedChange("erased", event.id)
+        case RelationRecorded():
+            action = "linked" if event.version == 1 else "corrected"
+            yield AuditedChange(action, event.id, event.row, event.previous, reason=event.reason)
+        case RelationRetired():
+            yield AuditedChange("forgotten", event.id, event.row, reason=event.reason)
+        case KindDeclared() | RelationKindDeclared() | PredicateDeclared():
+            yield AuditedChange("declared", name=event.name)
+        case PropertyDeclared():
+            yield AuditedChange("declared", name=f"{event.kind}.{event.name}")
+        case LabelDeclared():
+            yield AuditedChange("declared", name=event.label)
+        case IndexDeclared():
+            yield AuditedChange("declared", name=event.name)
+        case IndexDropped():
+            yield AuditedChange("declared", name=f"dropped {event.name}")
+        case TenantConfigured():
+            yield AuditedChange("declared", name=event.settings.describe())
+        case CatalogSet():
+            yield AuditedChange("declared", name="open catalog" if event.open else "closed catalog")
+        case StateFolded():
+            yield AuditedChange("state_updated")
+        case LossAccepted():
+            yield AuditedChange("loss_accepted")
+
+
+def is_visible(view: ReadView, event: Event) -> bool:
+    """Return whether the principal may see this change."""
+    match event:
+        case ItemRecorded() | ItemRetired():
+            return bool(view.scope.accessible_mask[event.dense])
+        case ItemErased() | VersionsErased():
+            return bool(view.scope.last_known_versions(np.array([event.root]))[0])
+        case RelationRecorded() | RelationRetired():
+            return bool(_visible_rows(view, np.array([event.row]))[0])
+    return view.scope.principal.admin
+
+
+def _positions_of_target(view: ReadView, id_: str) -> Numbers:
+    """Return the positions of the records that changed an item (its versions, relations or erasure) or a relation."""
+    scope, adjacency, count = view.scope, view.adjacency, view.adjacency.count
+    no_versions = np.zeros(scope.count, np.bool_)
+    relation = view.index.relation(id_)
+    if relation is not None:
+        roots = adjacency.column("root")[:count]
+        return _change_positions(
+            view, no_versions, (roots == roots[relation.row]) & _visible_rows(view, np.arange(count))
+        )
+    item = view.index.item(id_)
+    if item is None:
+        return np.empty(0, np.int64)
+    versions = scope.accessible_mask & (scope.columns.column("root")[: scope.count] == item.root)
+    if not versions.any():
+        return np.empty(0, np.int64)
+    rows = (adjacency.column("source")[:count] == item.root) | (adjacency.column("target")[:count] == item.root)
+    rows[np.flatnonzero(rows)] = _visible_rows(view, np.flatnonzero(rows))
+    positions: Numbers = np.union1d(_change_positions(view, versions, rows), _erasure_positions(view, versions))
+    return positions
+
+
+def _erasure_positions(view: ReadView, versions: Mask) -> Numbers:
+    """Return the positions at which one of these versions was erased. No column holds them, but they are few."""
+    columns = view.scope.columns
+    erased_versions = [dense for dense in columns.erased_dense_ids if dense < len(versions) and versions[dense]]
+    roots = set(columns.column("root")[erased_versions].tolist())
+    if not roots:
+        return np.empty(0, np.int64)
+    parameters = (view.position, b'"t":"erased')
+    rows = view.index.db.execute(
+        "SELECT position, header FROM records WHERE position <= ? AND instr(header, ?) > 0", parameters
+    )
+    positions = [
+        position for position, header in rows
+        if any(
+            event["t"] in (ItemErased.tag, VersionsErased.tag) and event["root"] in roots
+            for event in orjson.loads(header)["events"]
+        )
+    ]  # fmt: skip
+    return np.array(positions, np.int64)
+
+
+def _change_positions(view: ReadView, versions: Mask, rows: Mask) -> Numbers:
+    """Return the positions at which these versions of items and relations were created or ended."""
+    columns, adjacency = view.scope.columns, view.adjacency
+    parts = []
+    for name in ("born", "died"):
+        parts += [columns.column(name)[: len(versions)][versions], adjacency.column(name)[: len(rows)][rows]]
+    positions = np.unique(np.concatenate(parts))
+    visible_positions: Numbers = positions[(positions > 0) & (positions <= view.position) & (positions < NEVER)]
+    return visible_positions
+
+
+def _visible_rows(view: ReadView, rows: Numbers) -> Mask:
+    """Return a mask of the relation versions that existed at the view's position, between items visible to the
+    principal."""
+    column, scope = view.adjacency.column, view.scope
+    is_visible: Mask = (rows > 0) & (column("born")[rows] <= view.position)
+    if not scope.principal.admin:
+        is_visible &= (scope.last_known_versions(column("source")[rows]) > 0) & (
+            scope.last_known_versions(column("target")[rows]) > 0
+        )
+    return is_visible
+
+
+def _filter_by_header(view: ReadView, positions: Numbers, text: bytes) -> Numbers:
+    """Return those of the positions whose record header contains `text`, an actor or a command."""
+    matches: list[int] = []
+    for first, last in _ranges(positions):
+        view.check_deadline()
+        rows = view.index.db.execute(
+            "SELECT position FROM records WHERE position BETWEEN ? AND ? AND instr(header, ?) > 0", (first, last, text)
+        )
+        matches += [position for (position,) in rows]
+    filtered_positions: Numbers = np.intersect1d(positions, np.array(matches, np.int64))
+    return filtered_positions
+
+
+def _ranges(positions: Numbers) -> Iterable[tuple[int, int]]:
+    chunks = (positions[start : start + _RECORDS_PER_CHECK] for start in range(0, len(positions), _RECORDS_PER_CHECK))
+    return ((int(chunk[0]), int(chunk[-1])) for chunk in chunks)

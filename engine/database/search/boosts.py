@@ -1,0 +1,133 @@
+"""What raises or lowers the score of an item for a question, beside its words and its meaning: who said it, when it was
+said, what time it tells of, how long it is, and whether it is a question itself."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.database.read.read_view import ReadView
+from engine.database.search.passages import PassageQuery, find_passages
+from engine.database.search.question_parser import Question
+from engine.database.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Scores
+from engine.database.search.weights import SEARCH_WEIGHTS
+from engine.model.state import ItemState
+from engine.text.time_expressions import DAY, TimeSpan, find_time_spans, mentions_time
+from memql.types.values import micros
+
+_MAX_DATE_SPAN = 100 * DAY
+"""Longest time span in a text that counts as a date: "last year" doesn't match a question about July."""
+_NEAR_DATE = 16 * DAY
+"""People remember dates roughly: a day within this distance of the one in the question is half a match."""
+_MAX_NEAR_SPAN = 7 * DAY
+"""Longest time span in a question to which that applies."""
+_MAX_TEXT_LENGTH = 2_000
+"""Characters from which only the best passage of a text is searched for times."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Account:
+    """What an item tells: its text, when it was said, and when it happened, if that is recorded."""
+
+    text: str
+    moment: int
+    happened: TimeSpan | None
+
+    def tells_of(self, spans: Sequence[TimeSpan]) -> bool:
+        """Return whether the item tells of something that happened in one of these time spans. "In May" has one for
+        each year that a tenant tells of."""
+        times = [self.happened] if self.happened else []
+        times += (time for time in find_time_spans(self.text, self.moment) if time.end - time.start <= _MAX_DATE_SPAN)
+        return any(span.overlaps(time, DAY if span.end - span.start <= DAY else 0) for time in times for span in spans)
+
+
+class QuestionBoosts:
+    """The boosts of one question. `passage_query` finds the part of a long text that matters."""
+
+    def __init__(self, view: ReadView, question: Question, passage_query: PassageQuery) -> None:
+        self._view = view
+        self._question = question
+        self._passage_query = passage_query
+        self._accounts: dict[bytes, list[_Account]] = {}
+
+    def boosts(self, candidates: DenseIds, question_shares: Scores) -> list[Boost]:
+        """Return the boosts for these candidates. `question_shares` says how much of each only asks."""
+        question, weights = self._question, SEARCH_WEIGHTS
+        boosts = [Boost("question", weights["question"], lambda _: question_shares)]
+        if not question.asks_for_reply and self._log_passages(candidates).any():
+            boosts.append(Boost("length", weights["length"], self._log_passages))
+        if question.speakers:
+            authors, codes = self._view.scope.columns.column("author"), sorted(question.speakers)
+            weight = weights["speaker of a list"] if question.asks_for_several else weights["speaker"]
+            # "What do you know about Ada?" is answered by what she said, whatever its words are.
+            relevance = MIN_BEST_RELEVANCE if question.is_about_speakers else 0.0
+            boosts.append(Boost("speaker", weight, lambda dense_ids: np.isin(authors[dense_ids], codes), relevance))
+        if question.time_spans:
+            # "What did Ada do in May?" is answered by what she said in May, whatever its words are.
+            relevance = 0.0 if question.has_topic and not question.speakers else MIN_BEST_RELEVANCE
+            boosts += [
+                Boost("said then", weights["said then"], self._match_moments, relevance),
+                Boost("about then", weights["about then"], self._match_accounts, relevance),
+            ]
+        if question.asks_when:
+            boosts.append(Boost("when", weights["when"], self._names_time))
+        return boosts
+
+    def _log_passages(self, dense_ids: DenseIds) -> NDArray[np.float64]:
+        logarithms: NDArray[np.float64] = np.log(np.maximum(self._view.stores.texts.passage_counts(dense_ids), 1))
+        return logarithms
+
+    def _match_moments(self, dense_ids: DenseIds) -> list[float]:
+        """Return how well the day of each item matches the times in the question, from 0 to 1."""
+        moments = self._view.scope.columns.column("valid_from")[dense_ids].tolist()
+        if self._question.is_exact:
+            return [any(span.start <= each < span.end for span in self._question.time_spans) for each in moments]
+        return [max(_match_day(span, _day_span(moment)) for span in self._question.time_spans) for moment in moments]
+
+    def _match_accounts(self, dense_ids: DenseIds) -> list[bool]:
+        """Return whether each item tells of a time that the question asks about."""
+        spans = self._question.time_spans
+        return [account.tells_of(spans) for account in self._read_accounts(dense_ids)]
+
+    def _names_time(self, dense_ids: DenseIds) -> list[bool]:
+        accounts = self._read_accounts(dense_ids)
+        return [account.happened is not None or mentions_time(account.text) for account in accounts]
+
+    def _read_accounts(self, dense_ids: DenseIds) -> list[_Account]:
+        """Read the items; of a long text, only the best passage."""
+        accounts = self._accounts.get(dense_ids.tobytes())
+        if accounts is None:
+            catalog, items = self._view.catalog, self._view.items(dense_ids.tolist())
+            texts = [catalog.text_of(item.kind, item.properties) for item in items]
+            long_texts = [index for index, text in enumerate(texts) if len(text) > _MAX_TEXT_LENGTH]
+            passages = find_passages(self._view, self._passage_query, [items[index] for index in long_texts])
+            for index, passage in zip(long_texts, passages, strict=True):
+                texts[index] = passage.text if passage else ""
+            accounts = [
+                _Account(text, item.valid_from, _happened_span(item)) for item, text in zip(items, texts, strict=True)
+            ]
+            self._accounts[dense_ids.tobytes()] = accounts
+        return accounts
+
+
+def _happened_span(item: ItemState) -> TimeSpan | None:
+    """Return when what an item tells of happened, if this is recorded."""
+    start, end = item.properties.get("happened_from"), item.properties.get("happened_to")
+    if not isinstance(start, datetime):
+        return None
+    return TimeSpan(micros(start), micros(end) if isinstance(end, datetime) else micros(start) + 1)
+
+
+def _day_span(moment: int) -> TimeSpan:
+    start = moment - moment % DAY
+    return TimeSpan(start, start + DAY)
+
+
+def _match_day(span: TimeSpan, day: TimeSpan) -> float:
+    """Return how well a day matches a time span of the question: 1, 0.5 for a near day, or 0."""
+    length = span.end - span.start
+    if span.overlaps(day, DAY if length <= DAY else 0):
+        return 1.0
+    return 0.5 if length <= _MAX_NEAR_SPAN and span.overlaps(day, _NEAR_DATE) else 0.0

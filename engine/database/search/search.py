@@ -1,0 +1,174 @@
+"""Search: rank items by words, by embeddings and by their context. GraphQL and MemQL use the same implementation.
+
+A single signal ranks by its own score. Words and embedding of the same text are a question, and the context of an item
+counts as well: the memories right before and after it, other matches in its stream, the speaker and the time that the
+question asks about. Each memory is indexed alone; its neighbours are scored when a question is asked. Proximity in the
+graph can be combined with either. A fusion other than the sum of z-scores combines the requested signals alone, without
+context.
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import UTC, datetime, tzinfo
+from functools import cached_property
+
+from engine import tracing
+from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.read.read_view import ReadView
+from engine.database.read.time_zones import find_own_zone
+from engine.database.search.query_vectors import GivenVector, QueryVectors
+from engine.database.search.question_parser import Question, find_names, parse_question
+from engine.database.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
+from engine.database.search.scoring import SearchScorer
+from engine.database.search.signals import SIGNAL_NAMES, SearchSignal, question_of, question_signals, sort_signals
+from engine.database.search.store_calls import (
+    NEAR_CALL,
+    PROPERTY_WORDS_CALL,
+    describe_vector_search,
+    describe_word_search,
+)
+from engine.text.analyzer import compose
+from engine.text.time_expressions import DAY, has_time_phrase
+from memql.errors import Problem, Reason, Refusal
+from memql.explain.store_calls import StoreCall
+from memql.types.values import micros
+
+__all__ = ["SearchSession", "SearchSignal", "question_signals", "search"]
+
+_MAX_YEARS = 50
+"""Years that a date without a year may refer to, counted back from the latest item."""
+
+
+def search(
+    view: ReadView, signals: Sequence[SearchSignal], keep: Mask, *, max_candidates: int = MAX_CANDIDATES
+) -> Ranking | Refusal:
+    """Rank the items of the mask `keep`: the best `max_candidates` of each signal, and for a question also their
+    neighbours. How many of them are shown later doesn't affect the scores."""
+    return SearchSession(view).search(signals, keep, max_candidates=max_candidates)
+
+
+class SearchSession:
+    """Searches in one read view. They share their work: a text is parsed and embedded once, however often it is
+    searched for. With `given_vector`, no text is embedded. "Yesterday" is the day before `now`, by default before the
+    valid time of the view, in the principal's time zone or at the offset of `now`. A caller that scores sentences by
+    itself turns off `rescores_sentences`, so that no stored text is embedded."""
+
+    def __init__(
+        self,
+        view: ReadView,
+        given_vector: GivenVector | None = None,
+        now: datetime | None = None,
+        *,
+        rescores_sentences: bool = True,
+    ) -> None:
+        self._rescores_sentences = rescores_sentences
+        self._now, self._given_now = view.scope.valid_at if now is None else micros(now), now
+        self._view = view
+        self._given_vector = given_vector
+        self._questions: dict[str, Question] = {}
+
+    @cached_property
+    def query_vectors(self) -> QueryVectors:
+        return QueryVectors(self._view, self._given_vector)
+
+    @cached_property
+    def zone(self) -> tzinfo:
+        return find_own_zone(self._view, self._given_now)
+
+    def prepare(self, searches: Sequence[Sequence[SearchSignal]], fusion: Fusion = ZSUM) -> Refusal | None:
+        """Embed the texts of several searches in one call."""
+        lengths = [len(signal.query) for signals in searches for signal in signals if isinstance(signal.query, str)]
+        if max(lengths, default=0) > (max_characters := self._view.limits.search_characters):
+            message = f"a text to search for has at most {max_characters:,} characters (`search_characters`)"
+            return Refusal(Reason.LIMIT, (Problem("Q404", message, "", "search for a part of it"),))
+        texts: list[str] = []
+        for signals in searches:
+            question_text = question_of(signals, fusion)
+            for signal in signals:
+                if signal.method == "meaning" and isinstance(signal.query, str):
+                    texts.append(self.parse_question(question_text).text if question_text is not None else signal.query)
+        return self.query_vectors.prepare(texts) if texts else None
+
+    def search(
+        self,
+        signals: Sequence[SearchSignal],
+        keep: Mask,
+        *,
+        max_candidates: int = MAX_CANDIDATES,
+        fusion: Fusion = ZSUM,
+        min_relevance: float | None = 0.0,
+    ) -> Ranking | Refusal:
+        """Rank items like the function `search`, with the given fusion, and leave out those of lower relevance; see
+        `Ranking.select_relevant`."""
+        if refusal := self.prepare([signals], fusion):
+            return refusal
+        question_text = question_of(signals, fusion)
+        keep = self._view.scope.remove_erased(keep)  # A store may not have applied the erasure yet.
+        scorer = SearchScorer(
+            self._view, keep, self.parse_question(question_text) if question_text is not None else None, max_candidates
+        )
+        for signal in sort_signals(signals):
+            with tracing.trace(f"search by {SIGNAL_NAMES[signal.method]}"):
+                if refusal := scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None):
+                    return refusal
+        with tracing.trace("rank"):
+            return scorer.rank_candidates(fusion, min_relevance, rescores_sentences=self._rescores_sentences)
+
+    def describe(self, signals: Sequence[SearchSignal], keep: Mask, fusion: Fusion = ZSUM) -> list[StoreCall]:
+        """Return what `search` asks of the stores. A signal's query is None if it isn't known yet."""
+        view, question_text = self._view, question_of(signals, fusion)
+        calls: list[StoreCall] = []
+        for signal in sort_signals(signals):
+            if signal.method == "words":
+                text = signal.query if question_text is None else self.parse_question(question_text).text
+                calls.append(describe_word_search(view.word_query(text) if isinstance(text, str) else None, keep))
+                calls += [PROPERTY_WORDS_CALL] if signal.properties is not None else []
+            elif signal.method == "graph":
+                calls.append(NEAR_CALL)
+            elif view.embedder or not isinstance(signal.query, str):
+                calls += describe_vector_search(view, self.query_vectors.model, self.query_vectors.width, keep)
+        return list(dict.fromkeys(calls))
+
+    def valid_items(self, text: str, kinds: Sequence[str]) -> Mask:
+        """Return the items of these kinds that are valid now, or were at a time that the question names: "where did Ada
+        work in 2025?" asks for what was true then."""
+        scope = self._view.scope
+        mask = scope.visible_of_kinds(*kinds)
+        for span in self.parse_question(text).time_spans:
+            mask |= replace(scope, valid_at=span.start, valid_until=span.end).visible_of_kinds(*kinds)
+        return mask
+
+    def parse_question(self, text: str) -> Question:
+        """Parse a question for this view: the authors of its items are the known names, and their dates the possible
+        years."""
+        if text not in self._questions:
+            years, zone = (self._years, self.zone) if has_time_phrase(compose(text)) else (None, UTC)
+            scope = self._view.scope
+            question = parse_question(text, self._find_authors(text, scope), self._now, years, zone)
+            if question.speakers and scope.shared.owners:
+                # A sharer can give its authors any names, and must not take these words out of the question.
+                authors = self._find_authors(text, replace(scope, shared=scope.shared.without_grants))
+                question = replace(question, text=parse_question(text, authors, self._now, years, zone).text)
+            self._questions[text] = question
+        return self._questions[text]
+
+    @staticmethod
+    def _find_authors(text: str, scope: Scope) -> dict[int, str]:
+        """Return the authors whose names occur in the text, by code, if the principal may access an item of theirs."""
+        columns, accessible = scope.columns, scope.accessible_mask[scope.rows]
+        authors = columns.column("author")[scope.rows]
+        codes = columns.author_codes.copy() if isinstance(scope.rows, slice) else set(authors.tolist())
+        names = find_names(text, {code: columns.names[code] for code in sorted(codes) if code in columns.names})
+        return {code: name for code, name in names.items() if (accessible & (authors == code)).any()}
+
+    @cached_property
+    def _years(self) -> range:
+        """The years of all items that the principal may access."""
+        scope = self._view.scope
+        moments = scope.columns.column("valid_from")[scope.rows][scope.accessible_mask[scope.rows]]
+        first, last = (_year_of(int(moments.min())), _year_of(int(moments.max()))) if len(moments) else (0, 0)
+        return range(max(first, last - _MAX_YEARS), last + 1)
+
+
+def _year_of(moment: int) -> int:
+    return 1970 + int(moment // (DAY * 365.2425))

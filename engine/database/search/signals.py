@@ -1,0 +1,66 @@
+"""Search signals: what a search looks for, and how it compares."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Literal, TypeAlias
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.search.graph_proximity import DEFAULT_MAX_DISTANCE
+from engine.database.search.ranking import Fusion
+
+Vector: TypeAlias = NDArray[np.float32]
+SIGNAL_NAMES: Mapping[str, str] = {
+    "words": "text", "meaning": "vector", "meaning around": "vector_context", "stream": "stream", "graph": "graph",
+    "speaker": "author", "said then": "time", "about then": "mentioned_time", "when": "any_time",
+    "question": "question", "answer": "answer", "names": "names", "length": "length",
+    "importance": "importance", "recency": "recency", "use": "use", "own": "own",
+}  # fmt: skip
+"""The names of signals and boosts in MemQL and GraphQL."""
+_ORDER = {"words": 0, "meaning": 1, "graph": 2}
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class SearchSignal:
+    """One signal of a search. `words` takes a text, `meaning` a text or a vector of the tenant's model, `graph` roots
+    to be near to. A query of None finds nothing. `properties`: those whose words are searched; None for the text of
+    each kind."""
+
+    method: Literal["words", "meaning", "graph"]
+    query: str | Vector | Numbers | None
+    weight: float = 1.0
+    properties: tuple[str, ...] | None = None
+    max_distance: int = DEFAULT_MAX_DISTANCE
+
+
+def question_signals(text: str) -> tuple[SearchSignal, ...]:
+    """Return the signals for a plain question: its words and its embedding."""
+    return SearchSignal("words", text), SearchSignal("meaning", text)
+
+
+def sort_signals(signals: Sequence[SearchSignal]) -> list[SearchSignal]:
+    """Sort signals into a fixed order, so that sums are the same to the last bit however the search was written."""
+    return sorted(signals, key=lambda signal: _ORDER[signal.method])
+
+
+def question_of(signals: Sequence[SearchSignal], fusion: Fusion) -> str | None:
+    """Return the text if the signals are a question, that is, words and embedding of one text with the default fusion.
+    Return None if they are separate signals, which are combined without context."""
+    word_signals = [signal for signal in signals if signal.method == "words"]
+    vector_signals = [signal for signal in signals if signal.method == "meaning"]
+    if (
+        fusion.method != "zsum"
+        or len(word_signals) != 1
+        or len(vector_signals) != 1
+        or word_signals[0].properties is not None
+    ):
+        return None
+    if not (word_signals[0].weight > 0 and vector_signals[0].weight > 0):
+        return None
+    text = word_signals[0].query
+    is_same_text = (
+        isinstance(text, str) and isinstance(vector_signals[0].query, str) and vector_signals[0].query == text
+    )
+    return text if is_same_text and isinstance(text, str) else None

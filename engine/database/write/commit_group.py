@@ -1,0 +1,323 @@
+"""The records of one commit while they are decided, and the tenant as the next command sees it."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Literal
+
+import numpy as np
+
+from engine.clock import ULID_ENTROPY_BYTES, Clock, generate_id
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import Journal, JournalError
+from engine.database.journal.record_log import RecordLog
+from engine.database.journal.replication import apply_record
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.projections.columns.grants import Grants
+from engine.database.projections.columns.visibility import Columns, isin_codes
+from engine.database.read.version_cache import VersionCache
+from engine.database.write.decide.decision import Decision
+from engine.database.write.decide.dispatch import decide, find_skipped_events
+from engine.database.write.erasure.stored_items import StoredItems
+from engine.database.write.exclusive_commands import EXCLUSIVE_COMMANDS, decide_exclusive
+from engine.database.write.link_targets import read_link_targets
+from engine.database.write.prepared_decision import PreparedDecision
+from engine.database.write.recorded_vectors import RecordedVectors
+from engine.database.write.relation_changes import RelationChanges
+from engine.database.write.request_digest import digest_request
+from engine.database.write.unique_keys import GroupKeys
+from engine.database.write.uniqueness import check_uniqueness
+from engine.limits import Limits
+from engine.model.commands import CommandRequest, EraseItem, Principal, Undo
+from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
+from engine.model.grant import GrantResponse, find_response_roots
+from engine.model.item_names import NameQuery
+from engine.model.record_format import Receipt, Record, StoredRecord, create_receipt, decode_record, encode_record
+from engine.model.state import NEVER, ItemState, RelationState
+from engine.refusals import RefusedError
+from memql.catalog.catalog import STREAM_KINDS, Catalog
+from memql.errors import Problem, Reason, Refusal, conflict, invalid
+
+MAX_KEY_CHARACTERS = 200
+"""Maximum length of an idempotency key. Keys are hashed, so the limit only catches mistakes."""
+
+_FIRST_DRAW_BYTES, _LATER_DRAW_BYTES = 256, 4_096
+"""Random bytes that are drawn at once, for ids and salts. Each time, another thread may run first."""
+
+
+@dataclass(slots=True)
+class CommitGroup:
+    """An open transaction with the records decided so far. It is the `DecisionView` for the next command."""
+
+    log: RecordLog
+    journal: Journal
+    index: ItemIndex
+    columns: Columns
+    adjacency: Adjacency
+    grants: Grants
+    clock: Clock
+    limits: Limits
+    catalog: Catalog
+    recorded_at: int
+    next_dense: int
+    next_row: int
+    item_cache: VersionCache[ItemState]
+    unique_keys: GroupKeys
+    records: list[Record] = field(default_factory=list)
+    batch: list[StoredRecord] = field(default_factory=list)
+    byte_size: int = 0
+    entropy: bytes = b""
+    """Random bytes that were drawn, and are not used yet."""
+    draw_bytes: int = _FIRST_DRAW_BYTES
+    vectors: RecordedVectors = field(init=False)
+    relation_changes: RelationChanges = field(default_factory=RelationChanges)
+    """The changes of the first `compared_count` records. See `_find_relation_changes`."""
+    compared_count: int = 0
+    read_items: dict[str, ItemState] = field(default_factory=dict)
+    """The items that were read since the last record, by id."""
+    items_by_root: dict[int, ItemState] = field(default_factory=dict)
+    """The same by root: each check of a decision reads its items again."""
+
+    def __post_init__(self) -> None:
+        self.vectors = RecordedVectors(self.columns)
+
+    @property
+    def position(self) -> int:
+        return self.batch[-1].position if self.batch else self.journal.position
+
+    @property
+    def last_recorded_at(self) -> int:
+        return self.batch[-1].recorded_at if self.batch else self.journal.last_recorded_at
+
+    def generate_id(self, prefix: str) -> str:
+        return generate_id(prefix, self.recorded_at, self._take_entropy(ULID_ENTROPY_BYTES))
+
+    def _take_entropy(self, count: int) -> bytes:
+        if len(self.entropy) < count:
+            self.entropy, self.draw_bytes = self.clock.entropy(max(count, self.draw_bytes)), _LATER_DRAW_BYTES
+        entropy, self.entropy = self.entropy[:count], self.entropy[count:]
+        return entropy
+
+    def item(self, id_: str) -> ItemState | None:
+        if (item := self.read_items.get(id_)) is None and (item := self.index.item(id_)):
+            self.read_items[id_] = item
+        return item
+
+    def item_by_root(self, root: int) -> ItemState:
+        if root not in self.items_by_root:
+            dense = self.index.newest_version(root)
+            self.items_by_root[root] = self.index.items([dense])[dense]
+        return self.items_by_root[root]
+
+    def relation(self, id_: str) -> RelationState | None:
+        return self.index.relation(id_)
+
+    def root_by_key(self, scope: str, key: str) -> int:
+        return self.index.root_by_key(scope, key)
+
+    def items_named(self, query: NameQuery) -> list[ItemState]:
+        return self.index.items_named(query)
+
+    def stored_record(self, position: int) -> StoredRecord:
+        """Return the stored record at a position, from this group or from the journal."""
+        if position > self.journal.position:
+            return next(stored_record for stored_record in self.batch if stored_record.position == position)
+        return self.journal.read_records(position - 1, 1)[0]
+
+    def record(self, position: int) -> Record:
+        record = decode_record(self.stored_record(position))
+        if isinstance(record, Record):
+            return record
+        raise JournalError(f"the record at position {position} is damaged: {record.problem}")
+
+    def vector(self, item: ItemState) -> Vector | None:
+        return self.vectors.find(item, self.record)
+
+    def content_positions(self, root: int) -> tuple[int, ...]:
+        versions = self.recorded_versions(root)
+        positions = {version.born for version in versions} | {v.died for v in versions if v.retired}
+        return tuple(sorted(positions.union(self.vectors.added_positions(root, self.record))))
+
+    def recorded_versions(self, root: int) -> list[ItemState]:
+        return [state for _, state in sorted(self.index.items(self.index.versions(root)).items())]
+
+    def versions_after(self, position: int) -> tuple[list[ItemState], list[RelationState]]:
+        if position >= self.position:
+            return [], []
+        dense, row = (each.column("born").searchsorted(position, "right") for each in (self.columns, self.adjacency))
+        items, relations = (
+            self.index.items(range(dense, self.next_dense)),
+            self.index.relations(range(row, self.next_row)),
+        )
+        return list(items.values()), list(relations.values())
+
+    def stream_items(self, stream: int, last: int = 0) -> list[int]:
+        columns = self.columns
+        versions = columns.by_stream.find([stream], columns.count)[-last:]
+        is_part = isin_codes(columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in STREAM_KINDS])
+        uncommitted = (
+            event.root
+            for record in self.records
+            for event in record.events
+            if isinstance(event, ItemRecorded) and event.kind in STREAM_KINDS and event.stream == stream
+        )
+        return sorted({*columns.column("root")[versions[is_part]].tolist(), *uncommitted})
+
+    def ended_events(self, stream: int) -> list[int]:
+        column, versions = self.columns.column, self.columns.by_stream.find([stream], self.columns.count)
+        has_ended = (column("kind")[versions] == self.columns.codes.get("Event", -1)) & (
+            column("died")[versions] != NEVER
+        )
+        return sorted(set(column("root")[versions[has_ended]].tolist()))
+
+    def state_values(self, name: str) -> Mapping[int, float]:
+        return self.columns.state.get(name, {})
+
+    def current_neighbours(
+        self, kind: str, root: int, direction: Literal["out", "in"] = "out"
+    ) -> list[tuple[int, int]]:
+        committed = self.adjacency.current_neighbours(kind, root, direction)
+        return self._find_relation_changes().update_neighbours(committed, kind, root, direction)
+
+    def relations_at(self, root: int) -> list[RelationState]:
+        rows = set(self.adjacency.rows_at(np.array([root])).tolist())
+        rows |= {event.row for event in self._find_relation_changes().recorded_at(root)}
+        return [relation for relation in self.index.relations(sorted(rows)).values() if not relation.retired]
+
+    def is_granted(self, version: ItemState, principal: Principal) -> bool:
+        return version.dense in self.grants.find_access(principal, self.recorded_at, self.index).granted
+
+    def is_withheld(self, answer: ItemState, principal: Principal) -> bool:
+        return answer.root in self.grants.find_access(principal, self.recorded_at, self.index).withheld
+
+    def find_responses(self, response: GrantResponse) -> set[int]:
+        uncommitted = (event for record in self.records for event in record.events)
+        return self.grants.find_responses(response) | find_response_roots(uncommitted, response)
+
+    def count_grants(self, owner: str) -> int:
+        return self.grants.count_in_force(owner, self.recorded_at)
+
+    def _find_relation_changes(self) -> RelationChanges:
+        """Return the relations that the records of this group changed. They are only collected for the few commands
+        that need them."""
+        for record in self.records[self.compared_count :]:
+            for event in record.events:
+                if isinstance(event, RelationRecorded | RelationRetired):
+                    self.relation_changes.add(event)
+        self.compared_count = len(self.records)
+        return self.relation_changes
+
+    def decide(self, request: CommandRequest) -> Decision | Refusal:
+        try:
+            decision = self._decide_within_budget(request)
+        except RefusedError as error:
+            return error.refusal
+        return self._check_constraints(request, decision)
+
+    def _check_constraints(self, request: CommandRequest, decision: Decision | Refusal) -> Decision | Refusal:
+        # An erasure may rename an entity, and no constraint may prevent it.
+        if isinstance(decision, Refusal) or isinstance(request.command, EraseItem):
+            return decision
+        return check_uniqueness(self, self.unique_keys, request, decision) or decision
+
+    def _decide_within_budget(self, request: CommandRequest) -> Decision | Refusal:
+        """Raise `RefusedError` if the request would write too much. No size prevents an erasure, or a single undo."""
+        if (budget := request.budget) is None or isinstance(request.command, EraseItem):
+            return self._decide_events(request)
+        budget.check(0)
+        decision = self._decide_events(request)
+        if isinstance(decision, Refusal):
+            return decision
+        byte_size = budget.measure_events(decision.events)
+        if not isinstance(request.command, Undo):
+            budget.check(byte_size)
+        return replace(decision, byte_size=byte_size)
+
+    def _decide_events(self, request: CommandRequest) -> Decision | Refusal:
+        if not isinstance(request.command, EXCLUSIVE_COMMANDS):
+            self.read_items = dict(read_link_targets(self.index, request.command, self._read_newest))
+            return decide(self, request)
+        data = StoredItems(self.index, self.columns, self.adjacency, self.record)
+        return decide_exclusive(self, data, request, self.position + 1)
+
+    def _read_newest(self, dense_ids: Sequence[int]) -> Iterable[ItemState]:
+        """Return these versions, each the newest of its item, if they exist."""
+        # An earlier record of the group may have ended them, and a damaged index may have any number.
+        if self.batch or max(dense_ids, default=0) >= self.columns.count:
+            return self.index.items(dense_ids).values()
+        have_ended = self.columns.column("died")[dense_ids] != NEVER
+        return self.item_cache.read(dense_ids, have_ended.tolist(), self.index.items)
+
+    def write(self, request: CommandRequest, prepared: PreparedDecision | None = None) -> Receipt | Refusal | None:
+        """Decide one command and add its record. Return None, and change nothing, if there is no room for it: decide it
+        again in the next group. A command without effects writes no record, unless it has an idempotency key: then the
+        record makes sure that a retry returns the same result."""
+        previous = self.find_previous(request)
+        if isinstance(previous, Refusal):
+            return previous
+        if previous is not None:
+            return create_receipt(previous, repeated=True, skipped_events=find_skipped_events(self, request))
+        key, digest = (b"", b"") if request.key is None else digest_request(request)
+        if prepared:
+            decision = self._check_constraints(request, prepared.confirm(self, self.position))
+        else:
+            decision = self.decide(request)
+        if isinstance(decision, Refusal):
+            return decision
+        if not decision.events and not key:
+            unchanged_ids, skipped_events = tuple(dict.fromkeys(decision.ids)), decision.skipped_events
+            return Receipt(self.position, self.last_recorded_at, decision.ids, False, unchanged_ids, skipped_events)
+        record = Record(
+            self.position + 1, self.recorded_at, request.principal.id, type(request.command).__name__,
+            decision.events, decision.ids, key, digest,
+        )  # fmt: skip
+        stored_record = encode_record(
+            record, self.batch[-1].hash if self.batch else self.journal.last_hash, self._take_entropy
+        )
+        size = len(stored_record.header) + len(stored_record.frames)
+        if size > self.log.record_bytes:
+            return _record_too_large(size, self.log.record_bytes)
+        if self.batch and self.byte_size + size > min(self.limits.group_bytes, self.log.batch_bytes):
+            return None
+        self.byte_size += size
+        if request.budget:
+            request.budget.spent += decision.byte_size
+        self._add_record(record, stored_record)
+        return create_receipt(record, skipped_events=decision.skipped_events)
+
+    def find_previous(self, request: CommandRequest) -> Record | Refusal | None:
+        """Return the record of the same request, if it was already made with the same idempotency key."""
+        if request.key is None:
+            return None
+        if not request.key or len(request.key) > MAX_KEY_CHARACTERS:
+            return invalid("BAD_KEY", f"an idempotency key has 1 to {MAX_KEY_CHARACTERS} characters", "idempotency_key")
+        key, digest = digest_request(request)
+        if (previous := self.index.find_request(key)) is None:
+            return None
+        if previous[0] != digest:
+            message = "this idempotency key was already used for a different request"
+            return conflict("KEY_REUSED", message, "idempotency_key", "use a new key for a new request")
+        record = self.record(previous[1])
+        if record.key != key:
+            raise JournalError(f"the index maps an idempotency key to the wrong record, {record.position}")
+        return record
+
+    def _add_record(self, record: Record, stored_record: StoredRecord) -> None:
+        """Add the record of a decided command to the transaction and to this view."""
+        apply_record(self.journal, self.index, record, stored_record)
+        self.read_items, self.items_by_root = {}, {}
+        self.records.append(record)
+        self.batch.append(stored_record)
+        for event in record.events:
+            match event:
+                case ItemRecorded():
+                    self.next_dense = event.dense + 1
+                case RelationRecorded():
+                    self.next_row = event.row + 1
+                case _:
+                    self.catalog = apply_declaration(self.catalog, event)
+        self.recorded_at = record.recorded_at + 1
+
+
+def _record_too_large(size: int, maximum: int) -> Refusal:
+    message = f"this write needs a record of {size:,} bytes; the log of the cluster accepts {maximum:,}"
+    return Refusal(Reason.LIMIT, (Problem("LIMIT_EXCEEDED", message, "", "send less at once"),))

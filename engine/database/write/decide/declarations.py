@@ -1,0 +1,280 @@
+"""Decide changes to the catalog, and batches of state values."""
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, replace
+
+from engine.database.write.decide.decision import Decision, DecisionView
+from engine.database.write.decide.validation import Validator
+from engine.model.catalog_commands import (
+    ConfigureTenant,
+    DeclareKind,
+    DeclareLabel,
+    DeclarePredicate,
+    DeclareProperty,
+    DeclareRelationKind,
+    PropertyInput,
+    SetCatalog,
+)
+from engine.model.commands import FoldState, Principal, Values
+from engine.model.events import (
+    CatalogSet,
+    KindDeclared,
+    LabelDeclared,
+    PredicateDeclared,
+    PropertyDeclared,
+    RelationKindDeclared,
+    StateFolded,
+    TenantConfigured,
+    apply_declaration,
+)
+from engine.refusals import RefusedError
+from engine.text.labels.labels import CONTENT_LABELS, LABELS, PINNABLE_LABELS
+from memql.catalog.catalog import (
+    ADDED_KINDS,
+    ADDED_PROPERTIES,
+    ADDED_STATE,
+    COMMON_PROPERTIES,
+    KIND_NAME,
+    PREFIX,
+    PROPERTY_NAME,
+    RELATION_NAME,
+    RESERVED,
+    STATE,
+    Kind,
+    RelationKind,
+)
+from memql.catalog.predicates import FACT_CATEGORIES, PREDICATES
+from memql.catalog.tenant_settings import MAX_DAYS, TenantSettings
+from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
+from memql.types.values import PROPERTY_TYPES
+
+_RESERVED_PREFIXES = frozenset({"rel", "item"})
+
+
+def declare_kind(view: DecisionView, command: DeclareKind) -> Decision:
+    validator = Validator(view.catalog, view.limits)
+    if not KIND_NAME.match(command.name):
+        validator.add_problem(
+            "BAD_NAME", "a kind's name is a capital letter, then letters or digits", "name", "such as `Paper`"
+        )
+    prefix = command.prefix or "".join(filter(str.isalpha, command.name.lower()))[:12]
+    used_prefixes = _RESERVED_PREFIXES | {kind.prefix for kind in view.catalog.kinds.values() if _is_taken(kind)}
+    if not PREFIX.match(prefix) or not prefix.isascii():
+        validator.add_problem(
+            "BAD_NAME", "a prefix is 2 to 12 lower-case letters", "prefix", "ids begin with it: `paper_…`"
+        )
+    elif prefix in used_prefixes:
+        validator.add_problem(
+            "PREFIX_TAKEN", f"ids of another kind begin with `{prefix}`", "prefix", "give another prefix"
+        )
+    _check_properties(validator, command.properties)
+    types = {entry.name: entry.type for entry in command.properties}
+    for name, definition in COMMON_PROPERTIES.items():
+        if types.get(name, definition.type) != definition.type:
+            message = f"every kind has `{name}`, of type {definition.type}"
+            validator.add_problem("RESERVED_NAME", message, "properties", "omit it, or choose another name")
+    if command.text and types.get(command.text) != "string":
+        validator.add_problem(
+            "UNKNOWN_PROPERTY", "`text` names a declared string property", "text", suggest_name(command.text, types)
+        )
+    validator.check_limit("kinds", len(view.catalog.kinds) + 1, "name")
+    validator.raise_problems()
+    if _is_taken(view.catalog.kinds.get(command.name)):
+        raise RefusedError(
+            conflict("KIND_EXISTS", f"the kind `{command.name}` exists already", "name", "add properties to it")
+        )
+    properties = tuple((entry.name, entry.type, entry.description) for entry in command.properties)
+    return Decision((KindDeclared(command.name, prefix, command.text, properties, command.description),))
+
+
+def declare_relation_kind(view: DecisionView, command: DeclareRelationKind) -> Decision:
+    validator = Validator(view.catalog, view.limits)
+    if not RELATION_NAME.match(command.name):
+        validator.add_problem(
+            "BAD_NAME", "a relation kind is capital letters, digits and _", "name", "such as `WORKS_AT`"
+        )
+    _check_properties(validator, command.properties)
+    validator.check_limit("kinds", len(view.catalog.relations) + 1, "name")
+    validator.raise_problems()
+    if _is_taken(view.catalog.relations.get(command.name)):
+        raise RefusedError(
+            conflict("KIND_EXISTS", f"the relation kind `{command.name}` exists already", "name", "use it")
+        )
+    properties = tuple((entry.name, entry.type, entry.description) for entry in command.properties)
+    return Decision((RelationKindDeclared(command.name, command.acyclic, properties, command.description),))
+
+
+def _is_taken(kind: Kind | RelationKind | None) -> bool:
+    """Return whether there is a kind whose name and prefix no declaration may use."""
+    return kind is not None and (kind.is_declared or kind.name not in ADDED_KINDS)
+
+
+def check_built_in(view: DecisionView, *names: str) -> None:
+    """Refuse a command that needs these of `ADDED_KINDS`, if the tenant has declared its own under one of the names."""
+    for name in filter(view.catalog.is_declared, names):
+        message = f"this tenant has declared a `{name}` of its own, in place of the built-in one"
+        raise RefusedError(conflict("KIND_REDECLARED", message, "", "use a tenant without that declaration"))
+
+
+def _check_properties(validator: Validator, properties: Sequence[PropertyInput], place: str = "properties") -> None:
+    validator.check_limit("properties_per_kind", len(properties), place)
+    names: set[str] = set()
+    for index, entry in enumerate(properties):
+        _check_property(validator, entry.name, entry.type, entry.description, f"{place}[{index}].")
+        if entry.name in names:
+            validator.add_problem("GIVEN_TWICE", f"`{entry.name}` is given twice", f"{place}[{index}].name")
+        names.add(entry.name)
+
+
+def _check_property(validator: Validator, name: str, type_name: str, description: str, place: str) -> None:
+    if not PROPERTY_NAME.match(name):
+        validator.add_problem(
+            "BAD_NAME", "a property's name is letters, digits and _", f"{place}name", "such as `due_at`"
+        )
+    elif name in RESERVED or (name in STATE and name not in ADDED_STATE):
+        validator.add_problem(
+            "RESERVED_NAME", f"every item has `{name}` already", f"{place}name", "choose another name"
+        )
+    if type_name not in PROPERTY_TYPES:
+        validator.add_problem(
+            "UNKNOWN_TYPE",
+            f"no type `{type_name[:80]}`",
+            f"{place}type",
+            suggest_name(type_name, PROPERTY_TYPES) or ", ".join(PROPERTY_TYPES),
+        )
+    if description:
+        validator.check_text(description, f"{place}description")
+
+
+def declare_property(view: DecisionView, command: DeclareProperty) -> Decision:
+    validator = Validator(view.catalog, view.limits)
+    _check_property(validator, command.name, command.type, command.description, "")
+    kinds: dict[str, Kind | RelationKind] = {**view.catalog.relations, **view.catalog.kinds}
+    if command.kind not in kinds:
+        hint = suggest_name(command.kind, kinds)
+        validator.add_problem("UNKNOWN_KIND", f"no kind or relation kind `{command.kind[:80]}`", "kind", hint)
+    validator.raise_problems()
+    declared_properties = kinds[command.kind].properties
+    if existing_property := declared_properties.get(command.name):
+        if existing_property.type == command.type:
+            return Decision(())
+        if ADDED_PROPERTIES.get((command.kind, command.name)) != existing_property.type:
+            message = f"`{command.kind}.{command.name}` is declared as {existing_property.type}"
+            raise RefusedError(
+                conflict("PROPERTY_EXISTS", message, "type", "a property's type cannot change; use another name")
+            )
+    validator.check_limit("properties_per_kind", len(declared_properties) + 1, "name")
+    event = PropertyDeclared(command.kind, command.name, command.type, command.description)
+    validator.raise_problems()
+    return Decision((event,))
+
+
+def declare_label(view: DecisionView, command: DeclareLabel) -> Decision:
+    validator = Validator(view.catalog, view.limits)
+    validator.check_name(command.label, "label")
+    validator.check_limit("kinds", len(view.catalog.labels) + 1, "label")
+    validator.raise_problems()
+    return Decision(() if command.label in view.catalog.labels else (LabelDeclared(command.label),))
+
+
+def declare_predicate(view: DecisionView, command: DeclarePredicate) -> Decision:
+    validator = Validator(view.catalog, view.limits)
+    for place, name in (("name", command.name), ("inverse", command.inverse)):
+        if name is not None and not PROPERTY_NAME.match(name):
+            validator.add_problem("BAD_NAME", "a predicate is letters, digits and _", place, "such as `works_at`")
+    if command.category not in FACT_CATEGORIES:
+        hint = suggest_name(command.category, FACT_CATEGORIES) or f"one of {', '.join(FACT_CATEGORIES)}"
+        validator.add_problem("INVALID_VALUE", "this is not a category of facts", "category", hint)
+    if command.description:
+        validator.check_text(command.description, "description")
+    validator.check_limit("kinds", len(view.catalog.predicates) - len(PREDICATES) + 1, "name")
+    validator.raise_problems()
+    event = PredicateDeclared(
+        command.name, command.category, command.functional, command.inverse or "", command.description
+    )
+    is_known = apply_declaration(view.catalog, event).predicates == view.catalog.predicates
+    return Decision(() if is_known else (event,))
+
+
+def configure_tenant(view: DecisionView, command: ConfigureTenant, principal: Principal) -> Decision:
+    if not principal.admin:
+        raise RefusedError(forbidden("FORBIDDEN", "only administrators change the settings of a tenant", "", "ask one"))
+
+    def choose_days(days: int | None, old_days: int, place: str) -> int:
+        if days is not None and not 0 <= days <= MAX_DAYS:
+            raise RefusedError(invalid("INVALID_VALUE", f"1 to {MAX_DAYS:,} days are expected", place, "0 unsets it"))
+        return old_days if days is None else days
+
+    old = view.catalog.settings
+    half_life = choose_days(
+        command.activation_half_life_days, old.activation_half_life_days, "activation_half_life_days"
+    )
+    ttl = choose_days(command.default_ttl_days, old.default_ttl_days, "default_ttl_days")
+    ttl_since = (old.ttl_since or view.recorded_at) if ttl else 0
+    new = replace(
+        choose_labels(old, command), activation_half_life_days=half_life, default_ttl_days=ttl, ttl_since=ttl_since
+    )
+    if (new.ignored_labels, new.pinned_labels) != (old.ignored_labels, old.pinned_labels):
+        new = replace(new, labels_since=view.recorded_at)
+    return Decision(() if new == old else (TenantConfigured(**asdict(new)),))
+
+
+def choose_labels(old: TenantSettings, command: ConfigureTenant) -> TenantSettings:
+    """Return the settings with the command's labels, sorted. Raise `RefusedError` for one that a setting can't have."""
+
+    def choose(place: str, choices: Sequence[str]) -> tuple[str, ...]:
+        labels = getattr(old if getattr(command, place) is None else command, place)
+        for index, label in enumerate(labels):
+            if label not in choices:
+                hint = f"choose from {', '.join(choices)}"
+                if label in LABELS:
+                    message = f"sentences can't be {place.removesuffix('_labels')} by the label `{label}`"
+                else:
+                    message, hint = f"sentences have no label `{label[:80]}`", suggest_name(label, choices) or hint
+                raise RefusedError(invalid("INVALID_VALUE", message, f"{place}[{index}]", hint))
+        return tuple(sorted(set(labels)))
+
+    return replace(
+        old,
+        ignored_labels=choose("ignored_labels", CONTENT_LABELS),
+        pinned_labels=choose("pinned_labels", PINNABLE_LABELS),
+        withheld_labels=choose("withheld_labels", CONTENT_LABELS),
+    )
+
+
+def set_catalog(view: DecisionView, command: SetCatalog) -> Decision:
+    return Decision(() if command.open == view.catalog.open else (CatalogSet(command.open),))
+
+
+def fold_state(view: DecisionView, command: FoldState, principal: Principal) -> Decision:
+    validator = Validator(view.catalog, view.limits)
+    if not command.items:
+        raise RefusedError(invalid("EMPTY", "there are no items here", "items", "send at least one"))
+    validator.check_limit("state_per_command", len(command.items), "items")
+    changes: dict[str, dict[str, dict[int, float]]] = {"set": {}, "add": {}}
+    for index, entry in enumerate(command.items):
+        item = view.item(entry.id)
+        if item is None or not principal.can_see(item.owner, item.domain):
+            raise RefusedError(not_found("item", entry.id, f"items[{index}].id"))
+        for operation, values in (("set", entry.set), ("add", entry.add)):
+            _collect_state(validator, values, item.root, changes[operation], f"items[{index}].{operation}.")
+    validator.raise_problems()
+    values_to_set, values_to_add = (
+        {name: tuple(pairs.items()) for name, pairs in changes[operation].items()} for operation in ("set", "add")
+    )
+    return Decision((StateFolded(values_to_set, values_to_add),))
+
+
+def _collect_state(
+    validator: Validator, values: Values, root: int, changes: Mapping[str, dict[int, float]], place: str
+) -> None:
+    """Check the state values of one item and add them to `changes`: name → root → number."""
+    for name, value in values.items():
+        if name not in STATE:
+            validator.add_problem("UNKNOWN_STATE", f"no state `{name[:80]}`", place + name, suggest_name(name, STATE))
+        elif isinstance(value, bool) or not isinstance(value, int | float) or not math.isfinite(value):
+            validator.add_problem("INVALID_TYPE", "a finite number is expected", place + name)
+        else:
+            pairs = changes.setdefault(name, {})  # type: ignore[attr-defined]
+            pairs[root] = pairs.get(root, 0.0) + float(value) if place.endswith(".add.") else float(value)

@@ -1,0 +1,197 @@
+"""Decide grants: an owner lets a principal or the organization read some private memories and facts."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+
+from engine.database.write.decide.decision import Decision, DecisionView, find_owner
+from engine.database.write.decide.declarations import check_built_in
+from engine.database.write.decide.grant_responses import block_sharer
+from engine.database.write.decide.items import check_reason, create_item
+from engine.database.write.decide.staged_view import StagedView
+from engine.database.write.decide.validation import Validator
+from engine.model.commands import AddItem, BlockSharer, CreateGrant, Principal, RevokeGrant
+from engine.model.events import Event, ItemRecorded, ItemRetired
+from engine.model.grant import Grant, read_grant
+from engine.model.reference_resolution import ReferenceContext, resolve_reference
+from engine.model.state import ItemState
+from engine.refusals import RefusedError
+from memql.catalog.catalog import GRANT_KIND, SHAREABLE_KINDS
+from memql.errors import conflict, forbidden, invalid, not_found, over_limit
+from memql.types.values import Value
+
+_SELECTORS = ("stream_id", "shared_labels", "shared_kinds", "item_ids")
+_PLACES = {"stream_id": "stream", "shared_labels": "labels", "shared_kinds": "kinds"}
+"""The fields of `CreateGrant` that have other names than their properties."""
+
+
+def create_grant(view: DecisionView, command: CreateGrant, principal: Principal) -> Decision:
+    """Record a grant. `check_grants` checks it."""
+    check_built_in(view, GRANT_KIND)
+    owner = find_owner(command.owner, principal, "owner")
+    stream = None
+    if command.stream:
+        stream = resolve_reference(view, command.stream, principal, ReferenceContext("stream", ("Stream",), owner))
+        if stream is None:
+            raise RefusedError(not_found("stream", command.stream.text, "stream"))
+    item_ids = [*dict.fromkeys([*(command.item_ids or ()), *_list_query_results(command)])]
+    validator = Validator(view.catalog, view.limits)
+    validator.check_limit("list_members", len(item_ids), "query" if command.query else "item_ids")
+    for name in ("name", "recipient"):
+        validator.check_name(getattr(command, name), name)
+    validator.raise_problems()
+    values = {
+        "name": command.name, "recipient": command.recipient, "organization": command.organization or None,
+        "stream_id": stream and stream.id, "shared_labels": command.labels, "shared_kinds": command.kinds,
+        "item_ids": item_ids or command.item_ids, "includes_sources": command.include_sources,
+    }  # fmt: skip
+    properties = {
+        name: list(value) if isinstance(value, tuple) else value for name, value in values.items() if value is not None
+    }
+    item = AddItem(
+        kind=GRANT_KIND, owner=owner, valid_to=command.valid_to, properties=properties, reason=command.reason
+    )
+    return create_item(view, item, principal)
+
+
+def _list_query_results(command: CreateGrant) -> Sequence[str]:
+    if command.query is None:
+        return ()
+    if command.query_results is None:
+        message = "a grant by a query can't be part of a batch"
+        raise RefusedError(invalid("INVALID_VALUE", message, "query", "use the mutation `createGrant`, or `itemIds`"))
+    if not command.query_results:
+        message = "the query returns no private memory or fact of this owner"
+        raise RefusedError(invalid("NOTHING_SELECTED", message, "query", "such as MATCH (m:Memory) WHERE … RETURN m"))
+    return command.query_results
+
+
+def revoke_grant(view: DecisionView, command: RevokeGrant, principal: Principal) -> Decision:
+    """End a grant, for its owner or for its recipient. One that was revoked before stays so."""
+    grant = view.item(command.id)
+    if grant is None or not view.catalog.is_built_in(GRANT_KIND, grant.id) or grant.kind != GRANT_KIND:
+        raise RefusedError(not_found("grant", command.id, "id"))
+    if not principal.can_see(grant.owner, grant.domain) and not is_grant_to(grant, principal):
+        if not grant.properties.get("organization"):
+            raise RefusedError(not_found("grant", command.id, "id"))
+        message = f"only `{grant.owner}` and administrators can revoke this grant to the organization"
+        raise RefusedError(forbidden("NOT_YOURS", message, "id", "ask one of them, or use `blockSharer`"))
+    if command.reason and not principal.can_see(grant.owner, grant.domain):
+        # It would be part of the owner's item, and stay when its author is erased.
+        raise RefusedError(invalid("INVALID_VALUE", "only the owner of a grant gives a reason", "reason", "omit it"))
+    check_reason(view, command.reason)
+    retirement = ItemRetired(grant.id, grant.root, grant.dense, 0, command.reason or "")
+    events: tuple[Event, ...] = () if grant.retired or grant.erased else (retirement,)
+    if command.block:
+        if not is_grant_to(grant, principal):
+            raise RefusedError(invalid("INVALID_VALUE", "only the recipient of a grant blocks", "block", "omit it"))
+        block = BlockSharer(sharer=grant.owner, recipient=read_grant(grant, 0).recipient)
+        events += block_sharer(view, block, principal).events
+    return Decision(events, (grant.id,))
+
+
+def is_grant_to(item: ItemState, principal: Principal) -> bool:
+    """Return whether an item is a grant that names the principal, or an owner for whom it acts."""
+    recipient = item.properties.get("recipient")
+    return item.kind == GRANT_KIND and isinstance(recipient, str) and principal.owns(recipient)
+
+
+# The rules of all grants
+
+
+def check_grants(view: DecisionView, events: Sequence[Event], principal: Principal) -> None:
+    """Check the grants of a record, whichever command wrote them. `view` is the state before the events."""
+    versions = [
+        event
+        for event in events
+        if isinstance(event, ItemRecorded)
+        and event.kind == GRANT_KIND
+        and view.catalog.is_built_in(event.kind, event.id)
+    ]
+    if not versions:
+        return
+    result = StagedView(view)
+    result.add_events(events)
+    for version in versions:
+        _check_version(view, version)
+        grant = read_grant(version, 0)
+        _check_recipient(view, grant, version.properties, principal)
+        _check_selection(result, grant, version.properties, principal)
+    for owner, count in Counter(version.owner for version in versions).items():
+        if (total := view.count_grants(owner) + count) > view.limits.grants_per_owner:
+            raise RefusedError(over_limit("grants_per_owner", view.limits.grants_per_owner, total, "owner"))
+
+
+def _check_version(view: DecisionView, version: ItemRecorded) -> None:
+    if version.version > 1:
+        hint = "revoke it, and create another one"
+        raise RefusedError(invalid("GRANTS_ARE_FINAL", "a grant cannot be changed", "id", hint))
+    if version.domain == "organization":
+        hint = "leave out `domain`; `organization: true` shares with everybody"
+        raise RefusedError(invalid("INVALID_VALUE", "a grant is a private item of its owner", "domain", hint))
+    if version.valid_from > view.recorded_at:
+        raise RefusedError(invalid("INVALID_VALUE", "a grant begins at once", "valid_from", "leave it out"))
+    if version.valid_to <= view.recorded_at:
+        raise RefusedError(invalid("INVALID_VALUE", "this time has passed", "valid_to", "give one in the future"))
+    # An open catalog would accept a misspelled selector, and the grant would share more than was meant.
+    for name in sorted(version.properties.keys() - view.catalog.kinds[GRANT_KIND].properties.keys()):
+        hint = f"items are selected by {', '.join(_SELECTORS)}"
+        raise RefusedError(invalid("UNKNOWN_PROPERTY", f"a grant has no property `{name}`", name, hint))
+
+
+def _check_recipient(view: DecisionView, grant: Grant, properties: Mapping[str, Value], principal: Principal) -> None:
+    is_for_all = bool(properties.get("organization"))
+    if is_for_all == ("recipient" in properties) or not (is_for_all or grant.recipient.strip()):
+        message = "a grant has either a `recipient` or `organization: true`"
+        raise RefusedError(invalid("ONE_OF", message, "recipient", "name the user or agent that may read"))
+    if grant.recipient == grant.owner:
+        raise RefusedError(invalid("ITSELF", f"`{grant.owner}` owns these items", "recipient", "name somebody else"))
+    allowed = view.limits.user_sharing
+    if principal.is_end_user and (allowed == "none" or (is_for_all and allowed != "organization")):
+        message = f"the role `user` can't share {'with the organization' if is_for_all else 'anything'} on this server"
+        place = "organization" if is_for_all else "recipient"
+        raise RefusedError(forbidden("FORBIDDEN", message, place, "see `limits.user_sharing`"))
+
+
+def _check_selection(view: DecisionView, grant: Grant, properties: Mapping[str, Value], principal: Principal) -> None:
+    # An empty list selects nothing, and must not count as no condition.
+    for name in (name for name in _SELECTORS if name in properties and not properties[name]):
+        raise RefusedError(invalid("EMPTY", "an empty selection shares nothing", _PLACES.get(name, name), "omit it"))
+    if not properties.keys() & _SELECTORS:
+        hint = 'give a stream, labels, items or a query; `kinds: ["Memory", "Fact"]` shares everything'
+        raise RefusedError(invalid("MISSING", "the grant selects nothing", "kinds", hint))
+    if grant.item_ids and (grant.stream_id or grant.labels):
+        message = "a grant of chosen items has no stream and no labels"
+        raise RefusedError(invalid("ONE_OF", message, "item_ids", "create two grants, or use a query alone"))
+    for kind in (kind for kind in grant.kinds if kind not in SHAREABLE_KINDS):
+        hint = f"one of {', '.join(SHAREABLE_KINDS)}"
+        raise RefusedError(invalid("INVALID_VALUE", f"`{kind[:80]}` can't be shared", "kinds", hint))
+    validator = Validator(view.catalog, view.limits)
+    validator.check_labels(grant.labels, "labels")
+    validator.raise_problems()
+    if grant.stream_id:
+        _check_named_item(view, grant.stream_id, ("Stream",), grant.owner, principal, "stream")
+    for id_ in grant.item_ids:
+        _check_named_item(view, id_, grant.kinds, grant.owner, principal, "item_ids")
+
+
+def _check_named_item(
+    view: DecisionView, id_: str, kinds: Sequence[str], owner: str, principal: Principal, place: str
+) -> None:
+    item = view.item(id_)
+    if (
+        item is None
+        or item.id != id_
+        or not (principal.can_see(item.owner, item.domain) or view.is_granted(item, principal))
+    ):
+        raise RefusedError(not_found("item", id_, place))
+    if item.kind not in kinds:
+        message = f"`{id_}` is of the kind {item.kind}"
+        raise RefusedError(invalid("INVALID_VALUE", message, place, f"{' or '.join(kinds)} is expected"))
+    if item.domain == "organization":
+        message = f"`{id_}` is visible to the whole organization already"
+        raise RefusedError(invalid("INVALID_VALUE", message, place, "leave it out"))
+    if item.owner != owner:
+        message = f"`{id_}` belongs to `{item.owner}`, and only its owner can share it"
+        raise RefusedError(forbidden("NOT_YOURS", message, place, "give `owner`, if you act for them"))
+    if item.retired or item.erased:
+        raise RefusedError(conflict("RETIRED", f"`{id_}` was forgotten", place, "leave it out"))

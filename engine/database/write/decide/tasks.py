@@ -1,0 +1,144 @@
+"""Rules for goals and tasks: how their status may change, and that none is done before what it depends on.
+
+They are checked on the result of a whole record, whatever command writes it. A statement can therefore finish a task
+together with those that it depends on. Records from before these rules stay as they are: only changes are checked.
+"""
+
+from collections.abc import Iterator, Sequence
+from typing import Literal
+
+from engine.database.write.decide.cycles import check_cycle
+from engine.database.write.decide.decision import DecisionView, neighbours
+from engine.database.write.decide.staged_view import StagedView
+from engine.model.commands import Principal
+from engine.model.events import Event, ItemRecorded, RelationRecorded
+from engine.model.state import ItemState
+from engine.refusals import RefusedError
+from memql.catalog.catalog import FINISHED_STATUSES, STATUSES, WORK_KINDS
+from memql.errors import Refusal, conflict
+
+_IMPOSSIBLE_CHANGES = frozenset(
+    {("blocked", "done"), ("done", "blocked"), ("done", "abandoned"), ("abandoned", "done")}
+)
+"""Changes of the status that skip a step. The inverse of each possible change is possible, so that it can be undone."""
+_MAX_LISTED = 10
+"""Goals and tasks that an error lists."""
+
+
+def find_violation(view: DecisionView, events: Sequence[Event], principal: Principal) -> tuple[str, Refusal] | None:
+    """Return the first item or relation that would break a rule after these events, by its id, and the refusal; None if
+    there is none. `view` is the state before them."""
+    items = {event.root: event for event in events if isinstance(event, ItemRecorded) and event.kind in WORK_KINDS}
+    dependencies = [event for event in events if isinstance(event, RelationRecorded) and event.kind == "DEPENDS_ON"]
+    if not items and not dependencies:
+        return None
+    result = StagedView(view)
+    result.add_events(events)
+    checks = _Checks(view, result, principal)
+    changes: list[ItemRecorded | RelationRecorded] = [*items.values(), *dependencies]
+    for event in changes:
+        try:
+            checks.check(event)
+        except RefusedError as error:
+            return event.id, error.refusal
+    return None
+
+
+class _Checks:
+    """Compares the states before and after a record."""
+
+    def __init__(self, before: DecisionView, after: DecisionView, principal: Principal) -> None:
+        self._before, self._after, self._principal = before, after, principal
+
+    def check(self, event: ItemRecorded | RelationRecorded) -> None:
+        """Raise `RefusedError` if the item or relation of the event breaks a rule."""
+        if isinstance(event, ItemRecorded):
+            self._check_status(self._after.item_by_root(event.root))
+        else:
+            self._check_dependency(event)
+
+    def _check_status(self, item: ItemState) -> None:
+        """Refuse a status that can't follow the previous one, or that contradicts that of a related item."""
+        previous = self._before.item(item.id)
+        old_status = previous.properties.get("status") if previous and not previous.retired else None
+        status = item.properties.get("status")
+        if item.retired or status == old_status:
+            return
+        if (old_status, status) in _IMPOSSIBLE_CHANGES:
+            possible = [
+                each for each in STATUSES if each != old_status and (old_status, each) not in _IMPOSSIBLE_CHANGES
+            ]
+            message = f"`{item.id}` is {old_status}, and cannot become {status}"
+            hint = f"first set its status to {' or '.join(f'`{each}`' for each in possible)}"
+            raise RefusedError(conflict("IMPOSSIBLE_STATUS", message, "status", hint))
+        if status == "done":
+            self._check_dependencies(item, "status")
+        elif status not in FINISHED_STATUSES:
+            dependents = [each for each in self._related(item, "in") if each.properties.get("status") == "done"]
+            if dependents:
+                message = f"`{item.id}` cannot become {status}: {self._list(dependents)} depend on it and are done"
+                raise RefusedError(conflict("DEPENDENTS_DONE", message, "status", "reopen those first"))
+
+    def _check_dependency(self, event: RelationRecorded) -> None:
+        """Refuse a new dependency of a finished item on an unfinished one."""
+        old, new = self._before.relation(event.id), self._after.relation(event.id)
+        if (new is None or new.retired) or (old and not old.retired and old.valid_to > self._after.recorded_at):
+            return
+        source, target = self._after.item_by_root(event.source), self._after.item_by_root(event.target)
+        if source.properties.get("status") == "done" and source.kind in WORK_KINDS and self._is_open(target):
+            self._check_dependencies(source, "target")
+
+    def _check_dependencies(self, item: ItemState, place: str) -> None:
+        if open_items := [each for each in self._related(item, "out") if self._is_open(each)]:
+            message = f"`{item.id}` depends on what is not done: {self._list(open_items)}"
+            hint = "finish or abandon that first, or forget the relation DEPENDS_ON"
+            raise RefusedError(conflict("BLOCKED", message, place, hint))
+
+    def _related(self, item: ItemState, direction: Literal["out", "in"]) -> Iterator[ItemState]:
+        """Yield the goals and tasks that the item depends on (`out`), or that depend on it (`in`)."""
+        now = self._after.recorded_at
+        roots = {
+            relation.target if direction == "out" else relation.source
+            for relation in self._after.relations_at(item.root)
+            if relation.kind == "DEPENDS_ON" and relation.valid_to > now
+        }
+        for root in sorted(roots - {item.root}):
+            related_item = self._after.item_by_root(root)
+            has_ended = related_item.retired or related_item.valid_to <= now
+            if related_item.kind in WORK_KINDS and not has_ended and not related_item.erased:
+                yield related_item
+
+    def _is_open(self, item: ItemState) -> bool:
+        return item.kind in WORK_KINDS and item.properties.get("status") not in FINISHED_STATUSES
+
+    def _list(self, items: Sequence[ItemState]) -> str:
+        """Return the ids of the items that the principal may see, and the number of the others."""
+        visible_items = [each for each in items if self._principal.can_see(each.owner, each.domain)][:_MAX_LISTED]
+        parts = [f"`{each.id}` ({each.properties.get('status')})" for each in visible_items]
+        if remaining_count := len(items) - len(visible_items):
+            parts.append(f"{remaining_count} more" if parts else f"{remaining_count} that you may not see")
+        return ", ".join(parts)
+
+
+def inherited_relations(
+    view: DecisionView, old: ItemState, new: ItemState, principal: Principal
+) -> Iterator[tuple[str, int, int]]:
+    """Yield the relations that a goal or task takes over from the one that it replaces: kind, source and target.
+
+    They are those from what depends on the old one or is part of it. If the new one is part of nothing, it also becomes
+    part of what the old one was part of.
+    """
+    if old.kind not in WORK_KINDS or new.kind not in WORK_KINDS:
+        return
+    inherited = [
+        (kind, root, new.root) for kind in ("DEPENDS_ON", "PART_OF") for root in neighbours(view, kind, old.root, "in")
+    ]
+    if not neighbours(view, "PART_OF", new.root):
+        inherited += [("PART_OF", new.root, root) for root in neighbours(view, "PART_OF", old.root)]
+    for kind, source, target in inherited:
+        other = view.item_by_root(target if source == new.root else source)
+        is_current = not other.retired and other.valid_to > view.recorded_at
+        is_known = target in neighbours(view, kind, source)
+        if other.root != new.root and is_current and not is_known and principal.can_see(other.owner, other.domain):
+            check_cycle(view, kind, view.item_by_root(source), view.item_by_root(target), "by")
+            yield kind, source, target

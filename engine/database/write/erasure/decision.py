@@ -1,0 +1,138 @@
+"""Decide a command that erases: convert the plan to the events of one record."""
+
+from collections.abc import Iterator, Set
+
+import numpy as np
+
+from engine.database.write.decide.decision import Decision, DecisionView, create_version
+from engine.database.write.decide.dependents import follow_sources
+from engine.database.write.decide.fact_lifetime import shorten_fact
+from engine.database.write.decide.reopened_facts import reopen_facts
+from engine.database.write.decide.sentence_removals import remove_statements
+from engine.database.write.decide.validation import Validator
+from engine.database.write.erasure.plan import ErasurePlan, ReducedItem
+from engine.database.write.erasure.planner import plan_erasure
+from engine.database.write.erasure.selection import select_items
+from engine.database.write.erasure.stored_items import StoredItems
+from engine.database.write.erasure.tombstones import create_tombstones
+from engine.model.commands import RETENTION_ID, CommandRequest, EraseItem, Principal
+from engine.model.events import (
+    Event,
+    ItemErased,
+    ItemRecorded,
+    ItemRetired,
+    RelationRecorded,
+    RelationRetired,
+    RelationsErased,
+    VersionsErased,
+)
+from engine.refusals import RefusedError
+from memql.catalog.catalog import STREAM_KINDS
+from memql.errors import Problem, Reason, Refusal, conflict, forbidden
+
+
+def decide_erasure(
+    view: DecisionView, data: StoredItems, command: EraseItem, request: CommandRequest
+) -> Decision | Refusal:
+    """Decide a command on the committed data. That the items existed remains known, so that provenance can show the
+    erasure. Without events, there was nothing left to erase."""
+    validator, principal = Validator(view.catalog, view.limits), request.principal
+    if command.reason is not None:
+        validator.check_text(command.reason, "reason")
+    try:
+        validator.raise_problems()
+        plan = plan_erasure(data, command, principal, view.limits.erased_items)
+        events = list(_create_events(view, data, plan, command.reason or ""))
+        removed, memories, kept = remove_statements(view, events, request.removals, principal)
+        events += removed
+        events += follow_sources(view, events, memories, principal, kept) if memories else ()
+    except RefusedError as error:
+        return error.refusal
+    if principal.id == RETENTION_ID and (refusal := _check_ended(data, command, view.recorded_at)):
+        return refusal
+    if not plan.erased and (refusal := _check_selection(data, command, principal)):
+        return refusal
+    return Decision((*events, *create_tombstones(data, command, plan, request.withheld)), plan.list_ids(principal))
+
+
+def _check_ended(data: StoredItems, command: EraseItem, now: int) -> Refusal | None:
+    """Refuse the erasure of a retention rule if an item has come back since the rule found it."""
+    for item in filter(None, map(data.index.item, command.ids)):
+        if not (item.retired or item.erased or (item.kind in STREAM_KINDS and item.valid_to <= now)):
+            return conflict("NOT_FORGOTTEN", f"`{item.id}` was just brought back", "ids", "apply the rule again")
+    return None
+
+
+def _check_selection(data: StoredItems, command: EraseItem, principal: Principal) -> Refusal | None:
+    """Refuse an erasure by author or owner that has erased nothing, now or before: success would say that their data is
+    gone, although the name may be mistyped or the data out of reach."""
+    place, name = ("author", command.author) if command.author else ("owner", command.owner)
+    selection = select_items(data, command, principal)
+    if not name or len(selection.roots) or len(selection.erased_before):
+        return None
+    if len(selection.not_permitted):
+        message = f"you may erase none of the {len(selection.not_permitted):,} items of the {place} `{name[:80]}`"
+        return forbidden("NOT_YOURS", message, place, "ask a curator or an administrator to erase them")
+    message = f"nothing was erased: no item that you can see has the {place} `{name[:80]}`"
+    hint = "check the spelling and the tenant; if they were erased before, nothing is left to do"
+    return Refusal(Reason.NOT_FOUND, (Problem("NOTHING_SELECTED", message, place, hint),))
+
+
+def _create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, reason: str) -> Iterator[Event]:
+    # Once its key is erased, only this relation lets a repeated request name what is left of an item.
+    for row, (earlier, later) in enumerate(plan.unreached_lives.items(), view.next_row):
+        yield RelationRecorded(
+            view.generate_id("rel"), row, row, 1, 0, "SUPERSEDES", later, earlier, 1.0, view.recorded_at
+        )
+    for item in (erased_item.item for erased_item in plan.erased):
+        if not item.retired:
+            yield ItemRetired(item.id, item.root, item.dense, 0, reason)
+        yield ItemErased(item.id, item.root, view.content_positions(item.root))
+    next_dense = view.next_dense
+    for reduced in plan.reduced:
+        if reduced.needs_new_version:
+            yield _create_version(view, reduced, next_dense, reason)
+            next_dense += 1
+        positions = {data.position_of(dense) for dense in reduced.versions}
+        if reduced.item.kind != "Entity":  # Later records may have added its vectors.
+            positions.update(view.content_positions(reduced.item.root))
+        yield VersionsErased(reduced.item.id, reduced.item.root, reduced.versions, tuple(sorted(positions)))
+    erased_roots = {erased_item.item.root for erased_item in plan.erased}
+    sources, targets = data.current_relations(erased_roots, "SUPERSEDES")
+    ended_roots = targets[np.isin(sources, list(erased_roots))].tolist()
+    reopened = list(reopen_facts(view, ended_roots, erased_roots, next_dense, reason))
+    yield from reopened
+    changed_roots = erased_roots | {version.root for version in reopened}
+    yield from _shorten_facts(view, data, erased_roots, changed_roots, next_dense + len(reopened), reason)
+    for first_version in data.index.relations(plan.written_relations).values():
+        relation = data.index.relation(first_version.id)
+        if relation and not relation.retired:
+            yield RelationRetired(relation.id, relation.root, relation.row, reason)
+    roots = np.union1d(plan.relations, np.array(list(plan.written_relations), np.int64))
+    if len(roots):
+        yield RelationsErased(tuple(roots.tolist()), data.relation_positions(roots))
+
+
+def _shorten_facts(
+    view: DecisionView, data: StoredItems, erased: Set[int], changed: Set[int], next_dense: int, reason: str
+) -> Iterator[Event]:
+    """Yield the changes of the facts that have only events with an end left, except of those in `changed`."""
+    sources, targets = data.current_relations(erased, "DERIVED_FROM")
+    derived = np.unique(sources[np.isin(targets, list(erased))])
+    for root in sorted(set(derived[data.are_of_kind(derived, "Fact")].tolist()) - changed):
+        fact = view.item_by_root(root)
+        if not fact.retired and (
+            change := shorten_fact(view, fact, lambda relation: relation.target not in erased, next_dense, reason)
+        ):
+            yield change
+            next_dense += isinstance(change, ItemRecorded)
+
+
+def _create_version(view: DecisionView, reduced: ReducedItem, dense: int, reason: str) -> ItemRecorded:
+    """Return the version of an item without what it loses."""
+    old = reduced.item
+    has_same_text = view.catalog.text_of(old.kind, reduced.properties) == view.catalog.text_of(old.kind, old.properties)
+    vector = view.vector(old) if has_same_text else None
+    return create_version(
+        view, old, vector, dense=dense, labels=reduced.labels, properties=reduced.properties, reason=reason
+    )

@@ -1,0 +1,78 @@
+"""The plan of an erasure: what is removed, what is changed, and what stays although it was derived from it."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Literal, TypeAlias
+
+from engine.database.projections.columns.visibility import Numbers
+from engine.model.commands import Principal
+from engine.model.state import ItemState
+from memql.catalog.catalog import ANSWER_KIND
+from memql.types.values import Value
+
+ErasureCause: TypeAlias = Literal["selected", "in_stream", "derived", "unnamed"]
+"""Why an item is erased: it was selected, its stream was, all of its sources are erased, or it is an entity that no
+remaining text names."""
+RetentionCause: TypeAlias = Literal["other_sources", "not_permitted", "source"]
+"""Why an item stays: it was also derived from others, the principal may not erase it, or a selected item was derived
+from it or has replaced it."""
+
+
+@dataclass(frozen=True, slots=True)
+class ErasedItem:
+    """An item whose content is removed in all versions. `origin` is the root of the erased item from which that follows
+    (0: the command has selected it)."""
+
+    item: ItemState
+    cause: ErasureCause
+    origin: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class ReducedItem:
+    """An entity, goal or task that stays without what only erased texts said about it. `lost_values` are these values.
+    The content of `versions` is removed; if the newest is one of them, `properties` and `labels` become a new version.
+    `origin` is the root of an erased item to which it is related."""
+
+    item: ItemState
+    versions: tuple[int, ...]
+    lost_values: tuple[str, ...]
+    properties: Mapping[str, Value]
+    labels: tuple[str, ...]
+    origin: int = 0
+
+    @property
+    def needs_new_version(self) -> bool:
+        return self.item.dense in self.versions
+
+
+@dataclass(frozen=True, slots=True)
+class RetainedItem:
+    """An item that stays, although it may repeat what is erased. `origin` is the root of the erased item to which it is
+    related (0: it was selected itself)."""
+
+    item: ItemState
+    cause: RetentionCause
+    origin: int
+
+
+@dataclass(frozen=True, slots=True)
+class ErasurePlan:
+    """What an erasure removes, changes and leaves.
+
+    `relations` are the roots of the relations at erased items. `written_relations` are those between remaining items
+    that a statement wrote for erased ones; each is mapped to one of these. `unreached_lives` are the earlier lives that
+    the principal may not erase, each with the erased item that followed it.
+    """
+
+    erased: Sequence[ErasedItem]
+    reduced: Sequence[ReducedItem]
+    relations: Numbers
+    written_relations: Mapping[int, int]
+    retained: Sequence[RetainedItem]
+    unreached_lives: Mapping[int, int]
+
+    def list_ids(self, principal: Principal) -> tuple[str, ...]:
+        """Return the ids of the erased items. Whether others got answers from an item is not for its owner to know."""
+        items = (erased_item.item for erased_item in self.erased)
+        return tuple(it.id for it in items if it.kind != ANSWER_KIND or principal.can_see(it.owner, it.domain))

@@ -1,0 +1,305 @@
+"""Decide a command that undoes records: give the items and relations that they changed their versions from before.
+
+The result is a new record, so that reads as of earlier positions stay as they are. What the records created is retired,
+and what they retired gets a new version. The command is refused if anything else has changed it since, or uses it.
+The sections of a document end as they do with a new version: what was derived from them follows.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TypeAlias
+
+import numpy as np
+
+from engine.database.write.decide import facts, tasks
+from engine.database.write.decide.cycles import check_cycle
+from engine.database.write.decide.decision import Decision, DecisionView, create_version, neighbours
+from engine.database.write.decide.dependents import follow_sources
+from engine.database.write.decide.external_keys import check_restored_keys
+from engine.database.write.decide.items import check_reason
+from engine.database.write.decide.own_items import check_own_items
+from engine.database.write.decide.staged_view import StagedView
+from engine.database.write.erasure.stored_items import StoredItems
+from engine.database.write.undone_records import select_records, unknown_record
+from engine.model.commands import CONSOLIDATION_ID, Principal, Undo
+from engine.model.documents import is_versioned
+from engine.model.events import (
+    FOLLOWED_SOURCE,
+    Event,
+    ItemErased,
+    ItemRecorded,
+    ItemRetired,
+    LossAccepted,
+    RecordUndone,
+    RelationRecorded,
+    RelationRetired,
+    RelationsErased,
+    VersionsErased,
+)
+from engine.model.pleas import read_erased_ids
+from engine.model.record_format import Record
+from engine.model.state import ItemState, RelationState
+from engine.model.tracked_items import is_tracked, read_first_memory
+from engine.refusals import RefusedError
+from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RULE_KIND
+from memql.errors import Problem, Reason, Refusal, conflict, forbidden
+from memql.types.plain_nodes import PLAIN_KIND
+
+VersionState: TypeAlias = ItemState | RelationState
+_ChangeEvent: TypeAlias = ItemRecorded | ItemRetired | RelationRecorded | RelationRetired
+
+_COMPUTED_RELATIONS = ("FOLLOWS", "SIMILAR_TO", "RETRIEVED_WITH")
+"""Relations that consolidation computes. They don't keep an item from being undone."""
+_MAX_PROBLEMS = 20
+"""Later changes that a refusal lists."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Change:
+    """What the undone records did to one item or relation. `before` is the version that the first of them ended, at the
+    position `start`; None if there was none. `event` is the last one about it, at the position `end`, and `current` the
+    newest version now."""
+
+    before: VersionState | None
+    start: int
+    event: _ChangeEvent
+    end: int
+    current: VersionState
+
+    @property
+    def is_undone(self) -> bool:
+        """Whether nothing is left to undo: what the records created was retired since."""
+        return self.before is None and self.current.retired
+
+
+def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal: Principal) -> Decision | Refusal:
+    """Decide a command on the committed data."""
+    try:
+        check_reason(view, command.reason)
+        records = select_records(data, command, principal, view.limits)
+        changes = _read_changes(data, records)
+        _check_access(view, changes, command.position or 0, principal)
+        remaining_changes = {id_: change for id_, change in changes.items() if not change.is_undone}
+        problems = [*_later_changes(remaining_changes.values()), *_later_uses(view, data, remaining_changes, principal)]
+        if problems:
+            raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:_MAX_PROBLEMS])))
+        if not remaining_changes:
+            return Decision(())
+        result = StagedView(view)
+        for change in remaining_changes.values():
+            result.add_events([_restore(result, change, command.reason or "")])
+        sections = [
+            it.current.root for it in remaining_changes.values() if it.before is None and _is_section(it.current)
+        ]
+        if sections:
+            result.add_events(follow_sources(view, result.events, sections, principal))
+        for change in remaining_changes.values():
+            result.add_events(list(_retire_tracked(result, data, change)))
+        _check_result(view, result, remaining_changes, principal)
+    except RefusedError as error:
+        return error.refusal
+    ids = tuple(event.id for event in result.events if isinstance(event, _ChangeEvent))
+    return Decision((*result.events, *(RecordUndone(record.position) for record in records)), ids)
+
+
+def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Change]:
+    """Return the changes of the records by the id of the item or relation. Refuse a record that removed content, and an
+    item that other records have changed in between."""
+    changes: dict[str, _Change] = {}
+    problems: list[Problem] = []
+    for record in records:
+        ended_items, newest_items = _read_items(data, record)
+        for event in record.events:
+            previous: VersionState | None
+            current: VersionState | None
+            match event:
+                case ItemRecorded() | ItemRetired():
+                    dense = event.previous if isinstance(event, ItemRecorded) else event.dense
+                    previous, current = ended_items.get(dense), newest_items.get(event.root)
+                case RelationRecorded() | RelationRetired():
+                    row = event.previous if isinstance(event, RelationRecorded) else event.row
+                    previous, current = data.index.relations([row]).get(row), data.index.relation(event.id)
+                case ItemErased() | VersionsErased() | RelationsErased() | LossAccepted():
+                    message = f"the record at position {record.position} removed content permanently"
+                    hint = "restore it from a backup from before"
+                    raise RefusedError(conflict("ERASED", message, "position", hint))
+                case _:
+                    continue
+            assert current, "what a record changed is in the index"
+            earlier_change = changes.get(event.id)
+            is_plea = isinstance(current, ItemState) and read_erased_ids(current)
+            if earlier_change and earlier_change.end < record.position and not is_plea:
+                problems += _changes_between(earlier_change, previous, record.position)
+            # A previous version that ended before this record was retired: the record restored it.
+            before = previous if previous and previous.died == record.position else None
+            changes[event.id] = _Change(
+                earlier_change.before if earlier_change else before,
+                earlier_change.start if earlier_change else record.position, event, record.position, current,
+            )  # fmt: skip
+    if problems:
+        raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:_MAX_PROBLEMS])))
+    return changes
+
+
+def _read_items(data: StoredItems, record: Record) -> tuple[dict[int, ItemState], dict[int, ItemState]]:
+    """Return the versions that a record ended by dense id, and the newest versions of its items by root."""
+    events = [event for event in record.events if isinstance(event, ItemRecorded | ItemRetired)]
+    ended = data.index.items(each.previous if isinstance(each, ItemRecorded) else each.dense for each in events)
+    newest = data.columns.newest_versions(np.array([each.root for each in events], np.int64), data.columns.position)
+    return ended, {item.root: item for item in data.index.items(newest).values()}
+
+
+def _changes_between(change: _Change, previous: VersionState | None, position: int) -> Iterator[Problem]:
+    """Yield a problem if the version that the record at `position` ended or restored isn't the one that the undone
+    record before it left."""
+    assert previous, "an earlier record changed it"
+    is_same_version = _number_of(previous) == _number_of(change.event)
+    was_retired = isinstance(change.event, ItemRetired | RelationRetired)
+    if not is_same_version or previous.died != (change.end if was_retired else position):
+        other_position = previous.died if is_same_version else previous.born
+        message = f"`{change.current.id}` was also changed by somebody else, at position {other_position}"
+        yield Problem("CHANGED", message, "position", f"undo the records after position {other_position} first")
+
+
+def _check_access(view: DecisionView, changes: Mapping[str, _Change], position: int, principal: Principal) -> None:
+    """Refuse records that changed anything that the principal may not see. If it sees nothing of it, they are
+    unknown."""
+
+    def is_visible(change: _Change) -> bool:
+        state = change.current
+        items = [state] if isinstance(state, ItemState) else map(view.item_by_root, (state.source, state.target))
+        return all(principal.can_see(item.owner, item.domain) for item in items)
+
+    visible_count = sum(map(is_visible, changes.values()))
+    if not visible_count and not principal.admin:
+        raise RefusedError(unknown_record(position))
+    if not changes:
+        message = "this record changed no item or relation, and only their changes can be undone"
+        raise RefusedError(conflict("NOTHING_TO_UNDO", message, "position", "see the audit log"))
+    if visible_count < len(changes):
+        message = "this record also changed items that you may not see"
+        raise RefusedError(forbidden("FORBIDDEN", message, "position", "ask an administrator to undo it"))
+    if not principal.admin and any(change.current.kind == RULE_KIND for change in changes.values()):
+        message = "only administrators can undo changes of retention rules"
+        raise RefusedError(forbidden("FORBIDDEN", message, "position", "correct the rule instead"))
+
+
+# What happened since
+
+
+def _later_changes(changes: Iterable[_Change]) -> Iterator[Problem]:
+    """Yield a problem for each item or relation that has changed since the records, or whose content is gone."""
+    for change in changes:
+        current, event, before = change.current, change.event, change.before
+        if any(isinstance(state, ItemState) and state.erased for state in (before, current)):
+            yield Problem("ERASED", f"the content of `{current.id}` was erased since", "position", "it is gone")
+            continue
+        if before is None and isinstance(current, ItemState) and read_erased_ids(current):
+            continue  # Who has rejected the erasure may still want the messages back.
+        is_same_version = _number_of(current) == _number_of(event)
+        if not is_same_version or current.retired != isinstance(event, ItemRetired | RelationRetired):
+            position = current.died if is_same_version else current.born
+            message = f"`{current.id}` has changed since, at position {position}"
+            yield Problem("CHANGED", message, "position", f"undo position {position} first")
+
+
+def _number_of(version: VersionState | _ChangeEvent) -> int:
+    """Return the dense id of a version of an item, or the row of one of a relation."""
+    return version.dense if isinstance(version, ItemState | ItemRecorded | ItemRetired) else version.row
+
+
+def _later_uses(
+    view: DecisionView, data: StoredItems, changes: Mapping[str, _Change], principal: Principal
+) -> Iterator[Problem]:
+    """Yield a problem for each relation that others have added to an item that the records created."""
+    created_items = {
+        change.current.root: change
+        for change in changes.values()
+        if change.before is None and isinstance(change.current, ItemState)
+    }
+    if not created_items:
+        return
+    relations = data.index.relations(data.current_relation_rows(created_items).tolist())
+    positions = np.unique([relation.born for relation in relations.values()])
+    written_by_others = set(data.positions_of_others(positions, CONSOLIDATION_ID))
+    for relation in relations.values():
+        is_created_end = relation.target in created_items
+        root, other_root = (relation.target, relation.source)[:: 1 if is_created_end else -1]
+        other = view.item_by_root(other_root)
+        has_ended = other.retired or relation.valid_to <= view.recorded_at
+        is_older = relation.born < created_items[root].start  # The records restored the item, which had it before.
+        if relation.id in changes or is_older or relation.kind in _COMPUTED_RELATIONS or has_ended:
+            continue
+        is_automatic = relation.born not in written_by_others or relation.kind in (ANSWERED_FROM, CITED_WITH)
+        if is_automatic and _is_section(created_items[root].current):
+            continue
+        name = f"`{other.id}`" if principal.can_see(other.owner, other.domain) else "an item that you may not see"
+        message = f"`{created_items[root].current.id}` has been related to {name} since, by {relation.kind}"
+        yield Problem("IN_USE", message, "position", f"undo position {relation.born} first, or forget the relation")
+
+
+def _is_section(state: VersionState) -> bool:
+    return isinstance(state, ItemState) and is_versioned(state)
+
+
+# The new record
+
+
+def _restore(view: StagedView, change: _Change, reason: str) -> Event:
+    """Return the event that gives an item or relation its earlier version, or that retires what did not exist."""
+    before, current = change.before, change.current
+    if isinstance(current, ItemState):
+        if before is None:
+            return ItemRetired(current.id, current.root, current.dense, 0, reason)
+        assert isinstance(before, ItemState)
+        return create_version(
+            view, current, view.vector(before), valid_from=before.valid_from, valid_to=before.valid_to,
+            labels=before.labels, properties=before.properties, reason=reason,
+        )  # fmt: skip
+    if before is None:
+        return RelationRetired(current.id, current.root, current.row, reason)
+    assert isinstance(before, RelationState)
+    return RelationRecorded(
+        current.id, current.root, view.next_row, current.version + 1, current.row, current.kind, current.source,
+        current.target, before.weight, before.valid_from, before.valid_to, read_version=before.read_version,
+        properties=before.properties, reason=reason,
+    )  # fmt: skip
+
+
+def _retire_tracked(view: StagedView, data: StoredItems, change: _Change) -> Iterator[ItemRetired]:
+    """Retire what consolidation has tracked from the words of a memory that the undo takes back. It would do so itself
+    a moment later, but then no preview would show it, and to undo the undo would not bring it back."""
+    before, memory = change.before, change.current
+    if not (isinstance(before, ItemState) and memory.kind == "Memory" and not memory.retired):
+        return
+    if before.properties.get("text") == memory.properties.get("text"):
+        return
+    for root in dict.fromkeys(neighbours(view, "DERIVED_FROM", memory.root, "in")):
+        item = view.item_by_root(root)
+        if is_tracked(item) and not item.retired and read_first_memory(item) == memory.id:
+            positions = np.array([version.born for version in data.versions(root)])
+            if positions[0] > change.start and not any(data.positions_of_others(positions, CONSOLIDATION_ID)):
+                yield ItemRetired(item.id, item.root, item.dense, 0, FOLLOWED_SOURCE)
+
+
+def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, _Change], principal: Principal) -> None:
+    """Refuse a result that breaks a rule because of what was written since: contradictory facts, relations to retired
+    items or in a cycle, keys that others have taken, and tasks that are done before what they depend on."""
+    for event in result.events:
+        if isinstance(event, ItemRecorded) and event.kind == "Fact":
+            facts.check_contradictions(result, event)
+        elif isinstance(event, RelationRecorded):
+            source, target = result.item_by_root(event.source), result.item_by_root(event.target)
+            kind = view.catalog.relation(event.kind, is_plain=PLAIN_KIND in (source.kind, target.kind))
+            forgotten_ends = [end for end in (source, target) if end.retired and end.died > changes[event.id].start]
+            if forgotten_ends and not (kind and kind.lasting):
+                end = forgotten_ends[0]
+                message = f"`{end.id}`, an end of `{event.id}`, was forgotten since"
+                raise RefusedError(conflict("RETIRED", message, "position", f"undo position {end.died} first"))
+            if kind and kind.acyclic:
+                check_cycle(result, event.kind, source, target)
+    check_restored_keys(view, result.events, "position")
+    if refusal := check_own_items(view, result.events, principal):
+        raise RefusedError(refusal)
+    if violation := tasks.find_violation(view, result.events, principal):
+        raise RefusedError(violation[1])
