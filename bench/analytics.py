@@ -22,7 +22,7 @@ from bench.scale import ADMIN, LIMITS, USER_MEMORIES, grow_tenant
 from engine.database.read.search_counts import QUARTER_HOUR, SearchCount
 from engine.environment import Environment
 from engine.model.commands import FoldState, StateInput
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.registry import TenantRegistry
 from memql.client.analytics import ANALYTICS
 from server.config.log_format import configure_logging

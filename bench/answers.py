@@ -10,7 +10,7 @@ import numpy as np
 from bench.harness.measure import median_cpu_ms, open_tenant, print_line, random_text, temporary_directory
 from engine.model.commands import Command, EventInput, GivenItem, Principal, RecordAnswer, RecordEvents, Remember
 from engine.model.references import ItemReference
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 
 USER, STREAM = Principal("ann"), ItemReference(key="chat")
 GIVEN_COUNTS = (0, 5, 30)

@@ -22,13 +22,13 @@ from typing import Any
 from bench.harness.measure import print_line, temporary_directory
 from bench.inputs.files import read_entries
 from bench.locomo import read_conversations
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EventInput, Principal, RecordEvents
-from engine.refusals import unwrap
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from server.config.embedder_choice import create_embedder, warm_up
 from server.config.fact_extractor_choice import choose_fact_extractor, create_parser

@@ -17,7 +17,7 @@ from bench.harness.measure import median_cpu_ms, random_text, report_ratio, temp
 from bench.users import open_tenant, search_as, user, wait_for_memories
 from engine.model.commands import CreateGrant, EventInput, Principal, RecordEvents
 from engine.model.references import ItemReference
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 

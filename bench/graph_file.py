@@ -17,7 +17,7 @@ from bench.harness.measure import ME, open_tenant, print_line, random_text, temp
 from engine.database.query.queries import compile_cached, execute
 from engine.limits import Limits
 from engine.model.commands import Link, Remember, ReviseItem
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 
 QUERY = "MATCH (m:Memory)-[:PART_OF]->(:Memory) RETURN count(*)"

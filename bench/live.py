@@ -13,11 +13,11 @@ from collections.abc import Callable
 from contextlib import aclosing
 from pathlib import Path
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import AddTask, Command, Principal, Relate, Remember, ReviseItem, SetGoal
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 
 ME = Principal("usr_me")

@@ -346,7 +346,7 @@ def main() -> int:
 
 
 def create_embedder() -> Any:
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from server.config.embedder_choice import create_embedder
     from server.config.settings import LoadedSettings, load_settings
 

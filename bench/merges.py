@@ -17,7 +17,7 @@ import kuzu
 
 from bench.harness.measure import ME, open_tenant, print_line, report_ratio, temporary_directory
 from engine.database.query.queries import run
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 
 LOAD = "UNWIND $rows AS row MERGE (p:Product {id: row.id}) SET p.name = row.name, p.price = row.price"

@@ -24,7 +24,7 @@ from bench.inputs.files import read_entries
 from bench.locomo import create_embedder
 from engine.database.projections.texts.terms import ANALYZER, normalize_words
 from engine.memory.context.tokens import estimate_prompt_tokens
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.sentences import find_sentences
 
 CHUNK_BYTES, RUN_LETTERS, MIN_SHARE = 500, 8, 0.7

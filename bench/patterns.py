@@ -19,7 +19,7 @@ from engine.database.query.graph.store_choice import choose_store, estimate_time
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.query.queries import compile_cached, execute
 from engine.database.read.read_view import ReadView
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.compiler import CompiledQuery
 from memql.planner.operators import GraphMatch
 from memql.planner.traversal import walk_operators

@@ -21,7 +21,6 @@ import numpy as np
 from numpy.typing import NDArray
 
 from bench.harness.measure import CLOCK, median_cpu_ms, open_tenant, print_line, random_text, temporary_directory
-from engine.clock import ULID_ENTROPY_BYTES, generate_id
 from engine.database.journal.recovery import open_journal
 from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_options import ReadOptions
@@ -32,6 +31,7 @@ from engine.limits import Limits
 from engine.model.commands import Command, Embedding, Link, Principal, Remember
 from engine.model.events import ItemRecorded, RelationRecorded, Vector
 from engine.model.record_format import Receipt, Record, StoredRecord, encode_record
+from engine.runtime.clock import ULID_ENTROPY_BYTES, generate_id
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 

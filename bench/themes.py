@@ -18,7 +18,6 @@ from pathlib import Path
 
 from bench.harness.measure import print_line, temporary_directory
 from bench.locomo import Conversation, Message, create_embedder, read_conversations
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
@@ -27,7 +26,8 @@ from engine.limits import Limits
 from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import Embedding, EventInput, Principal, RecordEvents, Remember
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 
 MIN_RETAINED = 0.9

@@ -19,7 +19,7 @@ from bench.stores import create_records
 from engine.database.projections.vectors.projection import VectorIndex
 from engine.database.search.ranking import MAX_CANDIDATES
 from engine.limits import Limits
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 
 QUERIES = 60
 

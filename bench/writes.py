@@ -39,7 +39,7 @@ from engine.database.journal.commit_witness import CommitWitness
 from engine.database.journal.journal import create_journal
 from engine.model.commands import Link, Remember
 from engine.model.record_format import Receipt
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from server.auth.identity import LOCAL
 from server.config.log_format import configure_logging
 from server.config.settings import Settings

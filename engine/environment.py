@@ -3,11 +3,11 @@
 from dataclasses import dataclass, field
 from typing import Literal
 
-from engine.clock import Clock
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
 from engine.openai_api.attachment_reader import AttachmentReader
-from engine.priorities import Priorities
+from engine.runtime.clock import Clock
+from engine.runtime.priorities import Priorities
 from engine.text.annotation import Reader
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser

@@ -12,9 +12,9 @@ from pathlib import Path
 
 import structlog
 
-from engine.clock import Clock
 from engine.database.backup.backup_log import read_backup_log
 from engine.database.backup.storage import StorageError, find_local_path, open_storage
+from engine.runtime.clock import Clock
 from memql.errors import Problem
 from server.auth.credential_database import SECRET_FILE
 from server.config.settings import Settings

@@ -10,13 +10,13 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-from engine.clock import Clock
 from engine.database.backup.backup_log import BackupEntry, log_backup
 from engine.database.backup.storage import BackupStorage
 from engine.database.backup.tenant_backup import back_up_tenant
 from engine.database.journal.commit_witness import WitnessFile, read_witness
 from engine.database.journal.salvage import WITNESS_FILE, connect_read_only
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant_source import LocalTenants
 from memql.errors import Refusal
 from server.auth.credential_database import KEYS_FILE

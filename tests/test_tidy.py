@@ -41,7 +41,7 @@ IMPORTERS = {
     "obstore": ("engine.database.backup",),
     "botocore": ("engine.database.backup",),
     "grpc": ("server.cluster",),
-    "opentelemetry": ("engine.tracing", "server.config.trace_export", "server.http.request_spans"),
+    "opentelemetry": ("engine.runtime.tracing", "server.config.trace_export", "server.http.request_spans"),
     **dict.fromkeys(
         ("pypdfium2", "mammoth", "openpyxl", "markdownify", "bs4"), ("server.importers.documents.converters",)
     ),

@@ -12,7 +12,6 @@ import memql
 from bench.contexts import record_history
 from bench.harness.histories import History
 from bench.harness.plain_sentences import find_words
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery
@@ -27,7 +26,8 @@ from engine.memory.context.later_statements import Comparison
 from engine.memory.context.messages import Sentence
 from engine.memory.context.request import Request
 from engine.model.commands import Principal
-from engine.refusals import unwrap
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import unwrap
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from training.vectors import open_embedder

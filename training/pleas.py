@@ -26,7 +26,7 @@ from engine.memory.forgetting.chat import Chat, ChatMessage, Speaker, compare, l
 from engine.memory.forgetting.matter import find_candidates, join_signals, rank_candidates, read_reply
 from engine.memory.forgetting.pleas import Plea, find_plea
 from engine.memory.tracking.turns import PhraseModel
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation, Reader, Surroundings
 from engine.text.labels.classifier import Vector, find_classifier

@@ -23,7 +23,7 @@ from engine.memory.context.messages import Message, Sentence
 from engine.memory.context.statements.replacement import WEIGHTS_FILE, ReplacementModel, find_min_probability
 from engine.model.events import ItemRecorded
 from engine.model.state import create_item_state
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.annotation import Surroundings
 from engine.text.labels.classifier import Vector, load_classifier
 from engine.text.labels.labels import Act

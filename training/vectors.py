@@ -9,9 +9,9 @@ from pathlib import Path
 
 import numpy as np
 
-from engine.cache_files import read_cache_file, write_cache_file
 from engine.embedding.minilm import MiniLM
-from engine.refusals import unwrap
+from engine.runtime.cache_files import read_cache_file, write_cache_file
+from engine.runtime.refusals import unwrap
 from engine.text.labels.classifier import Vector
 from server.config.embedder_choice import create_local_embedder
 from server.config.settings import LoadedSettings, load_settings

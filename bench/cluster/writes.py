@@ -16,10 +16,10 @@ import uvloop
 
 from bench.cluster.writer import Writer
 from bench.harness.measure import print_line, temporary_directory
-from engine.clock import SystemClock
 from engine.database.journal.recovery import JournalDamage, open_journal
 from engine.environment import Environment
 from engine.limits import Limits
+from engine.runtime.clock import SystemClock
 from server.cluster.etcd import Condition, Get, Put
 from server.cluster.etcd_client import EtcdClient
 from server.cluster.log.cluster_log import ClusterLog

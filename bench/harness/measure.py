@@ -18,10 +18,10 @@ from pathlib import Path
 
 import numpy as np
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 
 ME = Principal("usr_bench")

@@ -8,7 +8,7 @@ import numpy as np
 
 from bench.harness.histories import History
 from engine.embedding.contract import Embedder
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 
 _SENTENCE_END = re.compile(r"(?<=[.!?])\s+|\n+")
 _FIRST_PERSON = re.compile(r"\b(?:i|my|we|our)\b", re.IGNORECASE)

@@ -14,7 +14,7 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Embedding, EraseItem, EventInput, Link, Principal, RecordEvents, Remember
 from engine.model.record_format import Receipt
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 
 if TYPE_CHECKING:

@@ -6,7 +6,6 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Protocol
 
-from engine.clock import Clock
 from engine.database.journal.journal import Journal
 from engine.database.projections.analysis_file import AnalysisFile
 from engine.database.projections.columns.adjacency import Adjacency
@@ -20,13 +19,14 @@ from engine.database.read.slow_queries import SlowQueryLog
 from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan
 from engine.embedding.contract import Embedder
-from engine.key_locks import KeyLocks
 from engine.limits import Limits
 from engine.model.commands import Command, EraseItem, Principal
 from engine.model.record_format import Receipt, Record
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
-from engine.priorities import Priorities
+from engine.runtime.clock import Clock
+from engine.runtime.key_locks import KeyLocks
+from engine.runtime.priorities import Priorities
 from engine.text.annotation import Reader
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser

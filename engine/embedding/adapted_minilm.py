@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from engine.cache_files import read_cache_file, write_cache_file
 from engine.embedding import minilm
 from engine.embedding.minilm import Precision, Tokenize, Vectors
 from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY
 from engine.embedding.minilm_onnx import Adapter
-from engine.refusals import unwrap
+from engine.runtime.cache_files import read_cache_file, write_cache_file
+from engine.runtime.refusals import unwrap
 from engine.text.annotation.reader import WEIGHTS_FILE, Reader
 from memql.errors import Refusal, unavailable
 

@@ -11,8 +11,8 @@ from typing import Protocol
 import numpy as np
 from numpy.typing import NDArray
 
-from engine import tracing
 from engine.embedding.calibration import Calibration
+from engine.runtime import tracing
 from memql.errors import Refusal
 
 

@@ -26,12 +26,12 @@ import numpy as np
 import orjson
 from numpy.typing import NDArray
 
-from engine.cache_files import read_cache_file, write_cache_file
 from engine.embedding import minilm_onnx
 from engine.embedding.calibration import Calibration
 from engine.embedding.calibration_texts import CALIBRATION_TEXTS
 from engine.embedding.contract import trace_embedding
 from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY, WEIGHTS, PublishedModel
+from engine.runtime.cache_files import read_cache_file, write_cache_file
 from engine.text.passages import PASSAGE_TOKENS, estimate_tokens
 from memql.errors import Problem, Reason, Refusal, unavailable
 

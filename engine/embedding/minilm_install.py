@@ -21,9 +21,9 @@ from functools import partial
 from pathlib import Path
 from typing import IO, Any, TypeAlias
 
-from engine.durable_files import sync_directory, sync_handle
 from engine.embedding.minilm import MiniLM, check_digest, check_files, check_installation
 from engine.embedding.minilm_models import ENGLISH, MODELS, VOCABULARY, WEIGHTS, PublishedModel
+from engine.runtime.durable_files import sync_directory, sync_handle
 from memql.errors import Refusal, unavailable
 
 ProgressCallback: TypeAlias = Callable[[str, int, int], None]

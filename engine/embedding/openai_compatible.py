@@ -18,12 +18,12 @@ import orjson
 import structlog
 from numpy.typing import NDArray
 
-from engine import tracing
-from engine.clock import Clock
 from engine.embedding.calibration import REFERENCE, Calibration, measure_calibration
 from engine.embedding.contract import trace_embedding
 from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
+from engine.runtime import tracing
+from engine.runtime.clock import Clock
 from memql.errors import Problem, Reason, Refusal
 from memql.text.cleaning import clean_text
 

@@ -8,12 +8,12 @@ from engine.embedding.contract import Embedder
 from engine.embedding.minilm import MiniLM
 from engine.model.commands import Embedding
 from engine.model.rounded_vectors import round_vectors
+from engine.runtime.turns import TURN_CHARACTERS, InTurns, finish
 from engine.text.control_characters import remove_control_characters
 from engine.text.machine_text import find_log_words
 from engine.text.outline import write_outline
 from engine.text.passages import Span, split_passages
 from engine.text.sentences import find_embedded_sentences
-from engine.turns import TURN_CHARACTERS, InTurns, finish
 from memql.errors import Reason, Refusal
 from memql.text.cleaning import clean_text
 

@@ -47,7 +47,7 @@ from engine.model.commands import (
     Undo,
 )
 from engine.model.references import FrozenModel, ItemReference
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal, suggest_name
 
 COMMANDS: Mapping[str, type[Command]] = {

@@ -14,7 +14,7 @@ from engine.model.item_names import NameQuery, normalize_name
 from engine.model.key_scopes import holder_rank, scoped_key
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import conflict, invalid
 
 MAX_CHOICES = 5

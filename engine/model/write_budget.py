@@ -10,7 +10,7 @@ from typing import Any
 import orjson
 
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal
 
 _MEMBER_BYTES = 16

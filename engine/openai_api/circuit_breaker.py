@@ -5,8 +5,8 @@ import math
 import threading
 from dataclasses import dataclass
 
-from engine.clock import Clock
 from engine.openai_api.failure import ApiNames, Failure
+from engine.runtime.clock import Clock
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import orjson
 
-from engine.clock import Clock
 from engine.openai_api.circuit_breaker import CircuitBreaker, PauseRules
 from engine.openai_api.failure import ApiNames, Failure
-from engine.retry_after import parse_retry_after
+from engine.runtime.clock import Clock
+from engine.runtime.retry_after import parse_retry_after
 from memql.errors import Reason, Refusal
 
 if TYPE_CHECKING:

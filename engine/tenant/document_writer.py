@@ -6,7 +6,7 @@ from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 

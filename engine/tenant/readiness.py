@@ -12,8 +12,6 @@ from contextlib import suppress
 
 from cachetools import LRUCache
 
-from engine.cancellation import current_cancellation
-from engine.clock import Clock
 from engine.database.journal.journal import Journal
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.projections.columns.grants import Grants
@@ -26,8 +24,10 @@ from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_co
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
-from engine.refusals import RefusedError
-from engine.worker import WorkerPhase, WorkerStatus
+from engine.runtime.cancellation import current_cancellation
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
+from engine.runtime.worker import WorkerPhase, WorkerStatus
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable
 

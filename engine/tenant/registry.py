@@ -11,15 +11,15 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from engine.clock import Clock, create_ulid
 from engine.database.backup.erasures import find_erased_items, repeat_erasures
 from engine.database.backup.workspace import RestoreWorkspace, clean_up_restores
 from engine.database.journal.commit_witness import read_witness
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.journal.recovery import EVIDENCE, JournalDamage, LossRecovery, accept_loss, find_newer_format
 from engine.database.journal.salvage import JOURNAL_FILE, WITNESS_FILE
-from engine.durable_files import create_directory, sync_directory
 from engine.environment import Environment
+from engine.runtime.clock import Clock, create_ulid
+from engine.runtime.durable_files import create_directory, sync_directory
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import LocalTenants, OpenedLog, TenantSource, check_tenant_name
 from memql.errors import Refusal, conflict, not_found, over_limit, unavailable

@@ -9,9 +9,9 @@ from engine.database.backup.tenant_restore import RestoredJournal, RestoreSource
 from engine.database.journal.recovery import JournalDamage, ProgressCallback
 from engine.environment import Environment
 from engine.model.commands import Principal
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
+from engine.runtime.worker import WorkerPhase
 from engine.tenant.tenant import Tenant
-from engine.worker import WorkerPhase
 from memql.errors import unavailable
 
 _ACTOR = Principal("memql:rehearsal", admin=True)

@@ -9,9 +9,6 @@ from typing import Self, TypeVar
 
 import structlog
 
-from engine import tracing
-from engine.cancellation import current_cancellation, run_in_thread
-from engine.clock import Clock
 from engine.database.graph_view.layout_cache import LayoutCache
 from engine.database.journal.feed import Feed
 from engine.database.journal.item_index import ItemIndex
@@ -50,9 +47,7 @@ from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan
 from engine.database.write.erasure.planner import plan_erasure
 from engine.database.write.erasure.stored_items import StoredItems
-from engine.durable_files import create_directory, sync_directories, sync_directory
 from engine.environment import Environment
-from engine.key_locks import KeyLocks
 from engine.memory.context.messages import label_sentences
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.retention.unfinished_runs import UnfinishedRuns
@@ -63,12 +58,17 @@ from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState, RelationState
 from engine.model.write_budget import WriteBudget
-from engine.refusals import RefusedError
+from engine.runtime import tracing
+from engine.runtime.cancellation import current_cancellation, run_in_thread
+from engine.runtime.clock import Clock
+from engine.runtime.durable_files import create_directory, sync_directories, sync_directory
+from engine.runtime.key_locks import KeyLocks
+from engine.runtime.refusals import RefusedError
+from engine.runtime.worker import WorkerStatus
 from engine.tenant.readiness import Readiness
 from engine.tenant.statement_removal import add_removals, may_remove_sentences
 from engine.tenant.tenant_source import OpenedLog
 from engine.tenant.withheld_echoes import add_withheld_echoes
-from engine.worker import WorkerStatus
 from memql.catalog.catalog import Catalog
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable

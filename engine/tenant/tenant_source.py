@@ -5,11 +5,11 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Protocol, TypeAlias
 
-from engine.clock import Clock
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.record_log import RecordLog
 from engine.database.journal.recovery import JournalDamage, open_journal
-from engine.durable_files import sync_directory
+from engine.runtime.clock import Clock
+from engine.runtime.durable_files import sync_directory
 from memql.errors import Refusal, invalid, not_found
 
 TENANT_NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,62}\Z")

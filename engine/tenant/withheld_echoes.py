@@ -6,7 +6,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.withholding.prompt_view import find_withheld_echoes
 from engine.model.commands import CONSOLIDATION_ID, CommandRequest, EraseItem, Principal
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 
 
 def add_withheld_echoes(tenant: TenantInterface, request: CommandRequest) -> CommandRequest:

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 import orjson
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 from server.auth.credential_database import CredentialDatabase
 from server.auth.identity import LOCAL, MAX_OWNERS, ROLES, Identity, Role, is_principal_name, make_principal

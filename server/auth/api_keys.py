@@ -13,7 +13,7 @@ from typing import Any
 import orjson
 from cachetools import FIFOCache
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Problem, Reason, Refusal, not_found
 from server.auth import api_key_format
 from server.auth.credential_database import CredentialDatabase

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from starlette.requests import HTTPConnection
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Problem, Reason, Refusal
 from server.auth.identity import RateLimitRefusal
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from starlette.requests import HTTPConnection
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal
 from server.auth import api_key_format
 from server.auth.accounts import AccountStore

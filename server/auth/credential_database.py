@@ -10,9 +10,9 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import TypeVar
 
-from engine.clock import Clock
-from engine.durable_files import sync_directory, sync_handle
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.durable_files import sync_directory, sync_handle
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal, unavailable
 from server.auth import api_key_format
 

@@ -19,7 +19,7 @@ import structlog
 from jwt import PyJWK
 from jwt.exceptions import PyJWTError
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal, unavailable
 from server.config.auth_settings import Jwt, split_list
 from server.config.listener import is_local

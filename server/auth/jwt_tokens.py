@@ -18,7 +18,7 @@ from jwt.exceptions import (
     PyJWTError,
 )
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal
 from server.auth.attempt_limiter import InvalidCredentials
 from server.auth.identity import Identity

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from engine.database.backup.manifest import read_document, write_document
 from engine.database.backup.storage import BackupStorage
-from engine.durable_files import create_data_directory
-from engine.refusals import RefusedError
+from engine.runtime.durable_files import create_data_directory
+from engine.runtime.refusals import RefusedError
 from memql.errors import conflict, unavailable
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE, check_keys_format, create_private_file
 

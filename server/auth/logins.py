@@ -20,7 +20,7 @@ from typing import Any
 import orjson
 from cachetools import FIFOCache
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal
 from server.auth.api_key_format import digests_match
 from server.auth.attempt_limiter import InvalidCredentials

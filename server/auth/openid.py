@@ -25,7 +25,7 @@ from authlib.oidc.core import CodeIDToken
 from joserfc.errors import JoseError
 from jwt import get_unverified_header
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal, forbidden, unavailable
 from server.auth.attempt_limiter import InvalidCredentials
 from server.auth.identity import Identity

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 import structlog
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Problem, Reason, Refusal, forbidden
 from server.auth.accounts import MAX_NAME_CHARACTERS, NAME_TAKEN, Account, check_account_name
 from server.auth.attempt_limiter import AttemptCounter, InvalidCredentials, rate_limit_refusal

@@ -14,7 +14,7 @@ from typing import TypeVar
 
 import argon2
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal, invalid, unavailable
 from server.auth.credential_database import CredentialDatabase
 from server.config.auth_settings import MAX_PASSWORD_CHARACTERS, Passwords

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from cachetools import FIFOCache
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal
 from server.auth.api_key_format import digests_match
 from server.auth.credential_database import CredentialDatabase

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Problem, Refusal, suggest_name
 from server.auth.api_keys import KeyRequest, KeyStore
 from server.auth.credential_database import CredentialDatabase, create_private_file

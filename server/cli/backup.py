@@ -47,11 +47,11 @@ def backup(
 
     [bold]memql backup /mnt/backup/memql[/bold]
     """
-    from engine.clock import SystemClock
     from engine.database.backup.backup_log import BackupEntry, log_backup
     from engine.database.backup.storage import open_storage
     from engine.database.backup.tenant_backup import back_up_tenant
-    from engine.refusals import RefusedError
+    from engine.runtime.clock import SystemClock
+    from engine.runtime.refusals import RefusedError
     from memql.errors import Refusal
     from server.auth.key_backup import back_up_server
 
@@ -91,7 +91,7 @@ def choose_place(place: str | None, settings: "Settings") -> str:
 
 def _back_up_continuously(settings: "Settings", storage: "BackupStorage", seconds: float) -> NoReturn:
     """Begin a round every so many seconds, and a last one after SIGTERM. A failure is printed when it begins."""
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from server.continuous_backup import ContinuousBackup
     from server.processes.tied_process import is_orphaned
 

@@ -14,8 +14,8 @@ from typing import Any
 import httpx
 import orjson
 
-from engine.clock import SystemClock
 from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
+from engine.runtime.clock import SystemClock
 from memql.directory_users import USERS_FILE, join_users
 from memql.errors import Reason, Refusal, invalid, unavailable
 from server.cli.consolidation import show_consolidation

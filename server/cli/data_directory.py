@@ -39,7 +39,7 @@ def lock_directory(settings: "Settings", command: str, url: str = "") -> Iterato
 def create_data_directory_above(settings: "Settings", model_directory: Path) -> None:
     """Create the data directory that a model is installed in, if any. As a mere parent of the model it would be
     readable by everybody, and so would its later tenants."""
-    from engine.durable_files import create_data_directory
+    from engine.runtime.durable_files import create_data_directory
     from server.config.settings import default_data_directory
 
     for data in (settings.data, default_data_directory()):

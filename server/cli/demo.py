@@ -18,7 +18,7 @@ from typing import Any, TypeVar
 
 import orjson
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal
 from memql.types.values import instant
 from server.auth.startup import requires_local_key

@@ -72,8 +72,8 @@ def show_status(options: SettingsOptions, output_format: FormatOption = "table")
 
     [bold]memql embedder status --set embedder=openai[/bold]
     """
-    from engine.clock import SystemClock
     from engine.embedding.minilm import MiniLM
+    from engine.runtime.clock import SystemClock
     from server.config.embedder_choice import create_embedder, embedder_status, warm_up
 
     settings = options.settings
@@ -109,7 +109,7 @@ def try_embedder(
 
     [bold]memql embedder try "I drink tea" "green tea for me" "the roof leaks"[/bold]
     """
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from memql.errors import Refusal
     from server.config.embedder_choice import create_embedder, embedder_status
 

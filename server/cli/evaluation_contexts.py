@@ -54,8 +54,8 @@ def _normalize(text: str) -> str:
 
 
 def _read_time() -> str:
-    from engine.clock import SystemClock
     from engine.model.local_time import to_local
+    from engine.runtime.clock import SystemClock
 
     return f"{to_local(SystemClock().now(), 0):%Y-%m-%dT%H:%M:%S.%fZ}"
 
@@ -90,7 +90,7 @@ async def read_contexts(
 
 def create_model(settings: "Settings", questions: Sequence[Question]) -> "LanguageModel":
     """Return the language model of the settings. Exit if there is none, or nothing for it to answer."""
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from server.config.fact_extractor_choice import create_language_model
 
     if all(question.answer is None for question in questions):

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Any, BinaryIO
 import orjson
 import typer
 
-from engine.durable_files import replace_file
+from engine.runtime.durable_files import replace_file
 from server.cli.data_directory import show_progress
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import abbreviate_home, print_note

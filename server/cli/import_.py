@@ -268,7 +268,7 @@ def _show_progress(input_file: "InputFile") -> "Iterator[Callable[[ImportCounts]
     from rich.markup import escape
     from rich.progress import TaskProgressColumn, TextColumn, TimeElapsedColumn
 
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
 
     clock = SystemClock()
     started_at = printed_at = clock.monotonic()

@@ -54,7 +54,7 @@ def create_key(
     """
     from datetime import timedelta
 
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from memql.types.values import iso
 
     if unknown_scopes := set(scope or ()) - set(scopes := ("read", "propose", "write", "erase", "audit")):

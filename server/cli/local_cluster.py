@@ -18,7 +18,7 @@ import httpx
 import orjson
 import typer
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from memql.errors import Problem
 from server.auth.credential_database import SECRET_BYTES, SECRET_FILE, create_private_file
 from server.cli.demo import TENANT, DemoError, find_examples, import_examples

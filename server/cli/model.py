@@ -36,7 +36,7 @@ def try_model(
 
     [bold]memql model try "I moved to Porto last week." --set fact_extractor=openai --set llm.model=gpt-4.1-mini[/bold]
     """
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from memql.errors import Refusal
     from server.config.fact_extractor_choice import create_fact_extractor
     from server.config.log_format import configure_logging
@@ -82,8 +82,8 @@ def measure_model(
 
     [bold]memql model measure --first 10 --set fact_extractor=openai --set llm.model=gpt-4.1-mini[/bold]
     """
-    from engine.clock import SystemClock
     from engine.memory.llm.measurement import measure_extractor, read_labelled_messages
+    from engine.runtime.clock import SystemClock
     from engine.text.parsing.extractor import ParserFactExtractor
     from engine.text.rule_extractor import RuleFactExtractor
     from memql.errors import Refusal

@@ -89,7 +89,7 @@ def try_parser(
 
     [bold]memql parser try "My sister Mina teaches chemistry in Graz."[/bold]
     """
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from engine.text.fact_conversion import create_event
     from engine.text.parsing.extractor import ParserFactExtractor
     from memql.errors import Refusal

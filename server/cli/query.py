@@ -122,7 +122,7 @@ def _prepare_script(
 def _run_script(
     connection: ConnectionOptions, script: "Script", output_format: OutputFormat, *, wait: bool
 ) -> ExitCode:
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from server.cli.scripts.requests import RequestSender
     from server.cli.scripts.runner import ScriptRun
 

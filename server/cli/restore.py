@@ -60,7 +60,7 @@ def restore(
     from engine.database.backup.manifest import read_document
     from engine.database.backup.storage import open_storage
     from engine.database.backup.tenant_restore import RestoreSource
-    from engine.refusals import RefusedError
+    from engine.runtime.refusals import RefusedError
     from engine.tenant.registry import refuse_replacement
     from engine.tenant.tenant_source import check_tenant_name
     from memql.errors import Refusal
@@ -118,7 +118,7 @@ def restore(
 
 def _restore_keys(settings: "Settings", keys: dict[str, str]) -> None:
     """Restore the API keys and accounts unless the data directory has its own, and say which apply."""
-    from engine.refusals import RefusedError
+    from engine.runtime.refusals import RefusedError
     from memql.errors import unavailable
     from server.auth.key_backup import restore_key_files
 
@@ -155,9 +155,9 @@ def _rehearse(settings: "Settings", sources: "Sequence[RestoreSource]", keys: di
     """Rehearse the restore of the keys, and of one tenant after the other. Return a row for each that succeeds."""
     import tempfile
 
-    from engine.clock import SystemClock
     from engine.environment import Environment
-    from engine.refusals import RefusedError
+    from engine.runtime.clock import SystemClock
+    from engine.runtime.refusals import RefusedError
     from engine.tenant.restore_rehearsal import rehearse_restore
     from server.auth.key_backup import restore_key_files
     from server.config.log_format import configure_logging
@@ -195,8 +195,8 @@ def _parse_end(as_of: str | None, *, is_single: bool) -> dict[str, int]:
 
 
 def _restore_journal(source: "RestoreSource", on_progress: "ProgressCallback", draft: Path) -> "RestoredJournal":
-    from engine.clock import SystemClock
     from engine.database.backup.tenant_restore import restore_journal
+    from engine.runtime.clock import SystemClock
     from server.auth.identity import LOCAL
 
     return restore_journal(source, draft, SystemClock(), LOCAL.principal.id, on_progress)

@@ -31,7 +31,7 @@ def print_schema(
         return
     from graphql import GraphQLError
 
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
     from memql.types.values import instant
     from server.graphql.schema_compatibility import find_breaks
 

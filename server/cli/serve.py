@@ -53,8 +53,8 @@ def serve(
     [bold]memql serve --host 0.0.0.0 --set hosts=memql.example.org --set tls.certificate=cert.pem --set
     tls.key=key.pem[/bold]
     """
-    from engine.cache_files import delete_obsolete_files
-    from engine.clock import SystemClock
+    from engine.runtime.cache_files import delete_obsolete_files
+    from engine.runtime.clock import SystemClock
     from memql.errors import Problem, Refusal
     from server.auth.local_access import find_key_requirement
     from server.auth.startup import ensure_admin_key, open_key_store, startup_problems

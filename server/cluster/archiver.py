@@ -4,7 +4,7 @@ from contextlib import suppress
 
 from engine.database.backup.segments import SEGMENT_BYTES, size_of
 from engine.model.record_format import StoredRecord
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from server.cluster.etcd import Get, prefix_end
 from server.cluster.log.tail import LogMismatchError, LogTail, TailChangedError
 from server.cluster.tenants import ClusterTenants

@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 
 import orjson
 
-from engine.clock import ClusterClock
+from engine.runtime.clock import ClusterClock
 from memql.errors import Refusal, unavailable
 from server.auth.credential_database import (
     KEYS_FILE,

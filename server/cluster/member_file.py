@@ -8,8 +8,8 @@ from pathlib import Path
 
 import orjson
 
-from engine.clock import Clock, create_ulid
-from engine.durable_files import replace_file
+from engine.runtime.clock import Clock, create_ulid
+from engine.runtime.durable_files import replace_file
 from memql.errors import Problem
 from server.auth.credential_database import SECRET_BYTES, SECRET_FILE, create_private_file
 from server.config.settings import Settings

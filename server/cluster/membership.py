@@ -14,7 +14,7 @@ ones finish.
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from engine.clock import ClusterClock
+from engine.runtime.clock import ClusterClock
 from server.cluster.etcd import Condition, Delete, Etcd, Get, KeyValue, Put, prefix_end
 from server.cluster.handover import Handover
 from server.cluster.keys import ClusterKeys, encode_number

@@ -12,9 +12,9 @@ from typing import TypeVar
 import orjson
 import structlog
 
-from engine.clock import ClusterClock
 from engine.database.backup.storage import open_storage
 from engine.model.record_format import RECORD_VERSION
+from engine.runtime.clock import ClusterClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Refusal

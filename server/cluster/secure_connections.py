@@ -7,7 +7,7 @@ import ssl
 
 import grpc
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Problem
 from server.cluster.etcd_client import EtcdClient
 from server.config.auth_settings import split_list

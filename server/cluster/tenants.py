@@ -5,7 +5,6 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 
-from engine.clock import Clock, ClusterClock
 from engine.database.backup.segments import split_segments
 from engine.database.backup.storage import BackupStorage
 from engine.database.journal.item_index import ItemIndex
@@ -14,7 +13,8 @@ from engine.database.journal.record_log import NOT_OWNER
 from engine.database.journal.recovery import JOURNAL_NEWER, JournalDamage, open_journal, set_aside_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, find_uid, read_uid, walk_batches
 from engine.model.record_format import GENESIS, RecordDamage
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock, ClusterClock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import OpenedLog
 from memql.errors import Refusal, conflict, not_found, unavailable

@@ -4,7 +4,7 @@ import threading
 from collections.abc import Iterator
 
 from engine.database.journal.record_log import NOT_OWNER
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cluster.etcd import Condition, Delete, EtcdError, Get, Operation, Put, TransactionResult, prefix_end

@@ -4,10 +4,10 @@ import os
 from collections.abc import Mapping
 from dataclasses import fields
 
-from engine.clock import Clock
 from engine.memory.llm.attachment_readers import ApiReader, ImageDescriber, Transcriber
 from engine.memory.llm.usage import DailyBudget
 from engine.openai_api.client import ApiOptions
+from engine.runtime.clock import Clock
 from server.config.embedder_choice import find_key
 from server.config.settings import Settings
 

@@ -13,9 +13,9 @@ from memql.errors import Refusal
 from server.config.llm_providers import find_key_variable
 
 if TYPE_CHECKING:
-    from engine.clock import Clock
     from engine.embedding.contract import Embedder
     from engine.embedding.minilm import MiniLM
+    from engine.runtime.clock import Clock
     from engine.text.annotation import Reader
     from server.config.settings import Settings
 

@@ -16,9 +16,9 @@ from server.config.llm_providers import find_provider_problems
 from server.installation import program_name
 
 if TYPE_CHECKING:
-    from engine.clock import Clock
     from engine.memory.llm.language_model import LanguageModel
     from engine.memory.llm.model_extractor import ModelFactExtractor
+    from engine.runtime.clock import Clock
     from engine.text.fact_extractor import FactExtractor
     from engine.text.parsing.parser import Parser
     from server.config.settings import Settings

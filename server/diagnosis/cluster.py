@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from contextlib import closing
 
-from engine.clock import SystemClock
 from engine.database.backup.storage import StorageError, open_storage
+from engine.runtime.clock import SystemClock
 from server.config.settings import Settings
 from server.diagnosis.finding import Finding, describe_problem
 from server.installation import find_missing_extra

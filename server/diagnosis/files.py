@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from engine.clock import SystemClock
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
 from engine.database.journal.recovery import JournalDamage, inspect_journal
 from engine.database.journal.rollback import ROLLBACK
 from engine.database.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
-from engine.refusals import RefusedError
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant_source import TENANT_NAME
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE
 from server.auth.key_backup import read_key_files

@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from contextlib import closing, suppress
 from pathlib import Path
 
-from engine.clock import SystemClock
 from engine.database.journal.catalog_loader import load_catalog
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
@@ -13,6 +12,7 @@ from engine.database.projections.columns.visibility import Columns
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.reading.backlog import BackfillEstimator, count_waiting, list_unread
 from engine.memory.llm.model_extractor import ModelFactExtractor
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant_source import TENANT_NAME
 from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings

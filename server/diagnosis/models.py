@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal
 from server.config.attachment_reader_choice import create_attachment_readers
 from server.config.embedder_choice import create_embedder, end_requests

@@ -15,7 +15,7 @@ from graphql import GraphQLError
 from graphql import OperationType as Kind
 from strawberry.extensions import SchemaExtension
 
-from engine.cancellation import Cancellation
+from engine.runtime.cancellation import Cancellation
 from memql.errors import Problem, Reason, Refusal
 from server.auth.identity import LOCAL, Identity, Scope
 from server.config.request_limits import RequestLimits

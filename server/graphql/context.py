@@ -14,8 +14,6 @@ from typing import Any, TypeAlias, TypeVar
 
 from strawberry import Info
 
-from engine import tracing
-from engine.cancellation import Cancellation, current_cancellation, start_in_thread
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -25,7 +23,9 @@ from engine.model.commands import Command, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
-from engine.refusals import RefusedError
+from engine.runtime import tracing
+from engine.runtime.cancellation import Cancellation, current_cancellation, start_in_thread
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantSummary
 from engine.tenant.tenant import Tenant
 from memql.compiler import Store

@@ -18,9 +18,9 @@ from dataclasses import dataclass
 
 from cachetools import TTLCache
 
-from engine.cancellation import Cancellation, current_cancellation
-from engine.clock import Clock
-from engine.priorities import Priorities, Priority
+from engine.runtime.cancellation import Cancellation, current_cancellation
+from engine.runtime.clock import Clock
+from engine.runtime.priorities import Priorities, Priority
 from memql.errors import unavailable
 from server.config.request_limits import RequestLimits
 from server.graphql.types.errors import RefusalError

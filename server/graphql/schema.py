@@ -33,7 +33,7 @@ from strawberry.types.execution import ExecutionContext as Execution
 from strawberry.types.execution import PreExecutionError
 from strawberry.types.graphql import OperationType
 
-from engine import tracing
+from engine.runtime import tracing
 from memql.errors import Problem, Refusal
 from server.config.request_limits import RequestLimits
 from server.graphql.admission import AdmissionControl

@@ -20,7 +20,7 @@ from starlette.requests import ClientDisconnect, Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Reason, Refusal, forbidden, invalid, suggest_name
 from memql.types.values import iso
 from server.auth.accounts import Account

@@ -24,12 +24,12 @@ from starlette.routing import Route, WebSocketRoute
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from starlette.websockets import WebSocket
 
-from engine import tracing
-from engine.clock import Clock, create_ulid
 from engine.database.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
 from engine.database.projections.machine import find_index_problem
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
+from engine.runtime import tracing
+from engine.runtime.clock import Clock, create_ulid
 from engine.tenant.registry import TenantRegistry
 from server.auth.authenticator import Authenticator
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER

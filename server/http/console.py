@@ -17,7 +17,7 @@ from pathlib import Path
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, Response
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from server.http.welcome import NONCE, welcome_page
 from server.installation import is_clone
 

@@ -17,8 +17,8 @@ from graphql import OperationType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from engine.cancellation import current_cancellation
-from engine.clock import Clock
+from engine.runtime.cancellation import current_cancellation
+from engine.runtime.clock import Clock
 from engine.tenant.tenant import Tenant
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, read_principal
 from server.auth.identity import Identity

@@ -28,8 +28,8 @@ from strawberry.types import ExecutionResult
 from strawberry.types.execution import PreExecutionError
 from strawberry.types.graphql import OperationType
 
-from engine import tracing
-from engine.cancellation import Cancellation, current_cancellation
+from engine.runtime import tracing
+from engine.runtime.cancellation import Cancellation, current_cancellation
 from memql.errors import Problem, Reason, Refusal
 from server.auth.credential_expiry import CredentialMonitor, EndReason
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, act_as, read_principal

@@ -14,9 +14,9 @@ from starlette.datastructures import State
 from starlette.requests import Request
 from starlette.responses import Response
 
-from engine.priorities import Priority
+from engine.runtime.priorities import Priority
+from engine.runtime.worker import WorkerPhase, WorkerStatus
 from engine.tenant.tenant import Tenant
-from engine.worker import WorkerPhase, WorkerStatus
 from server import __version__
 from server.auth.identity import Identity, Scope
 from server.config.embedder_choice import embedder_status

@@ -16,8 +16,8 @@ from starlette.datastructures import State
 from starlette.requests import Request
 from starlette.responses import Response
 
-from engine.priorities import Priority
-from engine.worker import WorkerPhase
+from engine.runtime.priorities import Priority
+from engine.runtime.worker import WorkerPhase
 from memql.errors import Refusal
 from server.auth.identity import Identity
 from server.auth.metrics_token import has_metrics_token

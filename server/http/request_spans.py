@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import structlog
 from starlette.requests import HTTPConnection
 
-from engine import tracing
+from engine.runtime import tracing
 
 if TYPE_CHECKING:
     from opentelemetry.trace import Tracer

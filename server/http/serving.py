@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, TypeAlias
 import structlog
 import uvicorn
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from engine.tenant.closed_tenants import ClosedTenantVisitor
 from server import __version__
 from server.backup_schedule import BackupSchedule

@@ -27,7 +27,7 @@ import structlog
 from starlette.requests import Request
 from starlette.responses import Response
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal
 from memql.types.values import iso
 from server import __version__

@@ -2,7 +2,7 @@
 
 from starlette.routing import Route
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from server.auth.authenticator import Authenticator
 from server.auth.credential_expiry import CredentialMonitor
 from server.auth.password_sign_in import PasswordSignIn

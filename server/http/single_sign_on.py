@@ -15,7 +15,7 @@ from starlette.requests import Request
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Problem, Refusal
 from server.auth.attempt_limiter import find_peer
 from server.auth.authenticator import Authenticator

@@ -4,7 +4,7 @@ import sqlite3
 from collections.abc import Callable
 from pathlib import Path
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from server.auth.credential_database import KEYS_FILE, CredentialDatabase
 
 

@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 
 import structlog
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from server.config.settings import Settings
 from server.processes.credentials import ProcessCredentials
 from server.processes.tenants import ProcessTenants

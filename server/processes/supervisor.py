@@ -21,7 +21,7 @@ from typing import Any, NoReturn
 
 import structlog
 
-from engine.clock import ClusterClock
+from engine.runtime.clock import ClusterClock
 from server.config.settings import Settings
 from server.processes.budgets import divide_budgets
 from server.processes.server_process import ProcessSockets, ServerProcess

@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from pathlib import Path
 
-from engine.clock import Clock
 from engine.database.journal.record_log import NOT_OWNER
+from engine.runtime.clock import Clock
 from engine.tenant.tenant_source import TENANT_NAME, LocalTenants, OpenedLog
 
 

@@ -14,7 +14,7 @@ from typing import TypeVar
 import structlog
 
 from engine.database.journal.record_log import NOT_OWNER
-from engine.refusals import RefusedError, describe_bug, unwrap
+from engine.runtime.refusals import RefusedError, describe_bug, unwrap
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason

@@ -5,8 +5,8 @@ import hmac
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from engine.clock import Clock
-from engine.retry_after import parse_retry_after
+from engine.runtime.clock import Clock
+from engine.runtime.retry_after import parse_retry_after
 from server import __version__
 
 if TYPE_CHECKING:

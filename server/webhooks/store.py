@@ -6,8 +6,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Protocol, TypeAlias
 
-from engine.durable_files import replace_file
-from engine.refusals import RefusedError
+from engine.runtime.durable_files import replace_file
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import unavailable

@@ -11,7 +11,7 @@ from typing import TypeAlias
 import orjson
 
 from engine.database.journal.feed import RECORD_END
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import unavailable
 
 FORMAT = 1

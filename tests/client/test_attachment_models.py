@@ -6,7 +6,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from server.config.attachment_reader_choice import create_attachment_readers
 from server.config.settings import load_settings
 from tests.harness.attachment_api import serve_attachment_api

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal
 from server.auth.api_keys import KeyRequest, KeyStore, NewKey
 from server.auth.credential_database import SECRET_BYTES, SECRET_FILE

@@ -7,7 +7,7 @@ from contextlib import closing, suppress
 import httpx
 import pytest
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from server.cluster.etcd import EtcdDeniedError, EtcdFullError, Get, Put
 from server.cluster.etcd_client import EtcdClient
 from server.cluster.secure_connections import connect_to_etcd

@@ -12,7 +12,6 @@ from unittest.mock import patch
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.backup.storage import DirectoryStorage
 from engine.database.backup.tenant_restore import RestoreSource, restore_journal
 from engine.database.journal.journal import AppendOutcome
@@ -22,7 +21,8 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EraseItem, Remember
 from engine.model.record_format import GENESIS, Receipt, StoredRecord
-from engine.refusals import RefusedError
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
@@ -442,7 +442,7 @@ def test_server_without_a_cluster_imports_no_client_of_etcd(tmp_path: Path) -> N
     """Nor those of object stores and of other nodes."""
     program = """if True:
         import sys, pathlib
-        from engine.clock import SystemClock
+        from engine.runtime.clock import SystemClock
         from server.config.settings import Settings
         from server.http.app import make_app_from_settings
         app = make_app_from_settings(Settings(data=pathlib.Path(sys.argv[1])), SystemClock(), None)

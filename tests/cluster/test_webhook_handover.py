@@ -3,7 +3,7 @@
 import pytest
 
 from engine.database.journal.record_log import NOT_OWNER
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from server.cluster.webhooks import ClusterWebhooks
 from server.webhooks.webhook import Webhook
 from tests.harness.manual_node import KEYS

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pyarrow
 
-from engine.clock import SystemClock
 from engine.database.backup.storage import BackupStorage
 from engine.database.backup.tenant_backup import TenantBackup, back_up_tenant
 from engine.database.backup.tenant_restore import RestoredJournal, RestoreSource, restore_journal
 from engine.database.journal.recovery import verify_journal
+from engine.runtime.clock import SystemClock
 
 
 def back_up(directory: Path, storage: BackupStorage) -> TenantBackup:

@@ -1,6 +1,6 @@
 """Clocks that a test controls, so that waits take no time."""
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 
 
 class FakeClock:

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import Clock
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal
 from engine.database.journal.recovery import JournalDamage, open_journal
@@ -17,6 +16,7 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, CommandRequest, Principal
 from engine.model.record_format import Receipt
+from engine.runtime.clock import Clock
 from memql.errors import Refusal
 
 ME = Principal("usr_me")

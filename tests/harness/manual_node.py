@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pyarrow
 
-from engine.clock import ClusterClock
 from engine.database.backup.storage import DirectoryStorage
 from engine.environment import Environment
 from engine.limits import Limits
+from engine.runtime.clock import ClusterClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cluster.archiver import Archiver

@@ -14,7 +14,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import accept_loss, rebuild_index
 from engine.database.projections.columns import checkpoint_writer
 from engine.database.projections.columns.array_file import map_arrays
@@ -22,6 +21,7 @@ from engine.database.projections.columns.checkpoint import FILE_NAME
 from engine.database.projections.columns.end_index import EndIndex
 from engine.database.read.read_options import ReadOptions
 from engine.model.commands import EraseItem, Principal, Remember
+from engine.runtime.clock import SystemClock
 from tests.harness.repository import ROOT
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, CommandGenerator

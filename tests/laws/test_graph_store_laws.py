@@ -11,7 +11,6 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, execute
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -31,6 +30,7 @@ from engine.model.commands import (
     ReviseRelation,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.compiler import compile_query
 from memql.errors import Refusal

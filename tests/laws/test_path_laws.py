@@ -13,13 +13,13 @@ from typing import Any, TypeAlias
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, execute
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal, Relate, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.compiler import compile_query
 from memql.errors import Refusal

@@ -10,7 +10,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from engine.clock import SystemClock
 from engine.database.projections.columns import adjacency
 from engine.database.projections.graph import cypher
 from engine.database.query.graph.statements import pattern_statement
@@ -30,6 +29,7 @@ from engine.model.commands import (
     SetGoal,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog
 from memql.catalog.statistics import Statistics, round_to_power_of_two

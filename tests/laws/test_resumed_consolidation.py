@@ -9,10 +9,10 @@ from contextlib import closing
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import open_journal
 from engine.database.journal.replication import follow_log
 from engine.model.record_format import decode_record
+from engine.runtime.clock import SystemClock
 from tests.harness.hash_embedder import HashEmbedder
 from tests.soak.kill_consolidation import consolidate_conversation, list_commands, open_tenant, read_contents
 

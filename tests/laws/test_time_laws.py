@@ -17,7 +17,6 @@ import pytest
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
-from engine.clock import SystemClock
 from engine.database.query.operators import scan
 from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_options import ReadOptions
@@ -27,6 +26,7 @@ from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.types.values import instant, iso
 from tests.harness.example_counts import count_examples

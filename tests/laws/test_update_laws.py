@@ -12,7 +12,7 @@ import pytest
 
 from engine.database.query.queries import run
 from engine.model.commands import Undo
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.errors import Refusal
 from tests.harness.oracle.comparison import comparable_result
 from tests.harness.worlds.consolidation import ADA, BO, World

@@ -6,7 +6,7 @@ The sentences are model-written, and the people in them are invented.
 from datetime import date, datetime, time
 
 import memql
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from server.auth.api_key_format import ID_BYTES, SECRET_BYTES
 from server.graphql_calls import build_mutation
 

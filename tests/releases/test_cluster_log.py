@@ -7,9 +7,9 @@ from contextlib import closing
 import httpx
 import pytest
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
+from engine.runtime.clock import SystemClock
 from server.auth.api_keys import KeyStore
 from server.cluster.credentials import SharedCredentials
 from server.cluster.etcd import Get, Put, prefix_end

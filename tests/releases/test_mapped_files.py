@@ -10,12 +10,12 @@ from contextlib import closing
 import numpy as np
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import open_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, read_uid, walk_records
 from engine.database.projections.columns.column_file import ColumnFile
 from engine.database.projections.columns.visibility import Columns
 from engine.model.record_format import GENESIS
+from engine.runtime.clock import SystemClock
 from tests.harness.worlds.law_tenant import check_opening
 from tests.harness.worlds.vector_records import open_index
 from tests.releases.release_files import FOLDER, unpack

@@ -8,14 +8,14 @@ import orjson
 import pytest
 from typer.testing import CliRunner
 
-from engine.clock import SystemClock
 from engine.database.backup.manifest import Manifest, tenant_folder
 from engine.database.backup.segments import read_segments, write_segment
 from engine.database.backup.storage import open_storage
 from engine.database.journal import recovery
 from engine.database.journal.journal import MAX_FILE_VERSION
 from engine.model import record_format
-from engine.refusals import RefusedError
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from server.auth import credential_database
 from server.auth.credential_database import KEYS_FILE, KEYS_FORMAT, SECRET_FILE, CredentialDatabase
 from server.auth.key_backup import read_key_files, restore_key_files

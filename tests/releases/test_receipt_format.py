@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from server.auth import erasure_receipts
 from server.auth.credential_database import SECRET_BYTES, SECRET_FILE, CredentialDatabase
 from server.auth.erasure_receipts import ReceiptKey, verify_receipt

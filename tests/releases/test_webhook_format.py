@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import SystemClock
-from engine.refusals import RefusedError
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from server.auth.credential_database import SECRET_BYTES, SECRET_FILE, CredentialDatabase
 from server.webhooks.outbox import derive_webhook_key
 from server.webhooks.sender import format_secret

@@ -26,10 +26,10 @@ from starlette.middleware import Middleware
 from starlette.requests import HTTPConnection
 from starlette.routing import Route
 
-from engine.clock import Clock, SystemClock
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.model.commands import Principal
+from engine.runtime.clock import Clock, SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant_source import LocalTenants
 from engine.text.annotation import Reader

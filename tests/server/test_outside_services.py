@@ -19,10 +19,10 @@ import pytest
 from packaging.requirements import Requirement
 
 import memql
-from engine.clock import SystemClock
 from engine.database.backup import storage
 from engine.database.backup.manifest import write_document
 from engine.model.time_zones import offset_in, read_zone
+from engine.runtime.clock import SystemClock
 from memql.client import ClientError, Retries
 from server.cli.connection import _create_http_client
 from server.cluster import status

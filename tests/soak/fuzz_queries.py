@@ -23,12 +23,12 @@ from typing import Any
 
 import orjson
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryRequest, QueryResult, json_rows, open_result
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal
-from engine.refusals import RefusedError
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Refusal, render_problem
 from memql.language_service import complete, diagnose, highlight

@@ -24,7 +24,6 @@ from pathlib import Path
 import orjson
 import structlog
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import verify_journal
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
@@ -52,6 +51,7 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.record_format import Receipt, Record, decode_record
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.servers.forked_process import ForkedProcess, shared_fork_server

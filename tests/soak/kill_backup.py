@@ -20,7 +20,6 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from engine.clock import SystemClock
 from engine.database.backup import segments, tenant_backup
 from engine.database.backup.manifest import read_manifest
 from engine.database.backup.storage import DirectoryStorage
@@ -31,6 +30,7 @@ from engine.database.journal.recovery import verify_journal
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EraseItem, Remember
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from tests.harness.ledger import ME, Ledger
 

@@ -24,7 +24,6 @@ import numpy as np
 import structlog
 from platformdirs import user_data_path
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import verify_journal
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -36,6 +35,7 @@ from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.parsing.parser import Parser

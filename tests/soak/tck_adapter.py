@@ -16,13 +16,13 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Self
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, run
 from engine.database.query.result import PathState
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import AddItem, Principal, Relate
 from engine.model.state import ItemState, RelationState
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog
 from memql.compiler import compile_query

@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 from obstore.store import MemoryStore
 
-from engine.clock import SystemClock
 from engine.database.backup.manifest import read_document, read_manifest, write_document
 from engine.database.backup.storage import BackupStorage, DirectoryStorage, ObjectStorage
 from engine.database.backup.tenant_backup import back_up_tenant
@@ -32,7 +31,8 @@ from engine.model.commands import (
     ReviseItem,
 )
 from engine.model.record_format import Receipt
-from engine.refusals import RefusedError
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

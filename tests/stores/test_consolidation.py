@@ -10,7 +10,6 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import verify_journal
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -29,6 +28,7 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from engine.text.noise_filter import Noise

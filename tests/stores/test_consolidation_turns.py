@@ -9,7 +9,7 @@ from engine.database.projections.vectors.projection import VectorIndex
 from engine.database.projections.worker import ProjectionWorker
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.model.commands import EraseItem, Principal
-from engine.priorities import Priority
+from engine.runtime.priorities import Priority
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, BO, World

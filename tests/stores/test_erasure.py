@@ -12,7 +12,6 @@ from unittest.mock import Mock
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import verify_journal
 from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_options import ReadOptions
@@ -37,6 +36,7 @@ from engine.model.commands import (
 )
 from engine.model.record_format import Receipt
 from engine.model.references import Domain, ItemReference
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.files import find_in_files

@@ -13,7 +13,7 @@ from engine.memory.lifecycle.revision.backfill import Backfill, backfill_facts
 from engine.model.catalog_commands import DeclareProperty
 from engine.model.commands import EraseItem, EventInput, RecordEvents, RetireItem, ReviseItem
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.fact_extractor import Extraction, ModelUsage
 from engine.text.rule_extractor import RuleFactExtractor
 from memql.catalog.predicates import PREDICATES, Predicate

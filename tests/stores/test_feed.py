@@ -9,13 +9,13 @@ from pathlib import Path
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EraseItem, Principal, Remember
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt, Record
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from tests.harness.example_counts import scale_examples
 from tests.harness.waiting import MAX_SECONDS

@@ -8,7 +8,7 @@ from contextlib import closing
 import pytest
 
 from engine.database.journal.journal import connect
-from engine.durable_files import replace_file
+from engine.runtime.durable_files import replace_file
 
 FULL_SYNC = 51
 

@@ -26,7 +26,7 @@ from engine.model.commands import (
     ReviseItem,
 )
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADMIN, World
 

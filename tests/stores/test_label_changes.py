@@ -9,7 +9,7 @@ from engine.memory.lifecycle.state import ConsolidationState
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.catalog_commands import ConfigureTenant
 from engine.model.commands import EventInput, RecordEvents
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from tests.harness.chat_api import fact
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, World

@@ -6,7 +6,6 @@ from typing import Literal
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.database.search.passages import Passage, find_passages
 from engine.database.search.search import search
@@ -15,6 +14,7 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EraseItem, EventInput, RecordEvents, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder

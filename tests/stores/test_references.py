@@ -13,7 +13,6 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.read import lookup
 from engine.database.read.read_view import ReadView
 from engine.database.write.decide.decision import Decision
@@ -45,7 +44,8 @@ from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecord
 from engine.model.record_format import Receipt
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.references import Domain, ItemReference
-from engine.refusals import RefusedError
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 

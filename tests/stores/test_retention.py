@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
@@ -19,7 +18,8 @@ from engine.model.commands import AddItem, EventInput, Principal, RecordEvents, 
 from engine.model.events import ItemRetired
 from engine.model.record_format import Receipt
 from engine.model.references import Reference
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.waiting import wait_until

@@ -24,7 +24,7 @@ from engine.model.commands import (
     Undo,
 )
 from engine.model.references import Reference
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.closed_tenants import ClosedTenantVisitor
 from engine.tenant.registry import TenantRegistry
 from engine.text.time_expressions import DAY

@@ -4,14 +4,14 @@ from contextlib import closing
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareRelationKind
 from engine.model.commands import CreateGrant, Remember, Undo
-from engine.refusals import unwrap
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from tests.harness.worlds.statements import ADMIN, ANN, execute
 

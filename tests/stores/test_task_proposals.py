@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
@@ -21,6 +20,7 @@ from engine.model.commands import (
 )
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder

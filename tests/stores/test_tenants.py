@@ -15,7 +15,6 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
 from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_options import ReadOptions
@@ -24,6 +23,7 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import AddTask, EventInput, Principal, RecordEvents, Remember, ReviseItem
 from engine.model.record_format import Receipt, Record
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal

@@ -8,7 +8,6 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
@@ -35,6 +34,7 @@ from engine.model.commands import (
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.files import find_in_files

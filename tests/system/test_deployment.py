@@ -19,7 +19,7 @@ import httpx
 import pytest
 import yaml
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal
 from server import __version__
 from server.auth.credential_database import SECRET_BYTES, SECRET_FILE

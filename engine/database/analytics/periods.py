@@ -8,7 +8,7 @@ from numpy.typing import NDArray
 
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.limits import Limits
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal, invalid
 
 Interval: TypeAlias = Literal["hour", "day", "week", "month"]

@@ -15,7 +15,7 @@ import orjson
 
 from engine.database.backup.storage import BackupStorage
 from engine.model.record_format import GENESIS
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal, conflict, unavailable
 
 FORMAT = 1

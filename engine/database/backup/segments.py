@@ -8,7 +8,7 @@ from engine.database.backup.storage import BackupStorage
 from engine.database.journal.salvage import check_records
 from engine.model.record_format import GENESIS, Record, RecordDamage, StoredRecord
 from engine.model.record_packing import pack_records, unpack_records
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import unavailable
 
 SEGMENT_BYTES = 16_777_216

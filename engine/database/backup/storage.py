@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, Protocol
 from engine.database.backup.aws_profile import ProfileError, read_profile_options
 from engine.database.backup.store_errors import CHECK_PROFILE, MISSING_BUCKET, describe_failure, find_invalid_variable
 from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
-from engine.durable_files import create_directory, sync_directory, sync_handle
-from engine.refusals import RefusedError
+from engine.runtime.durable_files import create_directory, sync_directory, sync_handle
+from engine.runtime.refusals import RefusedError
 from memql.errors import conflict, invalid, unavailable
 
 if TYPE_CHECKING:

@@ -11,7 +11,6 @@ from dataclasses import dataclass, replace
 from itertools import chain
 from pathlib import Path
 
-from engine.clock import Clock
 from engine.database.backup.manifest import Manifest, Segment, read_manifest, tenant_folder, write_manifest
 from engine.database.backup.segments import SEGMENT_BYTES, extend_segments, size_of, write_segment
 from engine.database.backup.storage import BackupStorage, StorageError
@@ -19,7 +18,8 @@ from engine.database.journal.journal import JOURNAL_READ_ERRORS, read_last_recor
 from engine.database.journal.recovery import JournalDamage, ProgressCallback, describe_newer_record, inspect_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, walk_batches
 from engine.model.record_format import GENESIS, Record, RecordDamage, StoredRecord
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal, conflict, unavailable
 
 

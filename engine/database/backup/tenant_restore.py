@@ -14,7 +14,6 @@ from pathlib import Path
 
 import orjson
 
-from engine.clock import Clock
 from engine.database.backup.manifest import read_manifest
 from engine.database.backup.segments import read_changing_segments
 from engine.database.backup.storage import BackupStorage
@@ -24,7 +23,8 @@ from engine.database.journal.recovery import ProgressCallback, record_loss
 from engine.database.journal.salvage import JOURNAL_FILE, MissingContent
 from engine.model.events import Event, ItemErased, ItemRetired, LossAccepted, VersionsErased
 from engine.model.record_format import Record, StoredRecord
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal, invalid
 from memql.types.values import FOREVER
 

@@ -11,8 +11,8 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
-from engine.durable_files import sync_directory
-from engine.refusals import RefusedError
+from engine.runtime.durable_files import sync_directory
+from engine.runtime.refusals import RefusedError
 from memql.errors import conflict
 
 _FOLDER = "restoring"

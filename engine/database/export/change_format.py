@@ -35,7 +35,7 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.references import DOMAINS
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.labels.labels import CONTENT_LABELS
 from memql.catalog.indexes import IndexType
 from memql.catalog.tenant_settings import DEFAULT_LABELS

@@ -10,7 +10,6 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple, TypeAlias
 
-from engine.clock import Clock
 from engine.database.backup.tenant_restore import RestoredJournal
 from engine.database.export.change_format import (
     CHANGES_BY_NAME,
@@ -43,7 +42,8 @@ from engine.model.events import (
     apply_declaration,
 )
 from engine.model.record_format import GENESIS, Record, RecordDamage, encode_record
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, suggest_name
 

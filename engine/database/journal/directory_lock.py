@@ -14,7 +14,7 @@ from typing import Self
 
 import orjson
 
-from engine.durable_files import create_data_directory
+from engine.runtime.durable_files import create_data_directory
 
 
 @dataclass(frozen=True, slots=True)

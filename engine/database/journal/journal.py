@@ -15,8 +15,8 @@ from typing import Self
 
 from engine.database.journal.commit_witness import CommitWitness
 from engine.database.journal.record_rows import RECORD_COLUMNS, is_packed, pack_record, unpack_record
-from engine.durable_files import sync_file, sync_handle
 from engine.model.record_format import GENESIS, StoredRecord
+from engine.runtime.durable_files import sync_file, sync_handle
 
 SCHEMA_VERSION = 4
 """Version of the file's schema. A file of an older version is rebuilt from its records when it is opened."""

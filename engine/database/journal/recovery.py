@@ -14,7 +14,6 @@ from dataclasses import dataclass
 from itertools import chain
 from pathlib import Path
 
-from engine.clock import Clock
 from engine.database.journal import commit_witness
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import (
@@ -45,9 +44,10 @@ from engine.database.journal.salvage import (
     walk_records,
 )
 from engine.database.journal.store_seal import read_seal
-from engine.durable_files import create_directory, sync_directory, sync_file
 from engine.model.events import Event, LossAccepted
 from engine.model.record_format import GENESIS, Record, RecordDamage, encode_record
+from engine.runtime.clock import Clock
+from engine.runtime.durable_files import create_directory, sync_directory, sync_file
 from memql.errors import Refusal, unavailable
 
 EVIDENCE = "evidence"

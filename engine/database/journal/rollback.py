@@ -11,7 +11,7 @@ import structlog
 from engine.database.journal.commit_witness import read_witness
 from engine.database.journal.journal import Journal
 from engine.database.journal.salvage import JOURNAL_FILE, WITNESS_FILE
-from engine.durable_files import create_directory, sync_directory, sync_file
+from engine.runtime.durable_files import create_directory, sync_directory, sync_file
 
 log = structlog.get_logger(__name__)
 

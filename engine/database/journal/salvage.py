@@ -15,7 +15,6 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS, JournalError, create_journal, insert_records
 from engine.database.journal.name_index import has_names
 from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
-from engine.durable_files import sync_directory
 from engine.model.events import (
     DECLARATION_EVENTS,
     Event,
@@ -38,6 +37,7 @@ from engine.model.record_format import (
     mark_missing_content,
 )
 from engine.model.state import NEVER, ItemState, RelationState
+from engine.runtime.durable_files import sync_directory
 from memql.types.values import FOREVER
 
 JOURNAL_FILE, WITNESS_FILE = "journal.db", "journal.head"

@@ -30,8 +30,8 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.model.commands import Principal
-from engine.refusals import RefusedError
-from engine.worker import Worker
+from engine.runtime.refusals import RefusedError
+from engine.runtime.worker import Worker
 from memql.compiler import CompiledQuery
 from memql.errors import Problem, Reason, Refusal, unavailable
 from memql.interpreter import Evaluator

@@ -18,7 +18,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.tenant_interface import TenantInterface
 from engine.model.commands import Principal
 from engine.model.tracked_items import is_key_of_tracked_work
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import WORK_KINDS
 from memql.types.values import FOREVER, micros

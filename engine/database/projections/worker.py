@@ -11,12 +11,12 @@ from collections.abc import Callable, Set
 
 import structlog
 
-from engine.clock import Clock
 from engine.database.journal.journal import Journal, JournalError
 from engine.database.journal.record_source import RecordSource
 from engine.database.projections.contract import Projection, ProjectionError
 from engine.limits import Limits
-from engine.worker import Worker, WorkerPhase, WorkerStatus
+from engine.runtime.clock import Clock
+from engine.runtime.worker import Worker, WorkerPhase, WorkerStatus
 
 log = structlog.get_logger(__name__)
 

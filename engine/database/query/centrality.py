@@ -11,7 +11,7 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import Column, Floats
 from engine.database.query.execution import QueryExecution, limit_refusal
 from engine.database.query.graph_schema import GraphSchema
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.functions.function import UndefinedResultError
 from memql.interpreter import evaluation_error
 from memql.ir import Expression

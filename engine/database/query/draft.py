@@ -18,7 +18,7 @@ from engine.model.commands import (
     RememberFact,
     SetGoal,
 )
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal, Span
 from memql.ir import Variable
 from memql.types.comparison import as_text

@@ -45,7 +45,7 @@ from engine.database.query.lazy_values import LazyGraph
 from engine.database.query.read_times import early_read_notice, resolve_read_time, view_at
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql import ir
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.errors import Problem, Reason, Refusal

@@ -16,7 +16,7 @@ from engine.database.query.importance import find_importance_reasons
 from engine.database.read.activation import read_activation
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState, RelationState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import COUNTERS, STATE
 from memql.functions import UndefinedResultError
 from memql.types.graph_values import Change, Node, Relation

@@ -12,8 +12,6 @@ from typing import Any
 
 import numpy as np
 
-from engine import tracing
-from engine.clock import Clock
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Nodes, dense_ids_of
 from engine.database.query.columns.column_filters import COLUMN_PROPERTIES
@@ -50,7 +48,9 @@ from engine.database.tenant_interface import TenantInterface
 from engine.model.commands import Principal
 from engine.model.record_format import create_receipt
 from engine.model.write_budget import WriteBudget
-from engine.refusals import RefusedError, unwrap
+from engine.runtime import tracing
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.binder.binder import Condition
 from memql.catalog.catalog import Catalog
 from memql.catalog.statistics import UNKNOWN, Statistics

@@ -11,7 +11,7 @@ import numpy as np
 from engine.database.query.parameters import to_microseconds
 from engine.database.read.read_view import ReadView
 from engine.model.local_time import MAX_CLOCK_SKEW
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal
 from memql.ir import Expression, ReadTime
 from memql.types.graph_values import Datum

@@ -8,7 +8,7 @@ from engine.database.query.execution import QueryExecution, limit_refusal
 from engine.database.query.operators.row_operators import too_many_rows
 from engine.database.query.plan_runner import run_operator
 from engine.database.query.result import measure_size, to_result_value
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.compiler import nesting_refusal
 from memql.errors import Problem, Reason, Refusal
 from memql.functions.function import UndefinedResultError

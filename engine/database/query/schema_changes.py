@@ -11,7 +11,7 @@ from engine.database.tenant_interface import TenantInterface
 from engine.model.catalog_commands import DeclareIndex, DropIndex
 from engine.model.commands import Principal
 from engine.model.events import Event, IndexDeclared
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.compiler import CompiledQuery
 from memql.errors import Refusal
 from memql.explain.plan_tree import explain_query, plan_tree

@@ -3,7 +3,7 @@
 from engine.database.query.execution import QueryExecution
 from engine.database.search.ranking import Fusion
 from engine.database.search.search import SearchSession, SearchSignal
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql import ir
 from memql.explain.store_calls import StoreCall
 from memql.ir import visitor

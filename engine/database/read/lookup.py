@@ -13,7 +13,7 @@ from engine.model.item_names import NameQuery, item_names, normalize_name
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import not_found
 
 _IDS = "SELECT id, root, current FROM ids WHERE id IN (SELECT value FROM json_each(?))"

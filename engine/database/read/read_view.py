@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.cancellation import current_cancellation
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JournalError
 from engine.database.projections.analysis_file import AnalysisFile
@@ -30,7 +29,8 @@ from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.label_changes import omit_label_changes
 from engine.model.state import ItemState, RelationState
-from engine.refusals import RefusedError
+from engine.runtime.cancellation import current_cancellation
+from engine.runtime.refusals import RefusedError
 from engine.text.annotation import Reader
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, Reason, Refusal, over_limit

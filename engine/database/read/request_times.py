@@ -5,7 +5,7 @@ import threading
 from collections import Counter
 from dataclasses import dataclass, field
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 
 MINUTES = 60
 _MINUTE = 60_000_000

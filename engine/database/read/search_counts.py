@@ -17,10 +17,10 @@ import orjson
 import structlog
 from cachetools import TTLCache
 
-from engine.clock import Clock
 from engine.database.projections.columns.visibility import Columns, Numbers
 from engine.limits import Limits
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal, unavailable
 
 log = structlog.get_logger(__name__)

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
-from engine.clock import Clock
 from engine.limits import Limits
+from engine.runtime.clock import Clock
 
 
 @dataclass(slots=True)

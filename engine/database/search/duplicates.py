@@ -8,7 +8,7 @@ from engine.database.projections.columns.visibility import Mask, isin_codes
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import DenseIds, Scores
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.noise_filter import detect_noise
 from engine.text.questions import question_share
 from engine.text.roles import read_role

@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal
 
 DECAY = 0.5

@@ -27,7 +27,7 @@ from engine.database.search.sentences import rescore_long_texts
 from engine.database.search.signals import SearchSignal, Vector
 from engine.database.search.weights import SEARCH_WEIGHTS
 from engine.embedding.calibration import REFERENCE
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.time_expressions import TimeSpan
 from memql.errors import Refusal
 from memql.types.plain_nodes import PLAIN_KIND

@@ -12,7 +12,6 @@ from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from functools import cached_property
 
-from engine import tracing
 from engine.database.projections.columns.visibility import Mask, Scope
 from engine.database.read.read_view import ReadView
 from engine.database.read.time_zones import find_own_zone
@@ -27,6 +26,7 @@ from engine.database.search.store_calls import (
     describe_vector_search,
     describe_word_search,
 )
+from engine.runtime import tracing
 from engine.text.analyzer import compose
 from engine.text.time_expressions import DAY, has_time_phrase
 from memql.errors import Problem, Reason, Refusal

@@ -6,7 +6,6 @@ from typing import Literal
 
 import numpy as np
 
-from engine.clock import ULID_ENTROPY_BYTES, Clock, generate_id
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal, JournalError
 from engine.database.journal.record_log import RecordLog
@@ -33,7 +32,8 @@ from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.item_names import NameQuery
 from engine.model.record_format import Receipt, Record, StoredRecord, create_receipt, decode_record, encode_record
 from engine.model.state import NEVER, ItemState, RelationState
-from engine.refusals import RefusedError
+from engine.runtime.clock import ULID_ENTROPY_BYTES, Clock, generate_id
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import STREAM_KINDS, Catalog
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 

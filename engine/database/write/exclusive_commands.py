@@ -7,7 +7,7 @@ from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.recorded_vectors import decide_vectors
 from engine.database.write.undo import decide_undo
 from engine.model.commands import CommandRequest, EraseItem, RecordVectors, Undo
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal
 
 EXCLUSIVE_COMMANDS = (EraseItem, Undo, RecordVectors)

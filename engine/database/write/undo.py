@@ -40,7 +40,7 @@ from engine.model.pleas import read_erased_ids
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import is_tracked, read_first_memory
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RULE_KIND
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 from memql.types.plain_nodes import PLAIN_KIND

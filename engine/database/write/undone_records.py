@@ -12,7 +12,7 @@ from engine.model.commands import CONSOLIDATION_ID, FoldState, Principal, Record
 from engine.model.events import ItemRecorded
 from engine.model.pleas import PLEAS_ID
 from engine.model.record_format import Record
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import RUN_KIND
 from memql.errors import Problem, Reason, Refusal, invalid, not_found
 

@@ -24,7 +24,7 @@ from engine.memory.context.model_notes import add_note_matches, match_notes
 from engine.memory.context.request import Request
 from engine.model.documents import is_section
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.english import cues
 from engine.text.labels.labels import COLUMNS, LASTING, SUBJECT_COLUMNS, TASKS, Act, Ask, to_signal
 from engine.text.speakers import is_from_person

@@ -16,7 +16,7 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import Sentence
 from engine.memory.context.sentence_table import hash_term, read_table
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import COLUMNS, SUBJECT_COLUMNS, Act, Label, Labels, Probabilities, Subject
 

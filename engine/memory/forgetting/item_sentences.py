@@ -26,7 +26,7 @@ from engine.memory.tracking.turns import PhraseModel
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_first_memory, read_sort
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.corrections import find_quoted_sentences, locate_sentences
 from engine.text.event_text import clean_content
 from engine.text.labels.classifier import Vector, find_classifier

@@ -13,7 +13,7 @@ from engine.memory.lifecycle.store_reads import read_when_ready
 from engine.model.documents import is_section
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from engine.turns import InTurns
+from engine.runtime.turns import InTurns
 
 _MEMORIES_PER_TURN = 50
 

@@ -13,12 +13,12 @@ from engine.memory.lifecycle.stream_events import read_backwards, read_forwards
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
+from engine.runtime.turns import TURN_CHARACTERS, InTurns
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Duration, Surroundings, read_annotation
 from engine.text.event_text import read_content, read_memory_text
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
 from engine.text.time_expressions import DAY
-from engine.turns import TURN_CHARACTERS, InTurns
 from memql.text.cleaning import clean_message
 
 ROLE_PLAY_PAUSE = DAY

@@ -12,8 +12,8 @@ from engine.database.projections.columns.visibility import Columns, Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
+from engine.runtime.turns import TURN_CHARACTERS
 from engine.text.gazetteer import ORGANIZATION
-from engine.turns import TURN_CHARACTERS
 
 _EVENTS_PER_READ = 16
 """Events that are read at once: each can have a long text."""

@@ -23,7 +23,7 @@ from engine.model.commands import (
 )
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.annotation import Annotation, Attribution, SentenceAnnotation
 from engine.text.entity_patterns import EntityMention
 from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage

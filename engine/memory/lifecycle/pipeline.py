@@ -48,13 +48,13 @@ from engine.model.commands import StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
-from engine.refusals import RefusedError, describe_for_log, unwrap
+from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
+from engine.runtime.turns import TURN_CHARACTERS, InTurns
 from engine.text.event_text import clean_content, read_content, read_memory_text
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
 from engine.text.outline import is_outlined
 from engine.text.questions import question_share
 from engine.text.speakers import is_from_person
-from engine.turns import TURN_CHARACTERS, InTurns
 from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)

@@ -12,7 +12,7 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.model.commands import AddItem, StateInput
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.annotation import Reader
 from memql.catalog.catalog import RUN_KIND
 from memql.types.values import Value

@@ -16,7 +16,7 @@ from engine.model.commands import CONSOLIDATION_ID
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
 from memql.catalog.catalog import RUN_KIND
 from memql.types.values import FOREVER

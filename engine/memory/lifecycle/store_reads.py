@@ -7,8 +7,8 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER
-from engine.refusals import RefusedError
-from engine.turns import InTurns
+from engine.runtime.refusals import RefusedError
+from engine.runtime.turns import InTurns
 from memql.compiler import Store
 
 T = TypeVar("T")

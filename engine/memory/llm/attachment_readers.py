@@ -19,12 +19,12 @@ from typing import ClassVar
 
 import orjson
 
-from engine import tracing
-from engine.clock import Clock
 from engine.memory.llm.language_model import parse_completion
 from engine.memory.llm.usage import UsageBudget
 from engine.openai_api.client import ApiClient, ApiOptions, Send
 from engine.openai_api.failure import ApiNames, Failure
+from engine.runtime import tracing
+from engine.runtime.clock import Clock
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION
 from engine.text.fact_extractor import ModelUsage
 from memql.text.attachments import Attachment

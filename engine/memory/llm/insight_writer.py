@@ -13,11 +13,11 @@ import structlog
 from cachetools import TTLCache
 from pydantic import BaseModel, ConfigDict
 
-from engine.clock import Clock
 from engine.memory.llm.grounding import SourceWords
 from engine.memory.llm.language_model import LanguageModel, Prompt, Reply
 from engine.memory.llm.usage import UsageBudget
 from engine.openai_api.failure import Failure
+from engine.runtime.clock import Clock
 from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)

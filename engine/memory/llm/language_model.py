@@ -18,11 +18,11 @@ import orjson
 import structlog
 from pydantic import BaseModel, ValidationError
 
-from engine import tracing
-from engine.clock import Clock
 from engine.memory.llm.usage import DailyBudget, UsageBudget
 from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
+from engine.runtime import tracing
+from engine.runtime.clock import Clock
 from engine.text.fact_extractor import ModelUsage
 from memql.errors import Refusal
 from memql.text.cleaning import clean_json, clean_text

@@ -10,7 +10,6 @@ from hashlib import sha256
 import structlog
 from cachetools import TTLCache
 
-from engine.clock import Clock
 from engine.memory.llm.background import Background
 from engine.memory.llm.excerpts import Excerpt, group_excerpts
 from engine.memory.llm.fact_prompt import PROMPT_VERSION
@@ -22,6 +21,7 @@ from engine.memory.llm.reply_facts import REJECTED_FACT_CODES
 from engine.memory.llm.usage import RunBudget, UsageBudget
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
+from engine.runtime.clock import Clock
 from engine.text.fact_conversion import create_event
 from engine.text.fact_extractor import Extraction, FactExtractor
 from memql.catalog.predicates import PREDICATES, Predicate

@@ -3,8 +3,8 @@
 import sys
 import threading
 
-from engine.clock import Clock
 from engine.openai_api.failure import Failure
+from engine.runtime.clock import Clock
 from engine.text.fact_extractor import ModelUsage
 from memql.errors import Problem, Reason
 

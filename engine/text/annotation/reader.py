@@ -18,7 +18,8 @@ import numpy as np
 import structlog
 from numpy.typing import NDArray
 
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
+from engine.runtime.turns import InTurns, finish
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotation.annotation import (
     FROM_MODEL,
@@ -41,7 +42,6 @@ from engine.text.own_words import blank_own_label
 from engine.text.passages import Span
 from engine.text.pasted_text import find_pasted
 from engine.text.sentences import find_sentences
-from engine.turns import InTurns, finish
 from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)

@@ -9,7 +9,7 @@ from engine.model.documents import (
 )
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.control_characters import blank_control_characters
 from engine.text.english.grammar import HE_OR_SHE
 from engine.text.event_text import read_content

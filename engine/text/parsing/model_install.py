@@ -19,7 +19,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TypeAlias
 
-from engine.durable_files import sync_directory, sync_handle
+from engine.runtime.durable_files import sync_directory, sync_handle
 from engine.text.parsing.model_files import FILES, PACKAGE, TESTED_VERSION, has_model, identify_version
 from engine.text.parsing.parser import Parser
 from memql.errors import Refusal, unavailable

@@ -11,13 +11,13 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
+from engine.runtime.turns import TURN_CHARACTERS, InTurns, finish
 from engine.text.english.grammar import SHORT_FORMS
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
 from engine.text.parsing.paragraphs import MASK_AS_WORD, is_english, split_paragraphs
 from engine.text.parsing.repairs import repair_parse
 from engine.text.parsing.small_talk import is_small_talk
 from engine.text.parsing.tree import ParsedText, Sentence, Token
-from engine.turns import TURN_CHARACTERS, InTurns, finish
 from memql.errors import Refusal, unavailable
 from memql.text.secrets import MASK
 

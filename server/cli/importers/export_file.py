@@ -10,10 +10,10 @@ from typing import Any, BinaryIO
 
 import typer
 
-from engine.clock import SystemClock
 from engine.database.backup.tenant_restore import RestoredJournal
 from engine.database.export.journal_import import InvalidLineError, import_journal
 from engine.database.journal.recovery import ProgressCallback
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal, conflict
 from server.cli.connection import Client
 from server.cli.data_directory import show_progress

@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from engine.clock import Clock, create_ulid
+from engine.runtime.clock import Clock, create_ulid
 from memql.errors import Reason, Refusal, Span, unavailable
 from memql.ir.write_steps import SUMMARY_COLUMNS
 from server.cli.connection import Client

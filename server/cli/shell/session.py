@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, TypeVar
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.catalog.catalog import Catalog
 from memql.catalog.catalog_json import catalog_from_json
 from memql.errors import Refusal

@@ -39,7 +39,7 @@ def shell(
     """
 
     async def run(client: "Client") -> bool:
-        from engine.clock import SystemClock
+        from engine.runtime.clock import SystemClock
         from server.cli.shell.screen import is_terminal
         from server.cli.shell.session import Session
 

@@ -7,7 +7,7 @@ These copies have no stores, unless the node was the owner before. Those that cl
 from collections.abc import Mapping
 
 from engine.database.journal.journal import DiskFullError, JournalError
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from server.cluster.etcd import Get, KeyValue, prefix_end
 from server.cluster.log.tail import LogMismatchError, TailChangedError

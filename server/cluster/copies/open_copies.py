@@ -13,10 +13,10 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from engine.clock import Clock
 from engine.database.journal.journal import JournalError
 from engine.database.journal.record_log import NOT_OWNER
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import OpenedLog

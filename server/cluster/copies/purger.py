@@ -11,7 +11,7 @@ by the owner of the tenant when nothing is left:
 """
 
 from engine.database.journal.salvage import find_uid
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from server.cluster.archiver import archive_tail
 from server.cluster.etcd import Condition, Delete, Get, KeyValue, prefix_end

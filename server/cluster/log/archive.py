@@ -16,7 +16,6 @@ from cachetools import LRUCache
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from engine.clock import Clock
 from engine.database.backup.manifest import (
     SUFFIX,
     Manifest,
@@ -30,7 +29,8 @@ from engine.database.backup.segments import extend_segments, read_segment, write
 from engine.database.backup.storage import BackupStorage
 from engine.model.erased_content import ErasedContent, erase_frames, erased_content, has_erasure
 from engine.model.record_format import Record, StoredRecord, decode_record
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
 from memql.errors import unavailable
 
 _CACHED_MANIFESTS = 1_000

@@ -9,11 +9,11 @@ from itertools import chain
 
 import structlog
 
-from engine.clock import ClusterClock
 from engine.database.journal.journal import AppendOutcome, DiskFullError, Journal, JournalError
 from engine.database.journal.replication import follow_log
 from engine.model.record_format import StoredRecord
-from engine.refusals import RefusedError
+from engine.runtime.clock import ClusterClock
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal, unavailable
 from server.cluster.etcd import EtcdDeniedError, EtcdError, EtcdFullError
 from server.cluster.log.space import EtcdSpace

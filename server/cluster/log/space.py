@@ -6,7 +6,7 @@ shrink. What counts is therefore the space in use.
 
 from contextlib import suppress
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 from memql.errors import Refusal, unavailable
 from server.cluster.etcd import Etcd, EtcdDeniedError
 from server.cluster.membership import Membership

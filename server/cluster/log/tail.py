@@ -13,11 +13,11 @@ import struct
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from engine.clock import Clock
 from engine.database.journal.journal import AppendOutcome, JournalError
 from engine.model.erased_content import has_erasure
 from engine.model.record_format import GENESIS, StoredRecord
 from engine.model.record_packing import pack_records, unpack_records
+from engine.runtime.clock import Clock
 from server.cluster.etcd import Condition, Delete, Etcd, Get, KeyValue, Put, Transaction, prefix_end
 from server.cluster.keys import ClusterKeys, encode_number
 from server.cluster.log.archive import ArchiveManifest, ClusterArchive

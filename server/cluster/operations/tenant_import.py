@@ -3,8 +3,8 @@
 from contextlib import closing
 from pathlib import Path
 
-from engine.clock import SystemClock
 from engine.database.backup.storage import open_storage
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal, conflict
 from server.cluster.keys import ClusterKeys
 from server.cluster.membership import Membership

@@ -17,7 +17,7 @@ from engine.database.query.item_queries.aggregation import (
 )
 from engine.database.query.item_queries.conditions import ITEM
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import invalid, suggest_name
 from memql.syntax import ast
 from memql.types.graph_values import Datum, Node

@@ -7,7 +7,7 @@ import numpy as np
 
 from engine.database.read.answers import find_uses, read_sources
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields

@@ -27,7 +27,7 @@ from engine.database.query.item_queries.filters import (
     combine_conditions,
 )
 from engine.database.query.item_queries.metadata_values import Operator
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.binder.binder import bind_item_condition, bind_relation_condition
 from memql.catalog.catalog import RESERVED, Catalog, Kind, RelationKind
 from memql.errors import Problem, Reason, Refusal, suggest_name

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from engine.database.read.grants import awaits_acceptance, find_shared_items
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields

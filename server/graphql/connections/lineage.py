@@ -6,7 +6,7 @@ from typing import Any
 from engine.database.read.lineage import Lineage as TracedLineage
 from engine.database.read.lineage import find_source_spans, trace_lineage
 from engine.model.state import ItemState, RelationState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import Path, RequestedField, nested_fields

@@ -8,7 +8,7 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers, Scope
 from engine.database.query.item_queries.conditions import sort_items
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.compiler import Store
 from server.graphql.connections import pages
 from server.graphql.connections.aggregates import compute_aggregates

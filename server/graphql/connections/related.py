@@ -15,7 +15,7 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.item_queries.filters import filter_steps
 from engine.database.search.query_vectors import QueryVectors
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
 from memql.errors import invalid, over_limit
 from server.graphql.connections import pages

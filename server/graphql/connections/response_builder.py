@@ -14,7 +14,7 @@ from engine.database.read import lookup
 from engine.database.read.read_view import ReadView
 from engine.database.read.stream_activity import StreamActivity, measure_activity
 from engine.model.state import ItemState, RelationState
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Problem, Reason, Refusal, over_limit
 from server.config.request_limits import RequestLimits
 from server.graphql.connections import pages

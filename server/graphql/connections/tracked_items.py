@@ -6,7 +6,7 @@ from typing import cast
 from engine.database.read.derived_items import read_cited_sentences
 from engine.memory.reads.goal_periods import OwnerAmounts
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import invalid
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields

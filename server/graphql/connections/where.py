@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from engine.database.projections.columns.visibility import Mask
 from engine.database.query.item_queries.filters import filter_items
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Problem, Reason, Refusal
 from memql.types.plain_nodes import PLAIN_KIND
 from server.graphql.connections.filter_compiler import compile_filter

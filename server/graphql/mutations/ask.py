@@ -13,7 +13,7 @@ from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import GivenItem, Principal, RecordAnswer
 from engine.model.time_zones import to_zone
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Reason, Refusal, invalid
 from server.graphql.connections.listing import vector_stores

@@ -18,7 +18,7 @@ from engine.model.commands import Principal
 from engine.model.document_commands import DocumentCommand, PutDocument, RemoveDocument, SectionInput
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.record_format import Receipt as WriteReceipt
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.document_writer import estimate_bytes, write_document
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal, invalid

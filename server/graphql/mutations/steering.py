@@ -15,7 +15,7 @@ from engine.memory.lifecycle.turn_changes import Action, list_changes
 from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
 from engine.model.commands import Command, Remember, ReviseItem
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import PINNABLE_KINDS, PINNED
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found
 from server.graphql.connections.listing import vector_stores

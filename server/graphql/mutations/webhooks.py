@@ -5,7 +5,7 @@ from typing import Any
 import strawberry
 import structlog
 
-from engine.clock import create_ulid
+from engine.runtime.clock import create_ulid
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid
 from server.graphql.connections.cursors import ChangeCursor, parse_offset

@@ -8,7 +8,7 @@ import strawberry
 from strawberry import Private
 
 from engine.database.read import audit_log
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from server.graphql.connections import pages
 from server.graphql.connections.pages import PageRows
 from server.graphql.connections.response_builder import ResponseBuilder

@@ -17,7 +17,7 @@ from engine.database.live.row_diff import RowPair, key_rows, pair_rows
 from engine.database.projections.columns.visibility import Columns, Mask, Numbers
 from engine.database.query.queries import QueryRequest, compile_cached, json_rows, open_result
 from engine.database.read.read_options import ReadOptions
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.compiler import CompiledQuery
 from memql.errors import Refusal, invalid

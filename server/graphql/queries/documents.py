@@ -7,7 +7,7 @@ import strawberry
 from engine.database.read.documents import read_documents
 from engine.model.documents import read_document_details
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields

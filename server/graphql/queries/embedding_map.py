@@ -11,7 +11,7 @@ from engine.database.graph_view.embedding_layout import place_query, place_vecto
 from engine.database.graph_view.subgraph import GraphRequest, select_subgraph
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.policy.cost import Cost

@@ -18,7 +18,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.shortest_paths import find_shortest_paths
 from engine.memory.lifecycle.insights.groups import find_themes
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Reason, Refusal, invalid, not_found
 from memql.types.plain_nodes import PLAIN_KIND, find_caption

@@ -18,7 +18,7 @@ from engine.database.query.queries import (
     refuse_writes,
 )
 from engine.database.query.result import find_time_types
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog
 from memql.compiler import compile_query

@@ -17,10 +17,10 @@ from engine.memory.lifecycle.state import count_pending_events
 from engine.memory.lifecycle.workers.fact_worker import FactWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker
 from engine.memory.llm.model_extractor import ModelFactExtractor
+from engine.runtime.worker import WorkerStatus
 from engine.tenant.tenant import Tenant
 from engine.text.fact_extractor import FactExtractor
 from engine.text.languages.detection import are_often_foreign
-from engine.worker import WorkerStatus
 from memql.errors import Refusal
 from server import __version__
 from server.config.embedder_choice import FOREIGN_TEXTS, MULTILINGUAL_ADVICE, SAMPLED_MESSAGES, embedder_status

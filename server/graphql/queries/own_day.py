@@ -10,7 +10,7 @@ from engine.database.read.tracked_items import list_own_versions, read_sentence_
 from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import FOREVER, micros

@@ -9,7 +9,7 @@ import strawberry
 from engine.memory.context.pinned_lines import list_pinned_fiction, list_pinned_items
 from engine.memory.lifecycle.turn_changes import TEXT_CHARACTERS, list_changes
 from engine.memory.withholding.prompt_view import withhold_fiction, withhold_labels
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import invalid, over_limit
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

@@ -5,7 +5,7 @@ from typing import Annotated
 import strawberry
 
 from engine.memory.profiles.users import list_users
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.queries.arguments import AsOfArgument, AtLeast, ValidAt, parse_paging, read_options

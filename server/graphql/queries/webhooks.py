@@ -2,7 +2,7 @@
 
 import strawberry
 
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, unavailable
 from server.graphql.connections.cursors import ChangeCursor, format_cursor

@@ -13,11 +13,11 @@ from typing import Any, Protocol
 
 from graphql import GraphQLResolveInfo
 
-from engine.cancellation import run_in_thread
 from engine.database.journal.feed import RECORD_END
 from engine.database.journal.record_log import NOT_OWNER
 from engine.model.record_format import Record
-from engine.refusals import RefusedError
+from engine.runtime.cancellation import run_in_thread
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid
 from server.graphql.connections.cursors import ChangeCursor, format_cursor, parse_offset

@@ -17,7 +17,7 @@ from engine.database.read.read_view import ReadView
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.connections.cursors import ChangeCursor, format_cursor

@@ -21,7 +21,7 @@ from strawberry.schema import BaseSchema
 from strawberry.types import ExecutionResult
 from strawberry.types.execution import PreExecutionError
 
-from engine.cancellation import Cancellation
+from engine.runtime.cancellation import Cancellation
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.auth.identity import Identity

@@ -13,7 +13,6 @@ from typing import Any
 
 from graphql import GraphQLResolveInfo
 
-from engine.cancellation import run_in_thread
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.live.delivery_queue import Cursor
 from engine.database.live.reminders import (
@@ -27,7 +26,8 @@ from engine.database.live.reminders import (
 from engine.database.read.lookup import find_items
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.cancellation import run_in_thread
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid
 from server.graphql.connections.cursors import format_cursor, parse_cursor

@@ -8,7 +8,7 @@ from typing import Any
 
 from strawberry import Info
 
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Refusal
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.execution.selection import nested_fields, requested_fields, selects_fields_of

@@ -5,9 +5,9 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import BinaryIO
 
-from engine.clock import SystemClock
 from engine.model.documents import DOCUMENT_ROLE
 from engine.model.item_names import digest_texts
+from engine.runtime.clock import SystemClock
 from server.importers.conversations import MAX_KEY_CHARACTERS, Conversation
 from server.importers.documents.document import Mail
 from server.importers.documents.reader_processes import convert_mail, create_time_problem

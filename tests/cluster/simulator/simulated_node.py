@@ -20,7 +20,7 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, CommandRequest
 from engine.model.record_format import Receipt
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.readiness import Readiness
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant_source import OpenedLog

@@ -11,11 +11,11 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner, Result
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.key_scopes import item_scope
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cli.main import app

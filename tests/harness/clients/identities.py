@@ -7,8 +7,8 @@ from starlette.applications import Starlette
 from starlette.middleware import Middleware
 from starlette.routing import Route
 
-from engine.clock import SystemClock
 from engine.model.commands import Principal
+from engine.runtime.clock import SystemClock
 from server.auth.identity import Identity, Scope
 from server.config.request_limits import RequestLimits
 from server.graphql.tenant_access import TenantAccess

@@ -11,11 +11,11 @@ from pathlib import Path
 
 from typer.testing import CliRunner
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import AddTask, Command, Link, NameEntity, Principal, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cli.main import app

@@ -9,9 +9,9 @@ from pathlib import Path
 import httpx
 import pytest
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cli.connection import Client

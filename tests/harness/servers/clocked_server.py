@@ -8,10 +8,10 @@ from functools import cache
 import uvicorn
 
 import memql
-from engine.clock import SystemClock
 from engine.embedding.adapted_minilm import open_reader
 from engine.embedding.minilm import MiniLM
 from engine.environment import Environment
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.time_expressions import DAY

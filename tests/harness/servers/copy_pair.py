@@ -8,8 +8,8 @@ from unittest.mock import patch
 
 from starlette.applications import Starlette
 
-from engine.clock import SystemClock
 from engine.environment import Environment
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cluster.contract import Cluster

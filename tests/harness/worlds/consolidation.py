@@ -5,7 +5,6 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
@@ -15,6 +14,7 @@ from engine.model.commands import Command, EventInput, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.extractor import ParserFactExtractor

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import verify_journal
 from engine.database.query.queries import QueryResult, run
 from engine.database.read import audit_log
@@ -36,6 +35,7 @@ from engine.model.commands import (
 )
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from tests.harness.hash_embedder import HashEmbedder
 

@@ -9,7 +9,7 @@ from engine.model.commands import (
     Principal,
     RecordEvents,
 )
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.types.values import FOREVER
 from tests.harness.worlds.consolidation import NOON
 

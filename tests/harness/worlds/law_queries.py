@@ -10,13 +10,13 @@ from pathlib import Path
 from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, execute
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.compiler import CompiledQuery

@@ -10,7 +10,6 @@ from typing import Any
 import numpy as np
 from hypothesis import HealthCheck, settings
 
-from engine.clock import SystemClock
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.recovery import open_journal
 from engine.database.projections.columns.adjacency import Adjacency
@@ -21,6 +20,7 @@ from engine.database.read.read_view import ReadView
 from engine.environment import Environment, GraphEngine
 from engine.limits import Limits
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.example_counts import count_examples

@@ -6,13 +6,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from engine.clock import SystemClock
 from engine.embedding.contract import Embedder
 from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import EventInput, Principal, RecordEvents
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.runtime.clock import SystemClock
 from tests.harness.chat_api import OPTIONS, Data, chat_response, read_data
 from tests.harness.embedding_api import RequestHandler, serve_api
 from tests.harness.waiting import wait_until

@@ -10,7 +10,6 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -19,6 +18,7 @@ from engine.limits import Limits
 from engine.model.catalog_commands import DeclareLabel
 from engine.model.commands import Command, Link, NameEntity, Principal, Relate, Remember, ReviseItem
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder

@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal
-from engine.refusals import unwrap
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Refusal
 

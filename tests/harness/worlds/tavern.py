@@ -5,7 +5,6 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from engine.clock import SystemClock
 from engine.database.query.result import PathState
 from engine.environment import Environment
 from engine.limits import Limits
@@ -31,6 +30,7 @@ from engine.model.commands import (
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState, RelationState
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.types.values import iso, micros
 from tests.harness.hash_embedder import HashEmbedder

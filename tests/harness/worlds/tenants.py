@@ -9,7 +9,6 @@ from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-from engine.clock import SystemClock
 from engine.environment import Environment, GraphEngine
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, DeclareLabel, DeclareRelationKind, PropertyInput
@@ -27,6 +26,7 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from tests.harness.worlds.commands import ADMIN, DOMAINS, PEOPLE
 

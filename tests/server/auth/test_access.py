@@ -12,7 +12,7 @@ from graphql import OperationDefinitionNode, build_schema, parse
 from starlette.datastructures import Headers
 from typer.testing import CliRunner
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal
 from server.auth import api_key_format
 from server.auth.api_keys import KeyRequest, KeyStore, NewKey

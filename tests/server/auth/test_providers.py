@@ -15,7 +15,7 @@ from mcp.client.auth.utils import (
 )
 from mcp.shared.auth import ProtectedResourceMetadata
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal
 from server.auth.jwks import JwksCache
 from server.config.auth_settings import Auth, Jwt, Oidc

@@ -13,7 +13,7 @@ import httpx
 import pytest
 from starlette.websockets import WebSocketState
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from memql.types.values import iso
 from server.auth.api_keys import KeyRequest, KeyStore
 from server.auth.credential_expiry import CredentialMonitor, EndReason

@@ -8,7 +8,7 @@ from typing import Any
 import httpx
 import pytest
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from server.auth.local_access import find_key_requirement
 from server.auth.openid import AuthorizationFlow, OpenIdClient
 from server.auth.startup import startup_problems

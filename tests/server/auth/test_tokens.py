@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from jwt.algorithms import ECAlgorithm, OKPAlgorithm, RSAAlgorithm
 from structlog.testing import capture_logs
 
-from engine.clock import Clock, SystemClock
+from engine.runtime.clock import Clock, SystemClock
 from memql.errors import Refusal
 from server.auth.attempt_limiter import InvalidCredentials
 from server.auth.identity import Identity

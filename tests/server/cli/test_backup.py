@@ -8,9 +8,9 @@ from pathlib import Path
 import httpx
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.backup.manifest import read_document
 from engine.database.backup.storage import open_storage
+from engine.runtime.clock import SystemClock
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE, CredentialDatabase
 from server.auth.key_backup import SERVER_FOLDER
 from server.cli.options import ExitCode

@@ -5,11 +5,11 @@ from contextlib import closing
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.backup.backup_log import read_backup_log
 from engine.database.backup.manifest import read_document, read_manifest
 from engine.database.backup.segments import read_changing_segments
 from engine.database.backup.storage import DirectoryStorage
+from engine.runtime.clock import SystemClock
 from server.auth.key_backup import SERVER_FOLDER
 from server.backup_schedule import find_backup_problems
 from server.config.backup_settings import BackupSettings

@@ -17,12 +17,12 @@ import httpx
 import pytest
 from typer.testing import CliRunner, Result
 
-from engine.clock import SystemClock
 from engine.database.journal.directory_lock import DirectoryLock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cli.main import app

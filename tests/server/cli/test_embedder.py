@@ -14,11 +14,11 @@ import numpy as np
 import pytest
 from typer.testing import CliRunner, Result
 
-from engine.clock import SystemClock
 from engine.embedding.minilm import MiniLM
 from engine.embedding.minilm_models import ENGLISH, WEIGHTS
 from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.openai_api.client import OPENAI_URL
+from engine.runtime.clock import SystemClock
 from memql.errors import Refusal
 from server.cli.main import app
 from server.cli.options import ExitCode

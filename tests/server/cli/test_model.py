@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
-from engine.clock import SystemClock
 from engine.openai_api.client import OPENAI_URL
+from engine.runtime.clock import SystemClock
 from server.cli.main import app
 from server.cli.options import ExitCode
 from server.config.fact_extractor_choice import create_fact_extractor

@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from server.config.fact_extractor_choice import create_language_model
 from server.config.settings import Settings
 from tests.harness.chat_api import chat_response, fact, serve_model

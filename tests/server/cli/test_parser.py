@@ -15,7 +15,7 @@ import pytest
 from typer.testing import CliRunner
 
 import memql
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from engine.text.parsing import model_install
 from engine.text.parsing.model_install import FILES, find_model
 from server.cli.main import app

@@ -6,8 +6,8 @@ from pathlib import Path
 import httpx
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.backup.backup_log import read_backup_log
+from engine.runtime.clock import SystemClock
 from server.backup_schedule import find_backup_age, find_backup_problems
 from server.cli.options import ExitCode
 from server.config.settings import Settings

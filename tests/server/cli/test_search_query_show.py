@@ -16,11 +16,11 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner, Result
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, EventInput, Link, NameEntity, Principal, RecordEvents, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.types.values import instant, parse_instant

@@ -19,12 +19,12 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner, Result
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.commands import NameEntity, Principal, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cli.main import app

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
+from engine.runtime.clock import SystemClock
 from tests.harness.chat_api import INPUT_TOKENS, OPTIONS, chat_response, read_data
 from tests.harness.embedding_api import Api, serve_api, status_response
 from tests.server.conftest import Caller

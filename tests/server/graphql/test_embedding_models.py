@@ -7,11 +7,11 @@ from functools import cache
 import numpy as np
 import pytest
 
-from engine.clock import SystemClock
 from engine.embedding.calibration import measure_calibration
 from engine.embedding.calibration_texts import CALIBRATION_TEXTS
 from engine.embedding.minilm import MiniLM
 from engine.embedding.minilm_models import ENGLISH, MULTILINGUAL
+from engine.runtime.clock import SystemClock
 from server.config.embedder_choice import create_embedder, end_requests
 from server.config.settings import Settings
 from tests.harness.embedding_api import serve_api

@@ -7,8 +7,8 @@ import httpx
 import pytest
 
 import memql
-from engine.clock import SystemClock
 from engine.database.journal.directory_lock import DirectoryLock
+from engine.runtime.clock import SystemClock
 from memql.adapters.prompts import MISSING_CONTEXT, recall_context
 from memql.client import Retries, ServerBusyError
 from server.config.settings import Settings

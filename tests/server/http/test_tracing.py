@@ -9,12 +9,12 @@ import httpx
 import pytest
 
 import memql
-from engine.clock import SystemClock
 from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
+from engine.runtime.clock import SystemClock
 from engine.tenant.registry import TenantRegistry
 from server.config.embedder_choice import create_embedder
 from server.config.log_format import configure_logging

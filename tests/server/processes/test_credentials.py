@@ -5,7 +5,7 @@ import sys
 from contextlib import closing
 from pathlib import Path
 
-from engine.clock import SystemClock
+from engine.runtime.clock import SystemClock
 from server.auth.credential_database import KEYS_FILE, CredentialDatabase
 from server.processes.credentials import ProcessCredentials
 

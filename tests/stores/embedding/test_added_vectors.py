@@ -10,7 +10,7 @@ from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.workers import vector_worker
 from engine.model.commands import EraseItem, ReviseItem
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder
 from tests.harness.waiting import wait_until

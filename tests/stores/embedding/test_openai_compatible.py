@@ -226,7 +226,7 @@ def test_silent_api_times_out(create_embedder: EmbedderFactory, api: Api) -> Non
 @pytest.mark.parametrize("status", [200, 500])
 def test_slow_response_times_out(api: Api, status: int) -> None:
     """No single read takes long enough to time out. The same holds for the text of an error."""
-    from engine.clock import SystemClock
+    from engine.runtime.clock import SystemClock
 
     api.script.append(slow_response(status))
     remote = RemoteEmbedder(replace(OPTIONS, base_url=api.url, timeout_seconds=0.3, attempts=1), SystemClock(), KEY)

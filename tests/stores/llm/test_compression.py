@@ -7,7 +7,7 @@ import pytest
 from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, EventInput, RecordEvents, Relate, RetireItem, ReviseItem, Undo
 from engine.model.tracked_items import is_tracked
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from tests.harness.chat_api import chat_response, requests
 from tests.harness.embedding_api import status_response
 from tests.harness.model_extractor import api, create_extractor

@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 from pydantic import BaseModel, ConfigDict
 
-from engine.clock import SystemClock
 from engine.memory.llm.language_model import LanguageModel, Prompt
 from engine.memory.llm.usage import UsageBudget
 from engine.openai_api.failure import Failure
+from engine.runtime.clock import SystemClock
 from engine.text.fact_extractor import ModelUsage
 from memql.errors import Reason
 from server.config.fact_extractor_choice import create_language_model

@@ -8,7 +8,6 @@ from dataclasses import replace
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.memory.lifecycle.reading_progress import find_waiting_ranges
@@ -16,7 +15,8 @@ from engine.memory.lifecycle.revision.backfill import backfill_facts
 from engine.memory.llm.language_model import LanguageModel
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import EraseItem, EventInput, Principal, RecordEvents, RetireItem
-from engine.refusals import RefusedError
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from engine.text.rule_extractor import RuleFactExtractor
 from tests.harness.chat_api import OPTIONS, chat_response, fact_of_event, read_data
 from tests.harness.embedding_api import serve_api, status_response

@@ -4,7 +4,7 @@ import pytest
 
 from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.commands import EraseItem, NameEntity, Relate, Remember, RememberFact, RetireItem, ReviseItem
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from tests.harness.chat_api import chat_response, requests
 from tests.harness.embedding_api import status_response
 from tests.harness.model_extractor import api, create_extractor

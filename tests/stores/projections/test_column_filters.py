@@ -6,7 +6,6 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.query.queries import matching_items
 from engine.database.read.read_options import ReadOptions
@@ -26,6 +25,7 @@ from engine.model.commands import (
     SetGoal,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.binder.binder import bind_item_condition
 from memql.errors import Refusal

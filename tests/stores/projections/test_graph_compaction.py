@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.projections.graph import file_copy, projection
 from engine.database.query.queries import compile_cached, execute
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, EraseItem, Link, Remember
-from engine.refusals import unwrap
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.commands import ADMIN

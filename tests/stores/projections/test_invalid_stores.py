@@ -12,7 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import JournalDamage
 from engine.database.projections.contract import ProjectionError
 from engine.database.projections.graph import projection
@@ -23,6 +22,7 @@ from engine.limits import Limits
 from engine.model.commands import Remember
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt, Record
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.store_searches import search_text

@@ -11,7 +11,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from engine.clock import SystemClock
 from engine.database.projections.columns import column_writer, property_cache
 from engine.database.projections.columns.column_file import FILE_NAME
 from engine.database.projections.columns.properties import read_properties
@@ -25,6 +24,7 @@ from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput, SetCatalog
 from engine.model.commands import AddItem, Command, EraseItem, Link, Principal, Remember, ReviseItem
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from tests.harness.example_counts import count_examples, scale_examples
 from tests.harness.waiting import wait_until

@@ -2,12 +2,12 @@
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.projections.texts import projection
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal, Remember
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.commands import ADMIN

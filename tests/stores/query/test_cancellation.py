@@ -9,8 +9,6 @@ from typing import Any
 
 import pytest
 
-from engine.cancellation import Cancellation, current_cancellation, run_in_thread
-from engine.clock import SystemClock
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.execution import QueryExecution
 from engine.database.query.queries import QueryResult, execute, run
@@ -19,6 +17,8 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Principal, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.cancellation import Cancellation, current_cancellation, run_in_thread
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql import compile as compile_text
 from memql.errors import Refusal

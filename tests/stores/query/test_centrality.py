@@ -3,7 +3,7 @@
 import pytest
 
 from engine.database.query.queries import run
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.types.values import iso
 from tests.harness.worlds.statements import ADMIN, ANN, BOB, execute, open_tenant, refuse, tenant
 

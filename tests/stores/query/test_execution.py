@@ -8,7 +8,6 @@ from typing import Any
 import numpy as np
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.plan_cache import PlanCache
 from engine.database.query.queries import QueryResult, collect_items, execute, json_rows, matching_items, run
 from engine.database.read.read_options import ReadOptions
@@ -33,6 +32,7 @@ from engine.model.commands import (
     SetGoal,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.binder.binder import bind_item_condition
 from memql.catalog.catalog import Catalog

@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
@@ -26,6 +25,7 @@ from engine.model.commands import (
     Remember,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 

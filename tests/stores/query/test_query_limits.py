@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, run
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Link, Principal, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 
 ME = Principal("usr_me")

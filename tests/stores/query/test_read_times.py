@@ -8,7 +8,6 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.query.queries import QueryResult, run
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -29,6 +28,7 @@ from engine.model.commands import (
     SupersedeItem,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from memql.types.values import instant, micros

@@ -9,7 +9,6 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
-from engine.clock import SystemClock
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, Ranking
@@ -30,6 +29,7 @@ from engine.model.commands import (
     ReviseItem,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, unavailable
 from memql.types.values import instant

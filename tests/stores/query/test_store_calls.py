@@ -10,7 +10,6 @@ from typing import Any
 import numpy as np
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.texts.word_query import WordQuery
 from engine.database.projections.vectors.table import Table
@@ -20,7 +19,8 @@ from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, Embedding, EraseItem, Link, Principal, Relate, Remember, ReviseItem
 from engine.model.record_format import Receipt
-from engine.refusals import unwrap
+from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.explain.plan_tree import walk_nodes
 from memql.explain.store_calls import StoreCall

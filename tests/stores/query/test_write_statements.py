@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.journal import provenance
 from engine.database.journal.recovery import verify_journal
 from engine.database.query.queries import QueryResult, run
@@ -18,6 +17,7 @@ from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, DeclareLabel, PropertyInput, SetCatalog
 from engine.model.commands import EraseItem, EventInput, NameEntity, Principal, RecordEvents, Remember
 from engine.model.record_format import Receipt, Record
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal
 from tests.harness.hash_embedder import HashEmbedder

@@ -6,7 +6,6 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, PropertyInput
@@ -24,6 +23,7 @@ from engine.model.commands import (
     SetGoal,
 )
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder

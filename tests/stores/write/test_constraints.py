@@ -9,7 +9,7 @@ from engine.database.export.journal_import import import_journal
 from engine.database.query.queries import QueryRequest, open_result, run
 from engine.model.catalog_commands import ConfigureTenant, DeclareIndex, DeclareKind, DeclareLabel, PropertyInput
 from engine.model.commands import CommandRequest, Principal, Remember, RetireItem, ReviseItem, Undo
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal
 from tests.harness.worlds.statements import ADMIN, ANN, BOB, execute, open_tenant, refuse, tenant
 

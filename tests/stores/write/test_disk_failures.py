@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from engine.clock import SystemClock
 from engine.database.journal.recovery import verify_journal
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import AddTask, EraseItem, Remember
 from engine.model.record_format import Receipt
+from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.disk_faults import break_open_file, broken_file, repair_open_file

@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from engine.cache_files import read_cache_file, write_cache_file
+from engine.runtime.cache_files import read_cache_file, write_cache_file
 
 
 @pytest.fixture

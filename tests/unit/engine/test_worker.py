@@ -4,7 +4,7 @@ import threading
 
 import pytest
 
-from engine.worker import Worker
+from engine.runtime.worker import Worker
 
 
 class OneStep(Worker):

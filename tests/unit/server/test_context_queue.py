@@ -6,8 +6,8 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from engine.cancellation import Cancellation
-from engine.priorities import Priorities, Priority
+from engine.runtime.cancellation import Cancellation
+from engine.runtime.priorities import Priorities, Priority
 from server.config.request_limits import RequestLimits
 from server.graphql.context_queue import CHAT_BACKLOG, ContextQueue, OverloadError
 from server.graphql.types.errors import RefusalError

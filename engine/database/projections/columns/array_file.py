@@ -15,7 +15,7 @@ import numpy as np
 import orjson
 from numpy.typing import NDArray
 
-from engine.durable_files import sync_handle
+from engine.runtime.durable_files import sync_handle
 
 Arrays: TypeAlias = Mapping[str, NDArray[Any]]
 

@@ -15,7 +15,7 @@ from engine.database.projections.columns.checkpoint import (
     erase_authors,
     measure_size,
 )
-from engine.worker import Worker
+from engine.runtime.worker import Worker
 
 log = structlog.get_logger(__name__)
 

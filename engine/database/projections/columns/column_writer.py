@@ -11,7 +11,7 @@ from engine.database.projections.columns.column_file import ColumnFile, ColumnSe
 from engine.database.projections.columns.properties import LABELS, PropertyColumn, read_properties
 from engine.database.projections.columns.visibility import Columns
 from engine.limits import Limits
-from engine.worker import Worker
+from engine.runtime.worker import Worker
 from memql.catalog.catalog import Catalog
 from memql.types.values import SCALARS
 

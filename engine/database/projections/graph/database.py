@@ -16,12 +16,12 @@ from pathlib import Path
 from threading import Condition
 from typing import Any, TypeVar
 
-from engine.cancellation import current_cancellation
 from engine.database.projections.graph import cypher
 from engine.database.projections.graph.allocator import zero_new_memory
 from engine.database.projections.machine import find_page_size_problem
 from engine.environment import GraphEngine
 from engine.limits import Limits
+from engine.runtime.cancellation import current_cancellation
 
 T = TypeVar("T")
 

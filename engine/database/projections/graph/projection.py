@@ -20,7 +20,6 @@ import orjson
 import pyarrow as pa
 import structlog
 
-from engine import tracing
 from engine.database.journal.store_seal import StoreSeal, read_seal
 from engine.database.projections.contract import ProjectionError
 from engine.database.projections.graph import cypher
@@ -46,6 +45,7 @@ from engine.environment import GraphEngine
 from engine.limits import Limits
 from engine.model.events import EVENTS, RelationRecorded
 from engine.model.record_format import Record
+from engine.runtime import tracing
 from memql.catalog.catalog import KINDS, Catalog
 
 log = structlog.get_logger(__name__)

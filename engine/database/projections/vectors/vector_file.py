@@ -26,8 +26,8 @@ from engine.database.projections.vectors.nearest import (
     UnitVectors,
     VectorRows,
 )
-from engine.durable_files import sync_file
 from engine.model.rounded_vectors import pack_vectors, packed_type
+from engine.runtime.durable_files import sync_file
 
 FORMAT = "mapped vectors 2"
 EARLIER_FORMATS = ("mapped vectors 1",)

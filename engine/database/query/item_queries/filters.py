@@ -24,7 +24,7 @@ from engine.database.read.derived_items import find_derived
 from engine.database.read.read_view import ReadView
 from engine.database.search.duplicates import is_quotation
 from engine.model.references import ItemReference
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.binder.binder import bind_item_condition, bind_relation_condition
 from memql.syntax import ast
 from memql.types.graph_values import Datum

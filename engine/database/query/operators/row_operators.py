@@ -15,7 +15,7 @@ from engine.database.query.batch import (
 )
 from engine.database.query.columns.row_comparison import group_rows, row_keys, sort_rows
 from engine.database.query.execution import QueryExecution
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal
 from memql.functions import UndefinedResultError
 from memql.functions.function import describe_value

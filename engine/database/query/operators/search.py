@@ -14,7 +14,7 @@ from engine.database.query.operators.search_operands import SignalOperands, reso
 from engine.database.search.ranking import MAX_CANDIDATES, Ranking, ScorePart
 from engine.database.search.search import SearchSession, SearchSignal
 from engine.database.search.signals import SIGNAL_NAMES
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.ir import Variable
 from memql.planner.operators import Search
 from memql.types.graph_values import Datum

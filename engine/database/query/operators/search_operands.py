@@ -14,7 +14,7 @@ from engine.database.search.graph_proximity import DEFAULT_MAX_DISTANCE
 from engine.database.search.ranking import Fusion
 from engine.database.search.search import SearchSession, SearchSignal
 from engine.database.search.signals import Vector
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql import ir
 from memql.binder.searches import NORMALIZATIONS, ZERO_WEIGHT_HINT
 from memql.errors import Problem, Reason, Refusal

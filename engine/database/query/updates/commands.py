@@ -3,7 +3,7 @@
 from engine.database.query.draft import Draft, add_hint, create_item_command
 from engine.database.query.updates.draft_graph import DraftGraph, Edit
 from engine.model.commands import AddItem, Command, Relate, RetireItem, RetireRelation, ReviseItem, ReviseRelation
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.types.graph_values import Node, Relation
 from memql.types.plain_nodes import PLAIN_KIND, rename_hint
 from memql.types.values import is_identical

@@ -12,14 +12,14 @@ from weakref import WeakValueDictionary
 
 import numpy as np
 
-from engine.clock import ULID_ENTROPY_BYTES, generate_id
 from engine.database.query.execution import limit_refusal
 from engine.database.query.lazy_values import LazyGraph, as_node, convert_state
 from engine.database.read.draft_view import create_draft_view
 from engine.database.read.read_view import ReadView
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.model.write_budget import WriteBudget
-from engine.refusals import RefusedError
+from engine.runtime.clock import ULID_ENTROPY_BYTES, generate_id
+from engine.runtime.refusals import RefusedError
 from memql.errors import Span
 from memql.types.graph_values import Change, Datum, Node, Path, Relation
 from memql.types.plain_nodes import PLAIN_KIND

@@ -15,7 +15,7 @@ from engine.database.query.updates.commands import add_commands
 from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.merge import Bindings
 from engine.database.query.updates.values import ACCESS_HINT
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.compiler import CompiledQuery
 from memql.ir import updates
 from memql.planner import operators, traversal

@@ -9,7 +9,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.tenant_interface import TenantInterface
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.errors import Refusal
 from memql.planner import operators
 

@@ -12,7 +12,6 @@ from typing import Any
 import numpy as np
 import orjson
 
-from engine.clock import Clock
 from engine.database.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
 from engine.database.query.draft import Draft, add_hint, locate_refusal
 from engine.database.query.execution import QueryExecution
@@ -30,7 +29,8 @@ from engine.database.write.decide.decision import Decision
 from engine.model.commands import Command, Curate, Principal, RetireItem, SupersedeItem
 from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
-from engine.refusals import RefusedError
+from engine.runtime.clock import Clock
+from engine.runtime.refusals import RefusedError
 from memql.compiler import CompiledQuery
 from memql.errors import Problem, Reason, Refusal
 from memql.explain.plan_tree import explain_query, plan_tree

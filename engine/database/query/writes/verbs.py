@@ -24,7 +24,7 @@ from engine.model.commands import (
     MeetEntity,
     NameEntity,
 )
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql import ir
 from memql.functions.function import describe_value
 from memql.ir import Expression, Variable, visitor

@@ -15,7 +15,7 @@ from engine.model.events import Event, ItemRecorded, RelationRecorded, RelationR
 from engine.model.grant import ORGANIZATION
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.citations import find_citations
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, FEEDBACK
 from memql.errors import conflict, forbidden, invalid, not_found

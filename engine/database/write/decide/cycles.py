@@ -2,7 +2,7 @@
 
 from engine.database.write.decide.decision import DecisionView, neighbours
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import invalid, over_limit
 
 

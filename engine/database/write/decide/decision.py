@@ -11,7 +11,7 @@ from engine.model.grant import GrantResponse
 from engine.model.item_names import NameQuery
 from engine.model.record_format import Record, SkippedEvent
 from engine.model.state import ItemState, RelationState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.annotation import keep_annotation
 from memql.catalog.catalog import Catalog
 from memql.errors import not_found

@@ -28,7 +28,7 @@ from engine.model.events import (
     TenantConfigured,
     apply_declaration,
 )
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.labels.labels import CONTENT_LABELS, LABELS, PINNABLE_LABELS
 from memql.catalog.catalog import (
     ADDED_KINDS,

@@ -38,7 +38,7 @@ from engine.model.events import (
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import is_erasure_proposal, read_target_ids
 from engine.model.state import ItemState, RelationState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.corrections import has_phrase, still_says
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY, WORK_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict

@@ -74,7 +74,7 @@ from engine.model.commands import (
 )
 from engine.model.document_commands import PutDocument, RemoveDocument
 from engine.model.record_format import SkippedEvent
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal
 
 

@@ -31,7 +31,7 @@ from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
 from engine.model.inherited_metadata import inherit_metadata
 from engine.model.item_names import NameQuery, digest_texts
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.speakers import THE_USER
 from memql.errors import conflict, not_found
 from memql.text.cleaning import clean_text, clean_value

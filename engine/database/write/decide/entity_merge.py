@@ -12,7 +12,7 @@ from engine.model.commands import Link, Principal, RememberFact, ReviseItem, Sup
 from engine.model.events import ItemRetired, RelationRecorded, RelationRetired
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState, RelationState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.errors import over_limit
 from memql.types.values import FOREVER, instant

@@ -10,7 +10,7 @@ from engine.model.commands import CONSOLIDATION_ID, Principal
 from engine.model.events import Event, ItemRecorded
 from engine.model.key_scopes import item_scope, scoped_key
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import conflict
 
 

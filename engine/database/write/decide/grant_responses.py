@@ -14,7 +14,7 @@ from engine.model.commands import AcceptGrant, AddItem, BlockSharer, Principal, 
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.grant import GrantResponse, read_grant, read_response
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import GRANT_KIND, RESPONSE_KIND
 from memql.errors import conflict, forbidden, invalid, not_found
 from memql.types.values import FOREVER

@@ -14,7 +14,7 @@ from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.grant import Grant, read_grant
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import GRANT_KIND, SHAREABLE_KINDS
 from memql.errors import conflict, forbidden, invalid, not_found, over_limit
 from memql.types.values import Value

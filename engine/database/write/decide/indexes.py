@@ -7,7 +7,7 @@ from engine.database.write.decide.validation import Validator
 from engine.model.catalog_commands import DeclareIndex, DropIndex
 from engine.model.commands import Principal
 from engine.model.events import IndexDeclared, IndexDropped
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import conflict, forbidden, invalid, suggest_name
 from memql.types.plain_nodes import rename_hint
 

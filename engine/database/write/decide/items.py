@@ -36,7 +36,7 @@ from engine.model.label_changes import is_label_change
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import (
     ANSWER_KIND,
     COMMON_PROPERTIES,

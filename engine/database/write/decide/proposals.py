@@ -39,7 +39,7 @@ from engine.model.reference_resolution import ReferenceContext, resolve_referenc
 from engine.model.references import FrozenModel, ItemReference
 from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.analyzer import STOP_WORDS, separate_words
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.errors import Refusal, conflict, invalid, not_found, suggest_name

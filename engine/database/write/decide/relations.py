@@ -11,7 +11,7 @@ from engine.model.events import RelationRecorded, RelationRetired
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import conflict, not_found
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import is_identical

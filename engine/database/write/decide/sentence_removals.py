@@ -12,7 +12,7 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import Principal, RetireItem, ReviseItem, SentenceRemoval
 from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.corrections import find_quoted_sentences, has_phrase, remove_sentences
 from memql.errors import invalid
 from memql.types.values import instant

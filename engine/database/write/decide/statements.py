@@ -23,7 +23,7 @@ from engine.model.events import StatementExecuted
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal, conflict, over_limit
 from memql.types.values import Value
 

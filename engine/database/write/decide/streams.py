@@ -23,7 +23,7 @@ from engine.model.reference_resolution import ReferenceContext, resolve_referenc
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.model.tombstones import FICTIONAL_STATE, KEPT_OUT_STATE, digest_stream_key
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import FICTION, FICTION_STATE
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
 from memql.text.cleaning import clean_json, clean_message, clean_text

@@ -13,7 +13,7 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, RelationRecorded
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import FINISHED_STATUSES, STATUSES, WORK_KINDS
 from memql.errors import Refusal, conflict
 

@@ -26,7 +26,7 @@ from engine.model.events import (
     RelationsErased,
     VersionsErased,
 )
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import STREAM_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 

@@ -11,7 +11,7 @@ from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.commands import RETENTION_ID, EraseItem, Principal
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import forbidden, invalid, not_found
 
 _SELECTORS = ("id", "ids", "author", "owner", "derived_from_erased")

@@ -27,7 +27,7 @@ from engine.memory.llm.reply_reader import clean_reason
 from engine.model.commands import Command, FoldState, RetireItem, RetireRelation
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.event_text import clean_content
 from memql.errors import Problem
 

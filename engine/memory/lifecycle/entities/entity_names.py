@@ -11,7 +11,8 @@ from engine.model.documents import (
     is_section,
 )
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
+from engine.runtime.turns import InTurns
 from engine.text.analyzer import compose
 from engine.text.annotation import Annotation, Attribution
 from engine.text.control_characters import remove_control_characters
@@ -28,7 +29,6 @@ from engine.text.parsing.names import find_names
 from engine.text.parsing.tree import ParsedText
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
-from engine.turns import InTurns
 
 
 def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:

@@ -25,7 +25,7 @@ from engine.model.documents import is_section
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState, RelationState
 from engine.model.transcript import is_transcript_only
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.event_text import read_content
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction, FactExtractor
 from engine.text.label_matching import overlaps

@@ -45,11 +45,11 @@ from engine.model.commands import Command, Curate, ReviseItem, Values
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
+from engine.runtime.turns import finish
 from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.time_expressions import DAY
-from engine.turns import finish
 from memql.catalog.catalog import FINISHED_STATUSES, READING_KIND, WORK_KINDS
 from memql.types.values import micros
 

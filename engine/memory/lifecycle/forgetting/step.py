@@ -29,11 +29,11 @@ from engine.model.pleas import OFF_RECORD_STATE, PLEAS_ID, create_plea_key
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
-from engine.refusals import RefusedError, describe_for_log
+from engine.runtime.refusals import RefusedError, describe_for_log
+from engine.runtime.turns import InTurns
 from engine.text.annotated_text import AnnotatedText
 from engine.text.event_text import read_content
 from engine.text.speakers import Authorship, is_from_person, judge_authorship
-from engine.turns import InTurns
 from memql.compiler import Store
 
 log = structlog.get_logger(__name__)

@@ -37,7 +37,7 @@ from engine.memory.llm.usage import UsageBudget
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, describe_for_log, unwrap
+from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from memql.compiler import Store
 from memql.errors import Reason, Refusal
 

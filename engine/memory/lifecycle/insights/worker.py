@@ -27,10 +27,10 @@ from engine.memory.lifecycle.insights.reconciliation import InsightChange
 from engine.memory.lifecycle.insights.updater import InsightUpdater
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.record_format import Record
-from engine.priorities import Priority
-from engine.refusals import RefusedError, describe_bug, describe_for_log
+from engine.runtime.priorities import Priority
+from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
+from engine.runtime.worker import Worker
 from engine.text.time_expressions import DAY
-from engine.worker import Worker
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 
 log = structlog.get_logger(__name__)

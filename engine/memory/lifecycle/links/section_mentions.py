@@ -6,7 +6,7 @@ from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_tempora
 from engine.model.commands import Command, Relate
 from engine.model.documents import is_section
 from engine.model.key_scopes import item_scope
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal
 
 

@@ -24,14 +24,14 @@ from engine.model.documents import is_section
 from engine.model.events import Vector
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
+from engine.runtime.turns import InTurns
 from engine.text.event_text import read_content
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import MIN_SMALL_TALK, Act
 from engine.text.outline import is_outlined
 from engine.text.sentences import split_sentences
-from engine.turns import InTurns
 from memql.types.values import instant
 
 _MAX_SMALL_TALK_CHARACTERS = 200

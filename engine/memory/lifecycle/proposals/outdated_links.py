@@ -12,7 +12,7 @@ from engine.model.commands import Relate
 from engine.model.local_time import known_from
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, describe_for_log
+from engine.runtime.refusals import RefusedError, describe_for_log
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.types.values import instant
 

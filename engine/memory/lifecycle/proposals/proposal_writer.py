@@ -11,7 +11,7 @@ from engine.model.commands import AcceptProposal, Command, Principal, Propose, V
 from engine.model.key_scopes import item_scope
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, describe_for_log
+from engine.runtime.refusals import RefusedError, describe_for_log
 from memql.compiler import Store
 from memql.errors import Refusal
 

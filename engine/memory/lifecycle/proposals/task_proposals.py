@@ -11,7 +11,7 @@ from engine.model.documents import (
 )
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, describe_for_log
+from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.text.annotation import Annotation
 from engine.text.commitments import find_commitments
 from engine.text.control_characters import blank_control_characters

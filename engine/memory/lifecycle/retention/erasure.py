@@ -21,7 +21,7 @@ from engine.memory.lifecycle.retention.rules import RetentionRule
 from engine.memory.lifecycle.retention.selection import select_versions
 from engine.model.commands import RETENTION_ID
 from engine.model.events import ItemRetired
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import ANSWER_KIND
 from memql.errors import Refusal

@@ -8,7 +8,7 @@ from engine.memory.lifecycle.retention.rules import RetentionRule, rule_principa
 from engine.memory.lifecycle.retention.run import RetentionRun
 from engine.memory.lifecycle.retention.selection import select_current_items
 from engine.model.commands import AddItem, Principal
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from memql.catalog.catalog import RULE_KIND
 
 _COUNT_SECONDS = 2.0

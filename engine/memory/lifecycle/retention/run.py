@@ -14,7 +14,7 @@ from engine.memory.lifecycle.retention.rules import RetentionRule
 from engine.memory.lifecycle.retention.selection import RuleSelection, select_current_items
 from engine.model.commands import Curate, EraseItem, RetireItem
 from engine.model.events import Event, ItemRecorded, ItemRetired
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Reason, Refusal
 
 

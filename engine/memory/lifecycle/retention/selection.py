@@ -19,7 +19,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.retention.rules import RetentionRule
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
 from memql.ir import Variable

@@ -21,8 +21,8 @@ from engine.model.commands import Principal
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, unwrap
-from engine.worker import Worker
+from engine.runtime.refusals import RefusedError, unwrap
+from engine.runtime.worker import Worker
 from memql.catalog.catalog import ANSWER_KIND
 
 log = structlog.get_logger(__name__)

@@ -14,8 +14,8 @@ from engine.memory.lifecycle.retention.rules import RetentionRule, read_rules
 from engine.memory.lifecycle.retention.run import RetentionRun
 from engine.model.events import ItemRecorded, TenantConfigured
 from engine.model.record_format import Record
-from engine.refusals import RefusedError, describe_for_log
-from engine.worker import Worker
+from engine.runtime.refusals import RefusedError, describe_for_log
+from engine.runtime.worker import Worker
 from memql.catalog.catalog import RULE_KIND
 
 log = structlog.get_logger(__name__)

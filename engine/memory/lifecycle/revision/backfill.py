@@ -22,7 +22,7 @@ from engine.memory.lifecycle.runs import write_run
 from engine.memory.lifecycle.tracking.steps import track_again
 from engine.model.commands import RememberFact
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import not_found
 
 _CALLS_PER_SEGMENT = 2

@@ -32,7 +32,7 @@ from engine.memory.lifecycle.runs import count_results, read_annotated_through
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import Command, StateInput
 from engine.model.state import ItemState
-from engine.turns import finish
+from engine.runtime.turns import finish
 from memql.compiler import Store
 
 _ANY_TIME = ReadOptions(valid_at=None)

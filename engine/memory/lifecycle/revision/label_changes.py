@@ -22,8 +22,8 @@ from engine.model.commands import StateInput
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
+from engine.runtime.turns import InTurns
 from engine.text.gazetteer import ORGANIZATION
-from engine.turns import InTurns
 from memql.catalog.catalog import FICTION_STATE
 
 _POSITION_STATE = "revised_position"

@@ -15,9 +15,9 @@ from engine.memory.lifecycle.tracking.updater import GroupUpdater
 from engine.model.commands import FoldState
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
+from engine.runtime.turns import InTurns, finish
 from engine.text.gazetteer import ORGANIZATION
-from engine.turns import InTurns, finish
 
 
 def track_batch(context: StepContext, reader: TurnReader, batch: Batch) -> InTurns[None]:

@@ -31,7 +31,7 @@ from engine.model.pleas import create_plea_key
 from engine.model.state import ItemState
 from engine.model.time_zones import prefer_zone
 from engine.model.tracked_items import quotes_event
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
 from engine.text.annotation import Annotation, Reader, Surroundings, read_annotation
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.roles import read_role

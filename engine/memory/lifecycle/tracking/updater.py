@@ -27,9 +27,9 @@ from engine.memory.tracking.turns import Turn
 from engine.model.commands import Command, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, describe_bug, describe_for_log
+from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
+from engine.runtime.turns import InTurns
 from engine.text.label_matching import is_ignored_item, read_labels
-from engine.turns import InTurns
 from memql.compiler import Store
 
 log = structlog.get_logger(__name__)

@@ -29,10 +29,10 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.openai_api.attachment_reader import AttachmentReader
 from engine.openai_api.failure import Failure
-from engine.refusals import RefusedError, describe_for_log, unwrap
+from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
+from engine.runtime.worker import WorkerPhase, WorkerStatus
 from engine.text import event_attachments
 from engine.text.event_attachments import READABLE_TAGS, READING_PREFIX, TRANSCRIPTION, UNREAD
-from engine.worker import WorkerPhase, WorkerStatus
 from memql.errors import Problem, Refusal
 from memql.text.attachments import Attachment
 from memql.text.cleaning import clean_message

@@ -40,8 +40,8 @@ from engine.memory.llm.fact_reading import STALL_CODES
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Record
-from engine.refusals import RefusedError, describe_bug, describe_for_log
-from engine.worker import MAX_BACKOFF, WorkerPhase, WorkerStatus, increase_backoff
+from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
+from engine.runtime.worker import MAX_BACKOFF, WorkerPhase, WorkerStatus, increase_backoff
 from memql.errors import Problem, Refusal
 
 log = structlog.get_logger(__name__)

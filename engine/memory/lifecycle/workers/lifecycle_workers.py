@@ -19,8 +19,8 @@ from engine.model.commands import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.openai_api.attachment_reader import AttachmentReader
-from engine.refusals import RefusedError
-from engine.worker import WorkerStatus
+from engine.runtime.refusals import RefusedError
+from engine.runtime.worker import WorkerStatus
 
 _LifecycleWorker: TypeAlias = (
     ConsolidationWorker | FactWorker | InsightWorker | VectorWorker | RetentionWorker | UsageWorker | AttachmentWorker

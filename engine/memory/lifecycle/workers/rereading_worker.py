@@ -18,9 +18,9 @@ from engine.memory.lifecycle.tracking.steps import track_again
 from engine.memory.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.model.commands import StateInput, Values
 from engine.model.record_format import Record
-from engine.refusals import unwrap
+from engine.runtime.refusals import unwrap
+from engine.runtime.worker import WorkerPhase, WorkerStatus
 from engine.text.annotation import ANNOTATION_PROPERTY, Reader
-from engine.worker import WorkerPhase, WorkerStatus
 from memql.catalog.catalog import RUN_KIND
 
 _EVENTS_PER_TURN = 64

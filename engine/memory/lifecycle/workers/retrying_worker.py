@@ -4,8 +4,8 @@ from abc import abstractmethod
 
 import structlog
 
-from engine.refusals import RefusedError, describe_bug, describe_for_log
-from engine.worker import MAX_BACKOFF, Worker, increase_backoff
+from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
+from engine.runtime.worker import MAX_BACKOFF, Worker, increase_backoff
 
 log = structlog.get_logger(__name__)
 

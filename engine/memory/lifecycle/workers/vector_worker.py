@@ -25,11 +25,11 @@ from engine.model.commands import RecordVectors, VectorInput
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.refusals import RefusedError, describe_bug, unwrap
+from engine.runtime.refusals import RefusedError, describe_bug, unwrap
+from engine.runtime.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
 from engine.text.outline import is_outlined
 from engine.text.sentences import find_embedded_sentences
 from engine.text.speakers import is_from_person
-from engine.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
 from memql.catalog.catalog import RUN_KIND
 from memql.errors import Refusal
 from memql.types.plain_nodes import PLAIN_KIND

@@ -2,7 +2,7 @@
 
 It reads the next events, and takes them through the steps of `engine.memory.lifecycle.pipeline`. Owners take turns: a batch
 with much text is interrupted for those of other owners, and a short queue or an awaited one passes a long one.
-The messages of people who are chatting go before all others, and contexts before these (`engine.priorities`).
+The messages of people who are chatting go before all others, and contexts before these (`engine.runtime.priorities`).
 """
 
 from collections import deque
@@ -27,11 +27,11 @@ from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.priorities import Priority
-from engine.refusals import RefusedError, describe_bug
+from engine.runtime.priorities import Priority
+from engine.runtime.refusals import RefusedError, describe_bug
+from engine.runtime.turns import InTurns
+from engine.runtime.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
 from engine.text.noise_filter import Noise
-from engine.turns import InTurns
-from engine.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
 
 log = structlog.get_logger(__name__)
 

@@ -14,7 +14,7 @@ from engine.database.analytics.periods import PeriodRequest
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.read.read_view import ReadView
 from engine.database.read.search_counts import SearchCounts
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid, over_limit
 from server.graphql.connections.listing import vector_stores

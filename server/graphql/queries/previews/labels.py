@@ -9,7 +9,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.write.decide.declarations import choose_labels
 from engine.memory.lifecycle.revision.preview import preview_labels
 from engine.model.catalog_commands import ConfigureTenant
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import forbidden, invalid, over_limit
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

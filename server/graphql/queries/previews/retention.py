@@ -7,7 +7,7 @@ import strawberry
 from engine.database.read.read_options import ReadOptions
 from engine.memory.lifecycle.retention.preview import preview_rule
 from engine.memory.lifecycle.retention.templates import TEMPLATES, find_template
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid, over_limit
 from server.graphql.connections.listing import vector_stores

@@ -12,11 +12,11 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
 
-from engine.cancellation import start_in_thread
 from engine.memory.llm.arbiter import HitVerdict, describe_item, judge_hits
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
+from engine.runtime.cancellation import start_in_thread
 from server.graphql.context import Context
 
 MAX_HITS, MAX_HIT_CHARACTERS = 30, 2_000

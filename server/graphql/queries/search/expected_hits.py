@@ -19,7 +19,7 @@ from engine.database.read.lookup import find_item
 from engine.database.search.ranking import Ranking
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import over_limit
 from server.graphql.connections.field_loaders import find_derived_items
 from server.graphql.connections.response_builder import ResponseBuilder

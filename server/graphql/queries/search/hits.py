@@ -26,7 +26,7 @@ from engine.database.search.ranking import MIN_BEST_RELEVANCE, ZSUM, Fusion, Ran
 from engine.database.search.search import SearchSession, SearchSignal
 from engine.database.search.signals import SIGNAL_NAMES
 from engine.memory.lifecycle.insights.groups import find_repeating_items
-from engine.refusals import RefusedError, unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Refusal, invalid, over_limit
 from server.graphql.connections.cursors import PageCursor, format_cursor, invalid_cursor
 from server.graphql.connections.field_loaders import load_sources, load_told_facts

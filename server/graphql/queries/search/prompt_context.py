@@ -26,7 +26,7 @@ from engine.model.instruction_scope import RequestedScope
 from engine.model.local_time import to_local
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.time_zones import to_zone
-from engine.refusals import RefusedError
+from engine.runtime.refusals import RefusedError
 from memql.errors import invalid, not_found, over_limit
 from server.graphql.connections.pages import query_checksum
 from server.graphql.connections.profiles import build_profile

@@ -9,7 +9,7 @@ import zlib
 from contextlib import suppress
 from pathlib import Path
 
-from engine.durable_files import replace_file
+from engine.runtime.durable_files import replace_file
 
 _CHECKSUM_BYTES = 4
 _WRITABLE_BY_OTHERS = 0o022

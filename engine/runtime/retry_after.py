@@ -3,7 +3,7 @@
 import math
 from email.utils import parsedate_to_datetime
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 
 
 def parse_retry_after(value: str, clock: Clock, max_seconds: float) -> float:

@@ -8,7 +8,7 @@ import threading
 from collections.abc import Iterable
 from enum import IntEnum
 
-from engine.clock import Clock
+from engine.runtime.clock import Clock
 
 CHAT_SECONDS = 300.0
 """Time after a request for a context in which its user counts as chatting."""
