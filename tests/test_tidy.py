@@ -17,6 +17,7 @@ from tests.harness.repository import ROOT, TEXT_SUFFIXES, files, report
 
 LAYERS = ("memql", "engine", "server")
 """From the bottom up: a layer imports only those before it."""
+MEMORY = "engine.memory"
 PYTHON_FOLDERS = (*LAYERS, "tests", "bench", "training")
 
 LAUNCHER = ROOT / "memql" / "__main__.py"
@@ -125,7 +126,7 @@ def parse(path: Path) -> ast.Module:
 
 
 def module_name(path: Path) -> str:
-    """engine/database/write/committer.py is engine.database.write.committer, and engine/database/write/__init__.py is engine.database.write."""
+    """engine/model/events.py is engine.model.events, and engine/model/__init__.py is engine.model."""
     return ".".join(path.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__")
 
 
@@ -223,6 +224,8 @@ def refuse_import(module: str, name: str) -> str | None:
         return reason
     if module.startswith("memql.") and is_in(name, *CLIENT):
         return f"{module} imports {name}; memql does no I/O"
+    if is_in(name, MEMORY) and is_in(module, "engine") and not is_in(module, MEMORY, "engine.tenant"):
+        return f"{module} imports {name}; the memory is built on the database, and only a tenant joins them"
     if top in LAYERS:
         layer = module.partition(".")[0]
         return None if LAYERS.index(top) <= LAYERS.index(layer) else f"{module} imports {name}; {layer} is below {top}"
@@ -418,6 +421,7 @@ def test_a_recursive_package_counts_as_one_module() -> None:
     [
         ("memql.types.values", "from engine.limits import Limits"),
         ("engine.tenant.tenant", "import server.config.settings"),
+        ("engine.database.query.queries", "from engine.memory.context import messages"),
         ("server.http.app", "import kuzu"),
         ("server.http.app", "def f():\n    from lancedb.index import IvfSq"),
         ("engine.tenant.tenant", "importlib.import_module('ladybug')"),

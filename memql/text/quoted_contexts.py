@@ -1,7 +1,7 @@
 """Find the text of a context or a profile in a message: an application has put it there, and then recorded the prompt.
 
-It is known by its form, which engine/memory/context/text.py writes: a heading of ours, and numbered lines under it. A list of
-references or of priorities has no such heading.
+It is known by its form, which engine/memory/context/text.py writes: a heading of ours, and numbered lines under it.
+A list of references or of priorities has no such heading.
 """
 
 import re

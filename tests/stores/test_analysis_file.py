@@ -1,4 +1,4 @@
-"""The file of analyses: what it gives equals what is computed, and it neither outlives an erasure nor is ever needed."""
+"""The file of analyses: it gives what would be computed, follows erasures, and is never needed."""
 
 import shutil
 import sqlite3

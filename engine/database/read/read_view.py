@@ -78,7 +78,7 @@ class ReadView:
     now: int = 0
     """When the read began, in microseconds, whatever times it asks for."""
     redact: Callable[[ItemState], ItemState] | None = None
-    """In a view for a prompt, what takes the withheld words out of each item: see engine/memory/withholding/prompt_view.py."""
+    """In a view for a prompt, what takes the withheld words out of each item: see engine/memory/withholding."""
     redaction_state: int = 0
     """It changes with what `redact` takes out of a version, so that analyses of the rest can be cached."""
     has_unscreened: bool = False

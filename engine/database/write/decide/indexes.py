@@ -1,4 +1,4 @@
-"""Decide the commands that declare and drop indexes and constraints. `engine.database.write.uniqueness` checks the data."""
+"""Decide the commands that declare and drop indexes and constraints. `write/uniqueness.py` checks the data."""
 
 from itertools import count
 

@@ -1,7 +1,7 @@
 """Compare what was derived from a message with what it gives now, and plan the difference.
 
 A sentence no longer gives a fact if it is ignored or fiction, if the reader finds that it isn't meant, or if a language
-model reads it otherwise. Tracked items follow the message's memory: see `engine.memory.lifecycle.tracking.reconciliation`.
+model reads it otherwise. Tracked items follow the message's memory: see `lifecycle/tracking/reconciliation.py`.
 """
 
 from collections.abc import Iterator, Sequence

@@ -1,1 +1,1 @@
-"""Keep the stored tasks, goals, amounts and threads equal to what `engine.memory.tracking` finds in a person's messages."""
+"""Keep the stored tasks, goals, amounts and threads equal to what `engine.memory.tracking` finds in messages."""

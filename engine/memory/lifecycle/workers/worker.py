@@ -1,6 +1,6 @@
 """The consolidation worker: makes memories of events, shortly after they are written and on a thread of its own.
 
-It reads the next events, and takes them through the steps of `engine.memory.lifecycle.pipeline`. Owners take turns: a batch
+It reads the next events, and takes them through the steps of `lifecycle/pipeline.py`. Owners take turns: a batch
 with much text is interrupted for those of other owners, and a short queue or an awaited one passes a long one.
 The messages of people who are chatting go before all others, and contexts before these (`engine.runtime.priorities`).
 """
