@@ -9,6 +9,7 @@ from engine.memory.context.document_sentences import find_announced
 from engine.memory.context.messages import NEGATIONS, Message, Sentence
 from engine.text.english import cues
 from engine.text.labels.labels import Act
+from engine.text.names import count_names
 from engine.text.noise_filter import is_yes_or_no
 
 _LIST_ITEM = re.compile(r"[ \t]*(?:[-*+•]\s|\**\d{1,3}[.)]|\|)|[ \t]{2}")
@@ -42,7 +43,7 @@ def find_needed(corpus: Corpus, sentence: Sentence, *, is_pinned: bool = False) 
 
 
 def find_continuation(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
-    """Return what is added if there is room: the rest of a list or of code, a reply, more about "it"."""
+    """Return what is added if there is room: the rest of a list or of code, a reply, who "he" is, more about "it"."""
     sentences = sentence.message.sentences
     if sentence.message.is_section and (announced := find_announced(corpus, sentence)):
         return announced
@@ -51,8 +52,20 @@ def find_continuation(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
         return [*before, *takewhile(_is_in_block, sentences[sentence.number + 1 :])]
     if (reply := _find_reply(corpus, sentence)) is None:
         following = sentences[sentence.number + 1 :][:1]
-        return [each for each in following if each.has(cues.REFERENCE) and Act.SMALLTALK not in each.labels]
+        previous = sentences[: sentence.number][-1:] if _has_open_pronoun(sentence) else []
+        return [
+            *previous,
+            *(each for each in following if each.has(cues.REFERENCE) and Act.SMALLTALK not in each.labels),
+        ]
     return find_needed(corpus, next((each for each in reply.sentences if not each.is_small_talk), reply.sentences[0]))
+
+
+def _has_open_pronoun(sentence: Sentence) -> bool:
+    """Return whether a sentence says "he" or "she" before it has a name or a word for a person."""
+    if (pronoun := cues.LATE_PRONOUN.search(sentence.lower)) is None:
+        return False
+    before = sentence.text[: pronoun.start()]
+    return not count_names(before) and not any(each.search(before.lower()) for each in cues.PEOPLE.values())
 
 
 def _find_reply(corpus: Corpus, sentence: Sentence) -> Message | None:

@@ -23,6 +23,8 @@ REFERENCE = compile_lazily(
     r"(?:it|its|they|them|he|she|him|her|his|both)|because|which|otherwise)\b"
 )
 """A beginning that refers to the sentence before."""
+LATE_PRONOUN = compile_lazily(r"\b(?:s?he|him)\b")
+"""Further into a sentence, it may also refer to somebody whom the sentence itself names."""
 PERSON_PRONOUN = compile_lazily(OPENING + r"(?:\S+ ){0,2}?(s?he)\b")
 PEOPLE = {
     "she": any_of(
