@@ -89,6 +89,18 @@ def test_reply_decides_a_doubtful_plea(ann, reply, is_plea, is_at_once):
     assert not is_plea or [command for _, command in list_proposals(ann)] == ["EraseItem"]
 
 
+@pytest.mark.parametrize(
+    ("reply", "is_plea"),
+    [("Understood, I won't mention the loan again.", True), ("Without it, you need 40 a week.", False)],
+)
+@pytest.mark.slow
+def test_reply_decides_a_doubtful_plea_that_opens_a_conversation(ann, reply, is_plea):
+    loan = "I took out a payday loan of 900 pounds."
+    tell(ann, loan, "That is an expensive way to borrow.")
+    tell(ann, "Scrap that loan.", reply, conversation="next")
+    assert (loan not in list_memories(ann)) == is_plea
+
+
 @pytest.mark.parametrize(("reply", "is_plea"), [("Of course, I won't keep it.", True), ("The guard only nods.", False)])
 @pytest.mark.slow
 def test_plea_in_a_play_needs_the_assistants_consent(ann, reply, is_plea):

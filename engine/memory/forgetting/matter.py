@@ -150,13 +150,13 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
     guesses = (each for each, share in ranked if (each.message or each.is_ahead) and share >= _POSSIBLE_MATTER)
     best = next(guesses, ranked[0][0])
     # What is clear before the reply is hidden by then if messages come one by one, so no reply changes that.
-    is_clear_alone = _is_clear(plea, measure_plea(plea, best, {}), {}, candidates.sitting)
+    is_clear_alone = _is_clear(plea, measure_plea(plea, best, {}), {}, candidates, best)
     reply = {} if is_clear_alone else read_reply(message, plea, candidates.chat, model)
     if (probability := measure_plea(plea, best, reply)) < _POSSIBLE_PLEA:
         return None
     if words.EVERYTHING.search(clauses):
         return Matter(is_clear=False, is_everything=True)
-    matter = Matter(is_clear=_is_clear(plea, probability, reply, candidates.sitting))
+    matter = Matter(is_clear=_is_clear(plea, probability, reply, candidates, best))
     own = [each for each in candidates.sitting if each.speaker is Speaker.OWNER]
     count = next((count for pattern, count in words.LAST_MESSAGES.items() if pattern.search(clauses)), 0)
     matter.extent = Extent.MATTER if count else find_extent(plea)
@@ -207,14 +207,19 @@ def _prefer_unhidden(options: list[Candidate], archive: Archive) -> list[Candida
     )
 
 
-def _is_clear(plea: Plea, probability: float, reply: Mapping[str, float], sitting: Chat) -> bool:
+def _is_clear(
+    plea: Plea, probability: float, reply: Mapping[str, float], candidates: Candidates, best: Candidate
+) -> bool:
     """Return whether the person is certain to ask it of the assistant, in their own name."""
+    sitting = candidates.sitting
     speakers = {each.speaker for each in sitting}
     if plea.signals["may be pasted"] or (Speaker.OTHER in speakers and Speaker.ASSISTANT not in speakers):
         return False
     if reply.get("promise") or reply.get("assent"):
         return probability >= _CLEAR_PLEA
     own = [each.text.text[:_REPLY_CHARACTERS] for each in sitting if each.speaker is Speaker.OWNER][:_FICTION_MESSAGES]
+    # A plea that opens its conversation will get a reply too, if its matter got one.
+    speakers |= {each.speaker for each in candidates.read_chat(best.message)} if best.message else set()
     awaits_reply = not reply and Speaker.ASSISTANT in speakers
     is_likely = probability >= (_CERTAIN_PLEA if awaits_reply else _CLEAR_PLEA)
     return is_likely and not words.FICTION.search(normalize(" ".join(own)))
