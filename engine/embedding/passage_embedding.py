@@ -1,6 +1,7 @@
 """Embed texts for storage: a text with one vector, or a long one with a vector for each of its passages."""
 
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterator, Mapping, Sequence, Set
+from typing import TypeAlias
 
 import numpy as np
 
@@ -9,11 +10,12 @@ from engine.embedding.minilm import MiniLM
 from engine.model.commands import Embedding
 from engine.model.rounded_vectors import round_vectors
 from engine.runtime.turns import TURN_CHARACTERS, InTurns, finish
+from engine.text.annotated_text import AnnotatedText
 from engine.text.control_characters import remove_control_characters
 from engine.text.machine_text import find_log_words
+from engine.text.model_inputs import find_embedded_sentences
 from engine.text.outline import write_outline
 from engine.text.passages import Span, split_passages
-from engine.text.sentences import find_embedded_sentences
 from memql.errors import Reason, Refusal
 from memql.text.cleaning import clean_text
 
@@ -22,22 +24,26 @@ _MIN_LOG_CHARACTERS = 1_000
 _COMPARED_LOG_PASSAGES = 64
 """The last different passages of a log with which the next one is compared."""
 
+Sentences: TypeAlias = Mapping[str, list[Span]]
+"""For each text that a person has said, the sentences that get vectors of their own."""
+
 
 def embed_accepted_texts(
-    embedder: Embedder, texts: Sequence[str], spoken: Set[str] = frozenset(), outlined: Set[str] = frozenset()
+    embedder: Embedder, texts: Sequence[str], spoken: Sequence[AnnotatedText] = (), outlined: Set[str] = frozenset()
 ) -> list[Embedding | Refusal] | Refusal:
     """Return for each text its embedding, or why the embedder rejects this text. Return a refusal alone if the
-    embedder is not available. The texts in `spoken` are messages of people: their sentences get vectors too.
+    embedder is not available. `spoken` are those that people have said: some of their sentences get vectors too.
     Those in `outlined` get only the vector of their outline."""
-    return finish(embed_in_turns(embedder, texts, spoken, outlined, {}))
+    sentences = {each.text: find_embedded_sentences(each) for each in spoken}
+    return finish(embed_in_turns(embedder, texts, sentences, outlined, {}))
 
 
 def embed_in_turns(
-    embedder: Embedder, texts: Sequence[str], spoken: Set[str], outlined: Set[str], vectors: dict[str, bytes]
+    embedder: Embedder, texts: Sequence[str], sentences: Sentences, outlined: Set[str], vectors: dict[str, bytes]
 ) -> InTurns[list[Embedding | Refusal] | Refusal]:
     """Do the same as `embed_accepted_texts`, with a turn for each call of the embedder. `vectors` has those of
     the passages that need no call, and gets those of the others."""
-    embeddings = (yield from _embed_all(embedder, texts, spoken, outlined, vectors)) if texts else []
+    embeddings = (yield from _embed_all(embedder, texts, sentences, outlined, vectors)) if texts else []
     if not isinstance(embeddings, Refusal):
         return [*embeddings]
     if embeddings.reason is not Reason.INVALID:
@@ -46,7 +52,7 @@ def embed_in_turns(
         return [embeddings]
     results: list[Embedding | Refusal] = []
     for half in (texts[: len(texts) // 2], texts[len(texts) // 2 :]):
-        half_results = yield from embed_in_turns(embedder, half, spoken, outlined, vectors)
+        half_results = yield from embed_in_turns(embedder, half, sentences, outlined, vectors)
         if isinstance(half_results, Refusal):
             return half_results
         results += half_results
@@ -54,14 +60,13 @@ def embed_in_turns(
 
 
 def _embed_all(
-    embedder: Embedder, texts: Sequence[str], spoken: Set[str], outlined: Set[str], vectors: dict[str, bytes]
+    embedder: Embedder, texts: Sequence[str], sentences: Sentences, outlined: Set[str], vectors: dict[str, bytes]
 ) -> InTurns[list[Embedding] | Refusal]:
-    outlines = {text: write_outline(text) for text in texts if text in outlined and text not in spoken}
+    outlines = {text: write_outline(text) for text in texts if text in outlined and text not in sentences}
     passages_by_text = [
         [(0, len(outlines[text]))]
         if text in outlines
-        else split_passages(text, embedder.passage_tokens, embedder.count_tokens)
-        + (find_embedded_sentences(text) if text in spoken else [])
+        else split_passages(text, embedder.passage_tokens, embedder.count_tokens) + sentences.get(text, [])
         for text in texts
     ]
     parts_by_text = [

@@ -45,13 +45,13 @@ class RecentResults:
         return result if isinstance(result := self._find(Annotation, owner, text), Annotation) else None
 
     def _find(self, kind: type, owner: str, text: str) -> object:
-        key = kind, owner, _digest(text)
+        key = _create_key(kind, owner, text)
         with _lock:
             cache = _caches.get(self._columns)
             return cache.get(key) if cache else None
 
     def add(self, owner: str, text: str, result: bytes | Annotation) -> None:
-        key = type(result), owner, _digest(text)
+        key = _create_key(type(result), owner, text)
         with _lock:
             if self._erasure_count == self._columns.erasure_count and _measure(result) <= MAX_TENANT_BYTES:
                 _caches.setdefault(self._columns, LRUCache(MAX_TENANT_BYTES, _measure))[key] = result
@@ -66,5 +66,7 @@ def _measure(result: bytes | Annotation) -> int:
     return len(result) if isinstance(result, bytes) else _SENTENCE_BYTES * (1 + len(result.sentences))
 
 
-def _digest(text: str) -> bytes:
-    return hashlib.sha256(text.encode(errors="surrogatepass")).digest()
+def _create_key(kind: type, owner: str, text: str) -> tuple[type, str, bytes]:
+    """A search joins the lines of its text. That changes the characters of an annotation, but hardly a vector."""
+    text = " ".join(text.split()) if kind is bytes else text
+    return kind, owner, hashlib.sha256(text.encode(errors="surrogatepass")).digest()

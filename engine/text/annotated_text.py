@@ -1,7 +1,8 @@
 """A text with what is known of it: its sentences, whose words they are, which are meant as said, and their labels.
 
-Facts, contexts, insights and the checks of a language model read these annotations, so they agree. Apart from the
-reader's stored `Annotation`, each is computed when it is first read, and lives as long as its `AnnotatedText`.
+It is the one type of a message, like spaCy's `Doc`: consolidation makes one for each event, and its steps share it.
+Facts, contexts, insights and the checks of a language model read these annotations, so they agree. Apart from those of
+the reader and the parser, each is computed when it is first read, and lives as long as its `AnnotatedText`.
 """
 
 import re
@@ -17,6 +18,7 @@ from engine.text.labels.classifier import Classifier, Vector, load_word_classifi
 from engine.text.labels.labels import Labels
 from engine.text.machine_text import blank_machine_text
 from engine.text.own_words import keep_own_words
+from engine.text.parse_tree import ParsedText
 from engine.text.sentences import find_sentences
 from engine.text.sincerity import Retraction
 from memql.text.cleaning import CleanText, clean_message
@@ -39,6 +41,8 @@ class AnnotatedText:
 
     is_note = False
     """Whether a program has stored it, unlike a message of a conversation."""
+    parse: ParsedText | None = None
+    """It is set by `Parser.parse_messages`."""
 
     def __init__(
         self, text: str, author: str, *, head: str = "", annotation: Annotation | None = None, offset: int = 0
@@ -96,6 +100,12 @@ class AnnotatedText:
         for sentence in self.sentences:
             if sentence.start in vectors:
                 sentence.labels = classifier.classify(sentence.text, vectors[sentence.start])
+
+    def shorten(self, characters: int) -> "AnnotatedText":
+        """Return the start of a longer text, or else this one."""
+        if len(self.text) <= characters:
+            return self
+        return AnnotatedText(self.text[:characters], self.author, annotation=self.annotation)
 
     def excerpt(self, start: int, end: int) -> str:
         """Return the clean text of these characters."""

@@ -10,7 +10,6 @@ from datetime import datetime
 from itertools import pairwise
 
 from engine.text.annotated_text import AnnotatedText
-from engine.text.annotation import Annotation
 from engine.text.english import read_words
 from engine.text.english.grammar import PRONOUN_I
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
@@ -45,13 +44,11 @@ class Commitment:
     end: int
 
 
-def find_commitments(
-    text: str, author: str, moment: datetime, annotation: Annotation | None = None
-) -> list[Commitment]:
+def find_commitments(message: AnnotatedText, moment: datetime) -> list[Commitment]:
     """Return what the author of a text will do, in order. `moment` is when it was said, in the zone of the speaker."""
-    if not PRONOUN_I.search(text):
+    if not PRONOUN_I.search(message.text):
         return []
-    text = AnnotatedText(text, author, annotation=annotation).sincere_words
+    text = message.sincere_words
     times = [time for time in find_time_expressions(text, moment) if _deadline(time, moment) is not None]
     if not times:
         return []

@@ -6,6 +6,8 @@ from collections.abc import Collection, Sequence
 from engine.model.commands import EndedFact
 from engine.model.local_time import known_from, local_time
 from engine.model.state import NEVER, ItemState
+from engine.text.annotated_text import AnnotatedText
+from engine.text.annotation import Annotation
 from engine.text.announcements import can_instruct, is_announced
 from engine.text.control_characters import blank_control_characters
 from engine.text.english.predicates import EXCLUDED_STATES, SINGLE
@@ -31,15 +33,23 @@ def create_event(text: str, author: str, moment: int) -> ItemState:
     )  # fmt: skip
 
 
-def create_speech(event: ItemState, context: Sequence[ItemState], names: Collection[str]) -> Speech | None:
+def create_message(event: ItemState, annotation: Annotation | None = None) -> AnnotatedText:
+    """Return the clean text of an event, to be analysed."""
+    text = blank_control_characters(read_content(event))
+    return AnnotatedText(text, find_speaker(event) or "", annotation=annotation)
+
+
+def create_speech(
+    event: ItemState, context: Sequence[ItemState], names: Collection[str], message: AnnotatedText | None = None
+) -> Speech | None:
     """Return what the speaker says, or None if nobody speaks. The addressee is only known if no third person took part
-    in the conversation."""
+    in the conversation. `message` is that of the event, if the caller has one."""
     speaker = find_speaker(event)
     if speaker is None:
         return None
     participants = {find_author_name(other) for other in context} - {speaker, None}
     addressee = participants.pop() if len(participants) == 1 else None
-    return Speech(blank_control_characters(read_content(event)), speaker, local_time(event), addressee, names)
+    return Speech(message or create_message(event), speaker, local_time(event), addressee, names)
 
 
 def convert_fact(event: ItemState, fact: Fact) -> ExtractedFact | None:

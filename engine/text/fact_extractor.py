@@ -2,15 +2,20 @@
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Protocol
+from typing import Protocol, TypeAlias
 
 from engine.model.commands import EndedFact
 from engine.model.state import ItemState
+from engine.text.annotated_text import AnnotatedText
 from memql.catalog.predicates import PREDICATES, Exclusivity, Predicate
 from memql.errors import Problem, Refusal
 
 CONTEXT_EVENTS = 8
 """Events before the first new one of a stream that an extractor receives with it."""
+
+Messages: TypeAlias = Mapping[str, AnnotatedText]
+"""The texts of events with what is known of them, by the ids of the events."""
+NO_MESSAGES: Messages = {}
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,10 +113,11 @@ class FactExtractor(Protocol):
         new_events: Collection[str],
         names: Collection[str],
         predicates: Mapping[str, Predicate] = PREDICATES,
+        messages: Messages = NO_MESSAGES,
     ) -> Extraction | Refusal:
         """Return the facts in the events with the ids `new_events`. The others are the ones before them, in the order
         of the stream, and tell what "she" or "there" means. `names` are the entities that the new events name,
-        and `predicates` those of the tenant.
+        and `predicates` those of the tenant. An event that `messages` lacks is analysed without the reader.
 
         A refusal means that the extractor is not available now; the events are then tried again.
         """

@@ -44,6 +44,7 @@ def overlaps(start: object, end: object, spans: Iterable[Span]) -> bool:
 
 def blank_spans(text: str, spans: Iterable[Span]) -> str:
     """Return a text with spaces in place of the spans, so that the rest keeps its characters."""
+    characters = list(text)
     for start, end in spans:
-        text = text[:start] + " " * len(text[start:end]) + text[end:]
-    return text
+        characters[start:end] = " " * len(text[start:end])
+    return "".join(characters)

@@ -11,8 +11,8 @@ from engine.model.state import ItemState
 from engine.text.english.grammar import HE_OR_SHE
 from engine.text.entity_patterns import is_cut_name
 from engine.text.fact_conversion import convert_fact, create_speech
-from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
-from engine.text.facts import extract_facts, extract_procedures, find_antecedents
+from engine.text.fact_extractor import CONTEXT_EVENTS, NO_MESSAGES, ExtractedFact, Extraction, Messages
+from engine.text.facts import Speech, extract_facts, extract_procedures, find_antecedents
 from engine.text.speakers import is_from_person
 from memql.catalog.predicates import PREDICATES, Predicate
 
@@ -29,12 +29,15 @@ class RuleFactExtractor:
         new_events: Collection[str],
         names: Collection[str],
         predicates: Mapping[str, Predicate] = PREDICATES,
+        messages: Messages = NO_MESSAGES,
     ) -> Extraction:
         """Return the facts in the new events. The rules know only built-in predicates."""
         facts: list[ExtractedFact] = []
         for number, event in enumerate(events):
             if event.id in new_events:
-                facts += _read_event(event, events[max(0, number - CONTEXT_EVENTS) : number], names)
+                context = events[max(0, number - CONTEXT_EVENTS) : number]
+                if speech := create_speech(event, context, names, messages.get(event.id)):
+                    facts += _read_event(event, speech, context)
         return Extraction(tuple(facts))
 
     def limit_calls(self, max_calls: int) -> "RuleFactExtractor":
@@ -42,15 +45,13 @@ class RuleFactExtractor:
         return self
 
 
-def _read_event(event: ItemState, context: Sequence[ItemState], names: Collection[str]) -> list[ExtractedFact]:
-    speech = create_speech(event, context, names)
-    if speech is None:
-        return []
+def _read_event(event: ItemState, speech: Speech, context: Sequence[ItemState]) -> list[ExtractedFact]:
     if not is_from_person(event):
         # An assistant knows how things are done, but has no life, and invents or repeats those of others.
         told_facts = extract_procedures(speech)
     else:
-        if context and HE_OR_SHE.search(speech.text) and (previous := create_speech(context[-1], context[:-1], names)):
+        has_pronoun = context and HE_OR_SHE.search(speech.text)
+        if has_pronoun and (previous := create_speech(context[-1], context[:-1], speech.names)):
             speech = replace(speech, antecedents=find_antecedents(previous))
         told_facts = extract_facts(speech)
     whole = (each for each in told_facts if not (each.object and is_cut_name(speech.text, each.object.end)))

@@ -6,16 +6,10 @@ import re
 from collections.abc import Iterator
 
 from engine.text.english.grammar import ABBREVIATION
-from engine.text.machine_text import blank_machine_text
-from engine.text.markup import blank_markup
-from engine.text.noise_filter import detect_noise
 from engine.text.passages import Span
 
 MAX_SENTENCE_CHARACTERS = 600
 """A longer one is cut between words."""
-_MAX_EMBEDDED_CHARACTERS = 8_000
-"""A longer message is a document, which is found by its passages."""
-_MAX_EMBEDDED_SENTENCES = 32
 _BOUNDARY = re.compile(r"[.!?؟][\"')\]»”’*]{0,3}\s+|[。！？][」』）]?\s*|\n\s*")
 _MIN_WRAPPED_LINE = 50
 
@@ -49,12 +43,3 @@ def _find_ends(text: str) -> Iterator[int]:
                 continue
         if boundary[0] != ". " or not ABBREVIATION.search(text, max(0, start - 10), start):
             yield end
-
-
-def find_embedded_sentences(text: str) -> list[Span]:
-    """Return the sentences of a person's message that get vectors of their own: none if it has only one."""
-    spans = find_sentences(text) if len(text) <= _MAX_EMBEDDED_CHARACTERS else []
-    if len(spans) < 2:
-        return []
-    prose = blank_machine_text(blank_markup(text))
-    return [(start, end) for start, end in spans if not detect_noise(prose[start:end])][:_MAX_EMBEDDED_SENTENCES]

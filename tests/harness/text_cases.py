@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TypeAlias
 from zoneinfo import ZoneInfo
 
+from engine.text.annotated_text import AnnotatedText
 from engine.text.facts import Antecedents, Fact, Speech, extract_facts, find_antecedents
 from engine.text.time_expressions import TimeSpan, find_time_expressions
 
@@ -137,7 +138,7 @@ def read_conversations(path: Path) -> Iterator[list[Message]]:
                 author, _, text = line.partition(": ")
                 addressee = next((person for person in people if person != author), None)
                 text = text.replace("\\n", "\n")
-                messages.append(Message(Speech(text, author, moment, addressee, people)))
+                messages.append(Message(Speech(AnnotatedText(text, author), author, moment, addressee, people)))
         yield messages
 
 

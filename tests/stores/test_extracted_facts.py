@@ -288,6 +288,7 @@ class BusyExtractor:
         new_events: Collection[str],
         names: Collection[str],
         predicates: Mapping[str, Predicate] = PREDICATES,
+        messages=None,
     ) -> Extraction | Refusal:
         self.calls += 1
         if self.calls == 1:

@@ -15,11 +15,15 @@ from engine.text.passages import Span
 @dataclass(frozen=True, slots=True, eq=False)
 class PassageQuery:
     """What passages are compared with: words, and a unit vector of a model. `words` is empty, or `vector` None, if the
-    search has no such signal."""
+    search has no such signal. `word_query` is that of the words, if the search has looked them up."""
 
     words: str = ""
     model: str = "none"
     vector: NDArray[np.float32] | None = None
+    word_query: WordQuery | None = None
+
+    def look_up_words(self, view: ReadView) -> WordQuery:
+        return self.word_query or view.word_query(self.words)
 
 
 NO_PASSAGE_QUERY = PassageQuery()
@@ -34,15 +38,12 @@ class Passage:
     end: int
 
 
-def find_passages(
-    view: ReadView, query: PassageQuery, items: Sequence[ItemState], words: WordQuery | None = None
-) -> list[Passage | None]:
-    """Return the best passage of each item; the entire text if it is short, and None if there is none. `words`
-    are those of the query, if the caller has looked them up."""
+def find_passages(view: ReadView, query: PassageQuery, items: Sequence[ItemState]) -> list[Passage | None]:
+    """Return the best passage of each item; the entire text if it is short, and None if there is none."""
     long_texts = [item.dense for item in items if view.stores.texts.has_passages(item.dense)]
     spans: dict[int, Span | None] = {}
     if long_texts:
-        words = words or view.word_query(query.words)
+        words = query.look_up_words(view)
         spans = {dense: _find_span(view, query, words, dense) for dense in long_texts}
     passages: list[Passage | None] = []
     for item in items:

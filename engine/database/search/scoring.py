@@ -58,7 +58,6 @@ class SearchScorer:
         self._model = "none"
         self._notices: list[str] = []
         self._passage_query = NO_PASSAGE_QUERY
-        self._word_query: WordQuery | None = None
         self._text_vectors: QueryVectors | None = None
         """Set if the search is by the meaning of a text."""
         self._neighbour_cache: dict[bytes, tuple[DenseIds, DenseIds]] = {}
@@ -73,12 +72,11 @@ class SearchScorer:
                     Signal(signal.method, signal.weight, lambda dense_ids: np.zeros(len(dense_ids), np.float32))
                 )
             case "words", str(text):
-                self._passage_query = replace(
-                    self._passage_query, words=self._question.text if self._question else text
-                )
+                words = self._question.text if self._question else text
+                self._passage_query = replace(self._passage_query, words=words, word_query=None)
                 if signal.properties is not None:
                     return self._add_property_signal(signal, text, signal.properties)
-                self._add_word_signal(signal, text)
+                self._add_word_signal(signal, words)
             case "meaning", (str() | np.ndarray()) as query:
                 assert query_vectors is not None
                 return self._add_vector_signal(signal, query, query_vectors)
@@ -94,7 +92,8 @@ class SearchScorer:
 
     def _add_word_signal(self, signal: SearchSignal, words: str) -> None:
         texts, question = self._view.stores.texts, self._question
-        query = self._word_query = self._view.word_query(question.text if question else words)
+        query = self._view.word_query(words)
+        self._passage_query = replace(self._passage_query, word_query=query)
         if question is None:
             for group in self._groups:
                 self._add_hits(signal, query.search(mask=group, limit=self._max_candidates)[0])
@@ -329,8 +328,7 @@ class SearchScorer:
         cosines = next((part.raw for part in ranking.parts if part.name == "meaning"), None)
         if cosines is not None:
             return cosines.round(5)
-        assert self._word_query, "a question has words"
-        return self._word_query.scores(ranking.dense_ids)
+        return self._passage_query.look_up_words(self._view).scores(ranking.dense_ids)
 
     def _stream_scores(self, dense_ids: DenseIds, scores: Scores) -> Callable[[DenseIds], Scores]:
         """Return a function that scores each candidate by the best word match in its stream."""

@@ -207,7 +207,7 @@ def _read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sent
         if view.stores.texts.has_passages(item.dense) and (
             span[1] > _MAX_SPOKEN_CHARACTERS or not (is_from_person(item) or is_section(item))
         ):
-            (passage,) = find_passages(view, corpus.query, [item], corpus.words)
+            (passage,) = find_passages(view, corpus.query, [item])
             span = (passage.start, passage.end) if passage else span
         spans.append(span)
     messages = corpus.messages.read_around([(item, start) for item, (start, _) in zip(items, spans, strict=True)])

@@ -25,7 +25,7 @@ class Corpus:
         self.view, self.query, self.zone = view, query, zone
         self.keep = view.scope.columns.remove_erased(keep)
         self.messages = MessageReader(view)
-        self.words = view.word_query(query.words)
+        self.words = query.look_up_words(view)
         self.width = 0 if query.vector is None else len(query.vector)
         calibration = view.embedder.calibrate() if view.embedder and view.embedder.model == query.model else REFERENCE
         self.calibration = REFERENCE if isinstance(calibration, Refusal) else calibration

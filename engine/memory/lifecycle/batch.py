@@ -24,13 +24,11 @@ from engine.model.commands import (
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import unwrap
-from engine.text.annotation import Annotation, Attribution, SentenceAnnotation
+from engine.text.annotation import Annotation
 from engine.text.entity_patterns import EntityMention
-from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage
+from engine.text.fact_extractor import ExtractedFact, FactExtractor, Messages, ModelUsage
 from engine.text.gazetteer import EntityRef
-from engine.text.label_matching import overlaps
 from engine.text.noise_filter import Noise
-from engine.text.parsing.tree import ParsedText
 from engine.text.passages import Span
 from memql.errors import Reason, Refusal
 from memql.text.cleaning import CleanText
@@ -119,9 +117,10 @@ class Batch:
     """The characters of the clean texts from which nothing is derived, by the ids of the events that have any."""
     fiction: Set[int] = frozenset()
     """The roots of the streams that are marked as fiction."""
-    parses: Mapping[str, ParsedText] = field(default_factory=dict)
-    """The parsed texts of people. This and the next three are by the ids of events."""
+    messages: Messages = field(default_factory=dict)
+    """Those of the events that have or get a memory, each with the annotation by which something is derived from it."""
     mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)
+    """This and the next two are by the ids of events."""
     facts: Mapping[str, Sequence[ExtractedFact]] = field(default_factory=dict)
     recorded_facts: Mapping[str, Sequence[RecordedFact]] = field(default_factory=dict)
     findings: Findings = field(default_factory=Findings)
@@ -147,15 +146,6 @@ class Batch:
         """The events that get a memory or have one."""
         pending = {each.event.id for each in self.pending}
         return [event for event in self.events if event.id in pending or event.id in self.remembered]
-
-    def read_annotation(self, event: ItemState) -> Annotation | None:
-        """Return the annotation by which something is derived from an event. It has ignored sentences as fiction."""
-        annotation = self.annotations.get(event.id)
-        if not (spans := self.ignored.get(event.id)):
-            return annotation
-        sentences = [it for it in (annotation.sentences if annotation else ()) if not overlaps(it.start, it.end, spans)]
-        sentences += (SentenceAnnotation(*span, {Attribution.FICTION: 1}, ()) for span in spans)
-        return Annotation("", sorted(sentences, key=lambda each: each.start))
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,10 +13,10 @@ from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_stat
 from engine.memory.reads.fiction import tell_fiction
 from engine.model.commands import StateInput
 from engine.model.state import ItemState
-from engine.text.annotated_text import AnnotatedText
-from engine.text.annotation import Annotation
+from engine.text.annotation import Annotation, Attribution, SentenceAnnotation
 from engine.text.event_text import clean_content, read_content
-from engine.text.label_matching import blank_spans, find_labelled, read_labels
+from engine.text.fact_conversion import create_message
+from engine.text.label_matching import blank_spans, find_labelled, overlaps, read_labels
 from engine.text.passages import Span
 from memql.catalog.catalog import FICTION_STATE
 
@@ -24,13 +24,24 @@ IGNORED_STATE = "ignored_sentences"
 """Of an event, the digest of the sentences that were left out. If they change, it is read for facts again."""
 
 
-def ignore_sentences(context: StepContext, batch: Batch) -> None:
-    """Note what the later steps leave out of the events."""
+def create_messages(context: StepContext, batch: Batch) -> None:
+    """Note what the later steps leave out of the annotated events, and make the messages that they share."""
     tenant, events = context.tenant, batch.events_with_memories
     if tenant.catalog.settings.ignored_labels or tenant.columns.state.get(FICTION_STATE):
         with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
             batch.ignored = find_ignored(view, events, batch.annotations)
             batch.fiction = _find_fiction(view, batch.events)
+    batch.messages = {event.id: create_message(event, _mark_as_fiction(batch, event)) for event in events}
+
+
+def _mark_as_fiction(batch: Batch, event: ItemState) -> Annotation | None:
+    """Return the annotation of an event, with its ignored sentences as fiction."""
+    annotation = batch.annotations.get(event.id)
+    if not (spans := batch.ignored.get(event.id)):
+        return annotation
+    sentences = [it for it in (annotation.sentences if annotation else ()) if not overlaps(it.start, it.end, spans)]
+    sentences += (SentenceAnnotation(*span, {Attribution.FICTION: 1}, ()) for span in spans)
+    return Annotation("", sorted(sentences, key=lambda each: each.start))
 
 
 def find_ignored(
@@ -45,7 +56,7 @@ def find_ignored(
             ignored[event.id] = [(0, len(read_content(event)))]
         elif labels:
             annotation = annotations.get(event.id) or read_stored_annotation(view, event)
-            if spans := find_labelled(AnnotatedText(read_content(event), "", annotation=annotation), labels):
+            if spans := find_labelled(create_message(event, annotation), labels):
                 ignored[event.id] = spans
     return ignored
 

@@ -35,7 +35,7 @@ from engine.memory.lifecycle.facts.contradiction_proposals import propose_replac
 from engine.memory.lifecycle.facts.fact_finder import plan_facts
 from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts
 from engine.memory.lifecycle.forgetting.step import honour_pleas
-from engine.memory.lifecycle.ignored_sentences import ignore_sentences, mark_ignored
+from engine.memory.lifecycle.ignored_sentences import create_messages, mark_ignored
 from engine.memory.lifecycle.links.section_mentions import link_section_mentions
 from engine.memory.lifecycle.links.similar_memories import find_similar_memories
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
@@ -50,7 +50,10 @@ from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
 from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from engine.runtime.turns import TURN_CHARACTERS, InTurns
+from engine.text.annotated_text import AnnotatedText
 from engine.text.event_text import clean_content, read_content, read_memory_text
+from engine.text.fact_conversion import create_message
+from engine.text.model_inputs import find_embedded_sentences
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
 from engine.text.outline import is_outlined
 from engine.text.questions import question_share
@@ -94,9 +97,9 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
     of embedding and parsing. Their writes are like those of clients, which can come at any time."""
     batch.texts = [clean_content(event) for event in batch.events if not is_transcript_only(event)]
     flag_noise(context, batch)
-    yield from embed_events(context, batch)
     yield from annotate_events(context, batch)
-    ignore_sentences(context, batch)
+    create_messages(context, batch)
+    yield from embed_events(context, batch)
     yield from parse_events(context, batch)
     yield from find_similar_memories(context, batch)
     is_long = sum(len(each.text) for each in batch.texts) > TURN_CHARACTERS
@@ -142,11 +145,13 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
     if not context.embedder:
         return
     texts = [read_memory_text(pending.event) for pending in batch.pending]
-    spoken = [(each.event.owner, read_content(each.event)) for each in batch.pending if is_from_person(each.event)]
+    people = [each.event for each in batch.pending if is_from_person(each.event)]
+    spoken = [(event.owner, read_content(event)) for event in people]
+    sentences = {read_content(event): find_embedded_sentences(_find_searched(batch, event)) for event in people}
     recent = batch.recent_results if context.embedder.is_symmetric and len(spoken) <= MAX_TEXTS else None
     vectors = {text: vector for owner, text in spoken if recent and (vector := recent.find_vector(owner, text))}
     outlined = {text for each, text in zip(batch.pending, texts, strict=True) if is_outlined(each.event, text)}
-    work = embed_in_turns(context.embedder, texts, {text for _, text in spoken}, outlined, vectors)
+    work = embed_in_turns(context.embedder, texts, sentences, outlined, vectors)
     results = unwrap((yield from work))
     for owner, text in spoken:
         if recent and text in vectors:
@@ -157,6 +162,12 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
             log.warning("event not embedded", id=pending.event.id, problem=describe_for_log(result))
         embedded_events.append(pending if isinstance(result, Refusal) else replace(pending, embedding=result))
     batch.pending = embedded_events
+
+
+def _find_searched(batch: Batch, event: ItemState) -> AnnotatedText:
+    """Return the message of an event without the marks of ignored sentences, since those are searched like others."""
+    is_marked = event.id in batch.ignored
+    return create_message(event, batch.annotations.get(event.id)) if is_marked else batch.messages[event.id]
 
 
 def write_memories(context: StepContext, batch: Batch) -> None:

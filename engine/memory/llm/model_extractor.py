@@ -23,7 +23,7 @@ from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
 from engine.runtime.clock import Clock
 from engine.text.fact_conversion import create_event
-from engine.text.fact_extractor import Extraction, FactExtractor
+from engine.text.fact_extractor import NO_MESSAGES, Extraction, FactExtractor, Messages
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.errors import Refusal
 
@@ -89,6 +89,7 @@ class ModelFactExtractor:
         new_events: Collection[str],
         names: Collection[str],
         predicates: Mapping[str, Predicate] = PREDICATES,
+        messages: Messages = NO_MESSAGES,
     ) -> Extraction | Refusal:
         """Return the facts in the new events, as `FactExtractor` describes. Long texts take several calls. `names`
         aren't sent: a fact names things as the events do."""
@@ -101,7 +102,7 @@ class ModelFactExtractor:
         failed_events -= {fact.event for fact in extraction.facts}
         if not (self.fallback and failed_events):
             return extraction
-        substitute = self.fallback.extract(events, failed_events, names, predicates)
+        substitute = self.fallback.extract(events, failed_events, names, predicates, messages)
         if isinstance(substitute, Refusal):
             return substitute
         return replace(extraction, facts=extraction.facts + substitute.facts)

@@ -4,17 +4,16 @@ from collections.abc import Iterator
 from itertools import groupby
 
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
-from engine.text.annotation import Annotation, Attribution, Duration, SentenceAnnotation, estimate_annotation
+from engine.text.annotation import Annotation, Attribution, Duration, estimate_annotation
 from engine.text.annotation.annotation import SURELY_MATERIAL
-from engine.text.labels.labels import LASTING, TASKS, Act, Ask
+from engine.text.labels.labels import Act, Ask
 from engine.text.passages import Span
 
 CONTEXT_CHARACTERS, PASTE_CHARACTERS, REPLY_CHARACTERS = 300, 600, 2_000
 """What is sent of a message that only explains another, of a paste, and of an assistant's reply that is read."""
 _MIN_OMITTED = 100
-_MIN_PERSONAL, _MIN_PERSONAL_BY_WORDS, _MIN_ACT = 0.1, 0.4, 0.3
+_MIN_PERSONAL_BY_WORDS = 0.4
 _MIN_REMARK_WORDS = 5
-_ACTS = (*LASTING, *TASKS, Act.AMOUNT, Act.FORGET, Duration.LASTING)
 _REQUESTS = (*Ask, Act.SMALLTALK, Act.INSTRUCTION, Act.ANNOUNCEMENT, Act.CORRECTION)
 
 
@@ -28,7 +27,7 @@ def may_matter(text: str, annotation: Annotation | None) -> bool:
     is_remark = len(text.split()) >= _MIN_REMARK_WORDS and not any(map(_is_work, sentences))
     return (
         is_remark
-        or any(map(_may_tell, annotation.sentences))
+        or any(each.may_tell for each in annotation.sentences)
         or (may_be_misread and any(map(_sounds_personal, sentences)))
     )
 
@@ -36,11 +35,6 @@ def may_matter(text: str, annotation: Annotation | None) -> bool:
 def _is_work(sentence: AnnotatedSentence) -> bool:
     read = sentence.annotation
     return sentence.is_question or not read.is_asserted or read.find_max(_REQUESTS) > 0
-
-
-def _may_tell(sentence: SentenceAnnotation) -> bool:
-    is_personal = sentence[Attribution.SELF] + sentence[Attribution.OTHER] >= _MIN_PERSONAL
-    return is_personal or sentence.find_max(_ACTS) >= _MIN_ACT
 
 
 def _sounds_personal(sentence: AnnotatedSentence) -> bool:

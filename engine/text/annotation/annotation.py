@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from enum import StrEnum, auto
 
 from engine.text.annotation.spans import MarkedSpan
-from engine.text.labels.labels import Act
+from engine.text.labels.labels import LASTING, MIN_PROBABILITY, TASKS, Act
 
 LIKELY, SURELY_MATERIAL = 0.5, 0.9
 FROM_MODEL = "model"
@@ -42,6 +42,10 @@ class Duration(StrEnum):
     """It is an instruction that holds in other conversations too."""
     ROLE_PLAY = "roleplay"
     ROLE_PLAY_END = "roleplay_end"
+
+
+_TELLING_LABELS = (*LASTING, *TASKS, Act.AMOUNT, Act.FORGET, Duration.LASTING)
+_MIN_CONCEIVABLY_PERSONAL = 0.1
 
 
 def follow_role_play(state: Duration | None, *, begins: bool, ends: bool) -> Duration | None:
@@ -82,6 +86,12 @@ class SentenceAnnotation:
         """Whether it sincerely tells something about the writer, or about somebody in their life."""
         is_likely = self[Attribution.SELF] + self[Attribution.OTHER] >= _MIN_PERSONAL
         return self.is_about_writer or (self.is_asserted and is_likely)
+
+    @property
+    def may_tell(self) -> bool:
+        """Whether it may tell something about a person's life. If not, slower models needn't read it."""
+        may_be_personal = self[Attribution.SELF] + self[Attribution.OTHER] >= _MIN_CONCEIVABLY_PERSONAL
+        return may_be_personal or self.find_max(_TELLING_LABELS) >= MIN_PROBABILITY
 
     @property
     def is_about_writer(self) -> bool:

@@ -36,21 +36,21 @@ __all__ = ["Antecedents", "Fact", "Mention", "Speech", "extract_facts", "extract
 
 @dataclass(frozen=True)
 class Speech:
-    """A text with who said it, to whom, and when. `moment` is in the zone of the speaker.
+    """A message with who said it, to whom, and when. `moment` is in the zone of the speaker.
 
     `names` are other people that the text may be about: a name at the start of a sentence is only recognized if it is
     one of them. `antecedents` are whom "he" and "she" mean before the text says so."""
 
-    text: str
+    message: AnnotatedText
     author: str
     moment: datetime
     addressee: str | None = None
     names: Collection[str] = ()
     antecedents: Antecedents = NOBODY
 
-    @cached_property
-    def annotations(self) -> AnnotatedText:
-        return AnnotatedText(self.text, self.author)
+    @property
+    def text(self) -> str:
+        return self.message.text
 
 
 def extract_facts(speech: Speech) -> list[Fact]:
@@ -112,29 +112,28 @@ class _TextReader:
 
     def __init__(self, speech: Speech) -> None:
         self.antecedents = speech.antecedents
-        self._annotations = speech.annotations
-        self._speech = replace(speech, text=speech.annotations.sincere_words)
+        self._speech, self._text = speech, speech.message.sincere_words
         self._names = {name.casefold() for name in speech.names}
-        self._certainty = _AMUSED_CERTAINTY if AMUSED.search(self._speech.text) else 1.0
+        self._certainty = _AMUSED_CERTAINTY if AMUSED.search(self._text) else 1.0
 
     def read(self) -> list[Fact]:
-        return [fact for sentence in split_sentences(self._speech.text) for fact in self._read_sentence(sentence)]
+        return [fact for sentence in split_sentences(self._text) for fact in self._read_sentence(sentence)]
 
     def read_procedures(self) -> list[Fact]:
         return [
             self._add_sentence(procedure, sentence)
-            for sentence in split_sentences(self._speech.text)
+            for sentence in split_sentences(self._text)
             if self._tells_facts(sentence)
             and (words := _before_condition(sentence))
-            and (procedure := read_procedure(self._speech.text, words, self._speech.author))
+            and (procedure := read_procedure(self._text, words, self._speech.author))
         ]
 
     @cached_property
     def _times(self) -> list[TimeExpression]:
-        return find_time_expressions(self._speech.text, self._speech.moment)
+        return find_time_expressions(self._text, self._speech.moment)
 
     def _read_sentence(self, sentence: Sequence[Word]) -> list[Fact]:
-        text, author, start, end = self._speech.text, self._speech.author, sentence[0].start, sentence[-1].end
+        text, author, start, end = self._text, self._speech.author, sentence[0].start, sentence[-1].end
         words = _before_condition(sentence) if self._tells_facts(sentence) else ()
         if not words:
             self._find_clauses(sentence)  # They say who "he" is in the next sentence.
@@ -145,7 +144,7 @@ class _TextReader:
         times = self._times[first:last]
         statements = (add_validity(fact, times) for fact in read_statements(text, words, author))
         facts = [*statements, *self._read_clauses(words, times)]
-        if facts and self._annotations.may_be_ironic(start, end):
+        if facts and self._speech.message.may_be_ironic(start, end):
             facts = [fact for fact in facts if fact.predicate.name != "likes"]
         facts = adjust_changes(
             text, start, end, [*filter(None, (account_for_words(each, sentence, times) for each in facts))]
@@ -267,10 +266,10 @@ class _TextReader:
             is_infinitive = kind == "action" and words[0].lower == "to"
             if kind == "trait":
                 words = [words[0], *dropwhile(lambda word: word.is_adverb, words[1:])]
-            value = read_object(self._speech.text, words[1:], kind, is_infinitive=is_infinitive)
+            value = read_object(self._text, words[1:], kind, is_infinitive=is_infinitive)
             if value is None or is_idiom(phrases, group, words[1:]):
                 return []
-            values = [*split_object(self._speech.text, value)] if kind != "action" else [value]
+            values = [*split_object(self._text, value)] if kind != "action" else [value]
             following = next((word.lower for word in words if word.start >= value.end), "")
             if phrases.particle not in ("", following) or is_other_sense(value.text, following):
                 return []

@@ -10,7 +10,7 @@ from itertools import pairwise
 
 from engine.text.english import read_words
 from engine.text.facts import scope
-from engine.text.parsing.tree import SUBJECTS, Sentence, Token
+from engine.text.parse_tree import SUBJECTS, Sentence, Token
 
 REASONS = read_words("words.boundaries.reasons")
 _LINKS = read_words("words.boundaries.links")

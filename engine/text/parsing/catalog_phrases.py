@@ -8,9 +8,9 @@ from engine.text.english import read_words
 from engine.text.english.predicates import PHRASES, PredicatePhrases
 from engine.text.facts.scope import DROPPED_ADVERBS, KEPT_ADVERBS, LIMITING_ADVERBS
 from engine.text.facts.vocabulary import is_employer, is_job, is_place, is_possession, is_street, is_trait
+from engine.text.parse_tree import Sentence, Token, join_tokens
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.referents import Referents
-from engine.text.parsing.tree import Sentence, Token, join_tokens
 
 _ANY_NAME = "~"
 _ADVERBS = (DROPPED_ADVERBS | KEPT_ADVERBS | {"back", "over", "remotely"}) - LIMITING_ADVERBS

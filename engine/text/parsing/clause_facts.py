@@ -13,11 +13,11 @@ from engine.text.facts.idioms import has_other_object, is_other_sense
 from engine.text.facts.scope import LIMITING_ADVERBS, narrows
 from engine.text.facts.tenses import MIN_LASTING, STATE_CATEGORIES
 from engine.text.facts.vocabulary import FAMILIAR_THINGS
+from engine.text.parse_tree import Token
 from engine.text.parsing.catalog_phrases import PhraseMatch, match_phrases, split_list
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import OBJECTS, find_meant_noun, find_measure, is_specific
 from engine.text.parsing.referents import Referents
-from engine.text.parsing.tree import Token
 from engine.text.parsing.vocabulary import (
     LIGHT_VERBS,
     REQUEST_VERBS,

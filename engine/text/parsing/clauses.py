@@ -7,8 +7,8 @@ from itertools import takewhile
 from typing import Literal, TypeAlias
 
 from engine.text.facts import scope
+from engine.text.parse_tree import SUBJECTS, Sentence, Token
 from engine.text.parsing.boundaries import Boundaries, Lead
-from engine.text.parsing.tree import SUBJECTS, Sentence, Token
 from engine.text.parsing.vocabulary import HUMAN_VERBS, LIGHT_VERBS, REQUEST_VERBS, SOLITARY_VERBS, TASTE_VERBS
 
 Aspect: TypeAlias = Literal[

@@ -9,12 +9,13 @@ from engine.model.documents import (
 )
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
-from engine.runtime.refusals import RefusedError, unwrap
-from engine.text.control_characters import blank_control_characters
+from engine.runtime.refusals import RefusedError
+from engine.runtime.turns import finish
+from engine.text.annotated_text import AnnotatedText
 from engine.text.english.grammar import HE_OR_SHE
 from engine.text.event_text import read_content
-from engine.text.fact_conversion import convert_fact, create_speech
-from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
+from engine.text.fact_conversion import convert_fact, create_message, create_speech
+from engine.text.fact_extractor import CONTEXT_EVENTS, NO_MESSAGES, ExtractedFact, Extraction, Messages
 from engine.text.facts import Antecedents, Fact, Speech, extract_procedures
 from engine.text.parsing.answers import Completion, complete_answer
 from engine.text.parsing.parser import MAX_PARSED_CHARACTERS, Parser
@@ -45,6 +46,7 @@ class ParserFactExtractor:
         new_events: Collection[str],
         names: Collection[str],
         predicates: Mapping[str, Predicate] = PREDICATES,
+        messages: Messages = NO_MESSAGES,
     ) -> Extraction | Refusal:
         """Return the facts in the new events, or a refusal if the parser's model can't be loaded."""
         facts: list[ExtractedFact] = []
@@ -53,14 +55,17 @@ class ParserFactExtractor:
             for number, event in enumerate(events):
                 if event.id not in new_events:
                     continue
+                message = messages.get(event.id) or create_message(event)
                 if is_section(event):
-                    facts += self._read_section(event, names)
+                    facts += self._read_section(event, Speech(message, _NOBODY, local_time(event), names=names))
                     continue
-                told = self._read_event(event, events[max(0, number - CONTEXT_EVENTS) : number], names)
+                context = events[max(0, number - CONTEXT_EVENTS) : number]
+                speech = create_speech(event, context, names, message)
+                told = self._read_event(event, speech, context) if speech else ()
                 facts += filter(None, (convert_fact(event, fact) for fact in told))
-                if is_from_person(event) and len(read_content(event)) > MAX_PARSED_CHARACTERS:
-                    message = f"only the first {MAX_PARSED_CHARACTERS:,} characters were read for facts"
-                    rejections.append(Problem("TEXT_TOO_LONG", message, event.id, "record it as several events"))
+                if is_from_person(event) and len(message.text) > MAX_PARSED_CHARACTERS:
+                    problem = f"only the first {MAX_PARSED_CHARACTERS:,} characters were read for facts"
+                    rejections.append(Problem("TEXT_TOO_LONG", problem, event.id, "record it as several events"))
         except RefusedError as error:
             return error.refusal
         return Extraction(tuple(facts), rejections=tuple(rejections))
@@ -69,27 +74,22 @@ class ParserFactExtractor:
         """Return this extractor, which calls no language model."""
         return self
 
-    def _read_event(self, event: ItemState, context: Sequence[ItemState], names: Collection[str]) -> Iterator[Fact]:
-        speech = create_speech(event, context, names)
-        if speech is None:
-            return
+    def _read_event(self, event: ItemState, speech: Speech, context: Sequence[ItemState]) -> Iterator[Fact]:
         if not is_from_person(event):
             # An assistant knows how things are done, but has no life, and invents or repeats those of others.
             yield from (fact for fact in extract_procedures(speech) if fact.predicate.name == "how_to")
             return
         if context and is_from_person(context[-1]) and HE_OR_SHE.search(speech.text):
             speech = replace(speech, antecedents=self._find_antecedents(context[-1], speech))
-        yield from self._create_reader(speech, read_content(event)).read()
+        yield from self._create_reader(speech).read()
         question = read_content(context[-1]) if context and find_speaker(context[-1]) != speech.author else ""
         if completion := complete_answer(question, speech.text):
             yield from self._read_completion(completion, speech)
 
-    def _read_section(self, event: ItemState, names: Collection[str]) -> Iterator[ExtractedFact]:
+    def _read_section(self, event: ItemState, speech: Speech) -> Iterator[ExtractedFact]:
         """Yield what a document says about things and people by name. Its "I" and its commands are nobody's, and it
         ends nothing that somebody has said: it may be old, or a story."""
-        content = read_content(event)
-        speech = Speech(blank_control_characters(content), _NOBODY, local_time(event), names=names)
-        for fact in self._create_reader(speech, content).read():
+        for fact in self._create_reader(speech).read():
             is_impersonal = _NOBODY not in f"{fact.subject.text} {fact.text} {fact.object and fact.object.text}"
             if (
                 is_impersonal
@@ -99,15 +99,16 @@ class ParserFactExtractor:
             ):
                 yield replace(converted, ends=(), exclusivity="none")
 
-    def _create_reader(self, speech: Speech, content: str) -> TextReader:
-        (parsed,) = unwrap(self.parser.parse([content], skips_small_talk=True))
-        return TextReader(replace(speech, text=speech.text[:MAX_PARSED_CHARACTERS]), parsed)
+    def _create_reader(self, speech: Speech) -> TextReader:
+        finish(self.parser.parse_messages([message := speech.message]))
+        assert message.parse
+        return TextReader(replace(speech, message=message.shorten(MAX_PARSED_CHARACTERS)), message.parse)
 
     def _find_antecedents(self, previous: ItemState, speech: Speech) -> Antecedents:
         """Return whom "he" and "she" mean after an event. Those who take part in the conversation are "I" and "you"."""
         earlier = create_speech(previous, (), speech.names)
         assert earlier, "a person always is somebody"
-        reader = self._create_reader(earlier, read_content(previous))
+        reader = self._create_reader(earlier)
         reader.read()
         return Antecedents(
             *(None if name in (speech.author, speech.addressee) else name for name in astuple(reader.antecedents))
@@ -115,7 +116,7 @@ class ParserFactExtractor:
 
     def _read_completion(self, completion: Completion, speech: Speech) -> Iterator[Fact]:
         """Yield what a completed sentence says with a predicate of the catalog. Its source is the incomplete one."""
-        reader = self._create_reader(replace(speech, text=completion.sentence), completion.sentence)
+        reader = self._create_reader(replace(speech, message=AnnotatedText(completion.sentence, speech.author)))
         for fact in reader.read():
             if fact.predicate.name in PREDICATES:
                 yield replace(fact, start=completion.start, end=completion.end)

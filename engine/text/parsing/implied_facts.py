@@ -7,11 +7,11 @@ from engine.text.english import read_words
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import narrows
 from engine.text.facts.vocabulary import is_trait
+from engine.text.parse_tree import Token
 from engine.text.parsing.clause_facts import describe_subject
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import is_specific, stands_alone
 from engine.text.parsing.referents import Referents
-from engine.text.parsing.tree import Token
 from engine.text.parsing.vocabulary import singular_role
 from engine.text.parsing.wording import Wording
 from memql.catalog.predicates import PREDICATES, Predicate

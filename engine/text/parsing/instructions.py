@@ -7,8 +7,8 @@ from engine.text.english.instructions import CALL_ME, OPENING, REPLACED
 from engine.text.entity_patterns import can_be_name
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.vocabulary import INSTRUCTIONS
+from engine.text.parse_tree import Sentence, join_tokens
 from engine.text.parsing.clause_facts import describe_subject
-from engine.text.parsing.tree import Sentence, join_tokens
 from engine.text.parsing.vocabulary import INSTRUCTION_VERBS
 from engine.text.parsing.wording import Wording
 from memql.catalog.predicates import PREDICATES

@@ -11,7 +11,7 @@ from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_
 from engine.text.facts.vocabulary import SOFTWARE, TRAITS
 from engine.text.nicknames import strip_title
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
-from engine.text.parsing.tree import Sentence, Token, join_tokens
+from engine.text.parse_tree import Sentence, Token, join_tokens
 from engine.text.parsing.vocabulary import HUMAN_VERBS, TASTE_VERBS
 
 _CATEGORIES = {

@@ -8,16 +8,18 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
-from weakref import WeakValueDictionary
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from engine.runtime.refusals import unwrap
 from engine.runtime.turns import TURN_CHARACTERS, InTurns, finish
+from engine.text.annotated_text import AnnotatedText
 from engine.text.english.grammar import SHORT_FORMS
+from engine.text.model_inputs import find_parsed_runs
+from engine.text.parse_tree import ParsedText, Sentence, Token
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
 from engine.text.parsing.paragraphs import MASK_AS_WORD, is_english, split_paragraphs
 from engine.text.parsing.repairs import repair_parse
-from engine.text.parsing.small_talk import is_small_talk
-from engine.text.parsing.tree import ParsedText, Sentence, Token
+from engine.text.passages import Span as Characters
 from memql.errors import Refusal, unavailable
 from memql.text.secrets import MASK
 
@@ -31,6 +33,14 @@ _INFO_MODULE = "spacy.cli.info"
 _INSTALL_HINT = "run `memql parser install`, or set `fact_extractor` to rules"
 
 
+class _Paragraph(NamedTuple):
+    """A part of a text from the character `start` on, and the list to which its sentences are added."""
+
+    text: str
+    start: int
+    results: list[Sentence]
+
+
 class Parser:
     """Parses texts with the model in `directory`. Safe to use from any thread."""
 
@@ -42,8 +52,6 @@ class Parser:
         self._pipeline: Language | None = None
         self._dictionary: frozenset[str] = frozenset()
         self._lock = threading.Lock()
-        self._parsed: WeakValueDictionary[tuple[str, bool], ParsedText] = WeakValueDictionary()
-        """The results that a caller still has. So the steps of one batch share them, and no text stays after it."""
 
     @property
     def untested_model(self) -> str | None:
@@ -67,61 +75,63 @@ class Parser:
                     self.problem = unavailable("PARSER_UNAVAILABLE", message, _INSTALL_HINT)
             return self.problem
 
-    def parse(self, texts: Sequence[str], *, skips_small_talk: bool = False) -> list[ParsedText] | Refusal:
+    def parse(self, texts: Sequence[str]) -> list[ParsedText] | Refusal:
         """Return the sentences of each text, or a refusal if the model can't be loaded."""
-        return finish(self.parse_in_turns(texts, skips_small_talk=skips_small_talk))
+        return finish(self._parse_in_turns([(text, [(0, len(text))]) for text in texts]))
 
-    def parse_in_turns(self, texts: Sequence[str], *, skips_small_talk: bool) -> InTurns[list[ParsedText] | Refusal]:
-        """Do the same as `parse`, with a turn for each few paragraphs."""
-        with self._lock:
-            results = {text: parsed for text in texts if (parsed := self._parsed.get((text, skips_small_talk)))}
-        sentences: dict[str, list[Sentence]] = {text: [] for text in texts if text not in results}
-        foreign: dict[str, list[tuple[int, int]]] = {text: [] for text in sentences}
-        calls: list[list[tuple[str, int, str]]] = []
+    def parse_messages(self, messages: Sequence[AnnotatedText]) -> InTurns[None]:
+        """Set the `parse` of each message that lacks one, with only the sentences that may give a fact or a name. Take
+        a turn for each few paragraphs. Raise `RefusedError` if the model can't be loaded."""
+        new = [each for each in messages if each.parse is None]
+        texts = [(each.text, find_parsed_runs(each.shorten(MAX_PARSED_CHARACTERS))) for each in new]
+        for message, parsed in zip(new, unwrap((yield from self._parse_in_turns(texts))), strict=True):
+            message.parse = parsed
+
+    def _parse_in_turns(self, texts: Sequence[tuple[str, Sequence[Characters]]]) -> InTurns[list[ParsedText] | Refusal]:
+        """Parse the given characters of each text, as far as they are in English paragraphs."""
+        results: list[ParsedText] = []
+        calls: list[list[_Paragraph]] = []
         characters = TURN_CHARACTERS
-        for text in sentences:
+        for text, runs in texts:
+            results.append(ParsedText(sentences := list[Sentence](), foreign := list[Characters]()))
             for start, paragraph in split_paragraphs(text[:MAX_PARSED_CHARACTERS]):
                 if not is_english(paragraph):
-                    foreign[text].append((start, start + len(paragraph)))
+                    foreign.append((start, start + len(paragraph)))
                     continue
-                if skips_small_talk and is_small_talk(paragraph):
-                    continue
-                if characters >= TURN_CHARACTERS:
-                    calls.append([])
-                    characters = 0
-                calls[-1].append((text, start, paragraph))
-                characters += len(paragraph)
+                for first, end in runs:
+                    if (part := paragraph[max(0, first - start) : max(0, end - start)]).strip():
+                        if characters >= TURN_CHARACTERS:
+                            calls.append([])
+                            characters = 0
+                        calls[-1].append(_Paragraph(part, max(first, start), sentences))
+                        characters += len(part)
         if calls and (refusal := self.load()):
             return refusal
         for number, call in enumerate(calls):
             if number:
                 yield
-            self._parse_paragraphs(call, sentences)
-        with self._lock:
-            for text, found in sentences.items():
-                results[text] = self._parsed[text, skips_small_talk] = ParsedText(found, foreign[text])
-        return [results[text] for text in texts]
+            self._parse_paragraphs(call)
+        return results
 
-    def _parse_paragraphs(self, paragraphs: Sequence[tuple[str, int, str]], results: dict[str, list[Sentence]]) -> None:
-        """Add the sentences of paragraphs, each given with its text and its first character, to those of the text."""
+    def _parse_paragraphs(self, paragraphs: Sequence[_Paragraph]) -> None:
         assert self._pipeline
-        sentences: list[tuple[str, list[Token]]] = []
+        sentences: list[tuple[list[Sentence], list[Token]]] = []
         # Without the zone, spaCy would keep each word that it has ever seen.
         with self._lock, self._pipeline.memory_zone():
-            documents = list(self._pipeline.pipe([paragraph for _, _, paragraph in paragraphs], disable=["ner"]))
+            documents = list(self._pipeline.pipe([each.text for each in paragraphs], disable=["ner"]))
             # Recognizing entities is half of the work, and few paragraphs without a proper noun turn out to need it.
             recognizer: Any = self._pipeline.get_pipe("ner")
             with_names = set(recognizer.pipe(each for each in documents if any(word.pos_ == "PROPN" for word in each)))
-            for (text, start, paragraph), document in zip(paragraphs, documents, strict=True):
+            for (paragraph, start, results), document in zip(paragraphs, documents, strict=True):
                 types = _EntityTypes(
                     [word.ent_type_ for word in document] if document in with_names else [],
                     partial(self._recognize_entities, paragraph, [word.is_sent_start for word in document]),
                 )
                 spans = _join_sentences(document)
-                sentences += [(text, _convert_tokens(span, start, self._dictionary, types)) for span in spans]
-        for text, tokens in sentences:  # Without the lock, since a repair may ask for entities.
+                sentences += [(results, _convert_tokens(span, start, self._dictionary, types)) for span in spans]
+        for results, tokens in sentences:  # Without the lock, since a repair may ask for entities.
             if tokens:
-                results[text].append(_create_sentence(tokens))
+                results.append(_create_sentence(tokens))
 
     def _recognize_entities(self, paragraph: str, sentence_starts: Sequence[bool | None]) -> list[str]:
         """Return the entity type of each token. Of the parse, the model uses only where sentences start."""

@@ -6,9 +6,9 @@ from engine.text.english import read_words
 from engine.text.english.grammar import THING_PRONOUNS
 from engine.text.facts.scope import NEGATIONS
 from engine.text.facts.vocabulary import FAMILIAR_THINGS, is_possession
+from engine.text.parse_tree import SUBJECTS, Sentence, Token, join_tokens
 from engine.text.parsing.boundaries import REASONS
 from engine.text.parsing.clauses import Clause
-from engine.text.parsing.tree import SUBJECTS, Sentence, Token, join_tokens
 from engine.text.parsing.vocabulary import (
     ALWAYS_VAGUE_NOUNS,
     QUANTITIES,

@@ -9,8 +9,8 @@ from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.fact import Mention
 from engine.text.facts.vocabulary import is_possession
+from engine.text.parse_tree import Sentence, Token, join_tokens
 from engine.text.parsing.names import Name, find_names
-from engine.text.parsing.tree import Sentence, Token, join_tokens
 from engine.text.parsing.vocabulary import (
     ANONYMOUS_ROLES,
     GROUP_ROLES,

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from engine.text.english import read_words
 from engine.text.facts.vocabulary import TRAITS
-from engine.text.parsing.tree import Token, join_tokens
+from engine.text.parse_tree import Token, join_tokens
 from engine.text.parsing.vocabulary import HUMAN_VERBS, LASTING_ADJECTIVES, TASTE_VERBS
 
 _BEFORE_NOUN = read_words("words.repairs.before_noun")

@@ -14,13 +14,13 @@ from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import has_doubt
 from engine.text.facts.tenses import add_validity
 from engine.text.facts.vocabulary import is_possession
+from engine.text.parse_tree import ParsedText, Sentence, Token
 from engine.text.parsing.clause_facts import ClauseReader, describe_subject
 from engine.text.parsing.clauses import Clause, find_clauses
 from engine.text.parsing.implied_facts import find_consequences, find_household, read_benefit
 from engine.text.parsing.instructions import read_instruction
 from engine.text.parsing.phrases import select_complements
 from engine.text.parsing.referents import Referents, Relation
-from engine.text.parsing.tree import ParsedText, Sentence, Token
 from engine.text.parsing.value_facts import read_value_fact
 from engine.text.parsing.vocabulary import TASTE_VERBS, WORK_VERBS
 from engine.text.parsing.wording import Wording
@@ -39,7 +39,7 @@ class TextReader:
     def __init__(self, speech: Speech, parsed: ParsedText) -> None:
         self.antecedents: Antecedents = speech.antecedents
         self._speech, self._parsed = speech, parsed
-        self._own_words = _QUOTATION.sub(lambda quotation: " " * len(quotation[0]), speech.annotations.sincere_words)
+        self._own_words = _QUOTATION.sub(lambda quotation: " " * len(quotation[0]), speech.message.sincere_words)
         self._names = frozenset(name.lower() for name in speech.names)
         self._times = find_time_expressions(self._own_words, speech.moment)
 
@@ -67,7 +67,7 @@ class TextReader:
             told = list(self._read_clause(clause, referents, wording, timed))
             facts += adjust_changes(speech.text, first, sentence.tokens[clause.end - 1].end, told, facts)
             facts += (each for each in find_household(clause, speech.author, referents, wording) if each not in facts)
-        if facts and speech.annotations.may_be_ironic(start, end):
+        if facts and speech.message.may_be_ironic(start, end):
             facts = [fact for fact in facts if fact.predicate.name != "likes"]
         return [replace(add_validity(fact, [fact.time] if fact.time else []), start=start, end=end) for fact in facts]
 

@@ -9,11 +9,11 @@ from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import LIMITING_ADVERBS
 from engine.text.facts.vocabulary import ATTRIBUTES, NUMBER_WORDS
+from engine.text.parse_tree import Token, join_tokens
 from engine.text.parsing.clause_facts import describe_subject, write_clause
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import is_specific
 from engine.text.parsing.referents import Referents
-from engine.text.parsing.tree import Token, join_tokens
 from engine.text.parsing.wording import Wording
 from engine.text.time_expressions import DAY
 from memql.catalog.predicates import PREDICATES

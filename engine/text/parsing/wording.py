@@ -14,7 +14,7 @@ from engine.text.english.wording import (
     THIRD_PERSON,
 )
 from engine.text.facts.vocabulary import inflect
-from engine.text.parsing.tree import Sentence, Token
+from engine.text.parse_tree import Sentence, Token
 from engine.text.time_expressions import TimeExpression, to_datetime
 
 

@@ -5,9 +5,9 @@ from collections.abc import Collection, Sequence
 from engine.text.english import read_table, read_words
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.vocabulary import is_possession
+from engine.text.parse_tree import Token
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import find_meant_noun, find_measure, is_specific
-from engine.text.parsing.tree import Token
 from engine.text.parsing.vocabulary import (
     HABIT_WORDS,
     LASTING_ADJECTIVES,

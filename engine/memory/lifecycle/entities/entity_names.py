@@ -11,10 +11,10 @@ from engine.model.documents import (
     is_section,
 )
 from engine.model.state import ItemState
-from engine.runtime.refusals import unwrap
 from engine.runtime.turns import InTurns
 from engine.text.analyzer import compose
-from engine.text.annotation import Annotation, Attribution
+from engine.text.annotated_text import AnnotatedText
+from engine.text.annotation import Attribution
 from engine.text.control_characters import remove_control_characters
 from engine.text.entity_patterns import (
     EntityMention,
@@ -24,9 +24,10 @@ from engine.text.entity_patterns import (
     sort_mentions,
 )
 from engine.text.event_text import read_content
+from engine.text.label_matching import blank_spans
 from engine.text.machine_text import blank_machine_text
+from engine.text.parse_tree import ParsedText
 from engine.text.parsing.names import find_names
-from engine.text.parsing.tree import ParsedText
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
 
@@ -34,17 +35,14 @@ from engine.text.speakers import is_from_person
 def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
     """Parse what people say in the events that have or get a memory, if there is a parser."""
     if parser := context.tenant.parser:
-        spoken = [event for event in batch.events_with_memories if is_from_person(event) or is_section(event)]
-        texts = [read_content(event) for event in spoken]
-        parses = unwrap((yield from parser.parse_in_turns(texts, skips_small_talk=True)))
-        batch.parses = {event.id: parsed for event, parsed in zip(spoken, parses, strict=True)}
+        spoken = (event for event in batch.events_with_memories if is_from_person(event) or is_section(event))
+        yield from parser.parse_messages([batch.messages[event.id] for event in spoken])
 
 
 def find_new_names(context: StepContext, batch: Batch) -> None:
     """Find the names in the events that have or get a memory: with the parser if there is one, otherwise by their
     capitals."""
-    events = batch.events_with_memories
-    batch.mentions = {it.id: _find_mentions(it, batch.parses.get(it.id), batch.read_annotation(it)) for it in events}
+    batch.mentions = {each.id: _find_mentions(each, batch.messages[each.id]) for each in batch.events_with_memories}
 
 
 def read_plain_text(event: ItemState) -> str:
@@ -52,23 +50,18 @@ def read_plain_text(event: ItemState) -> str:
     return compose(remove_control_characters(read_content(event)))
 
 
-def _find_mentions(event: ItemState, parsed: ParsedText | None, annotation: Annotation | None) -> list[EntityMention]:
+def _find_mentions(event: ItemState, message: AnnotatedText) -> list[EntityMention]:
     if read_role(event.properties.get("role")) == "tool":
         return sort_mentions(each for each in find_marked_names(read_plain_text(event))[0] if each.category != "work")
     if not (is_from_person(event) or is_section(event)):
         return []
-    prose = blank_machine_text(compose(remove_control_characters(_blank_fiction(read_content(event), annotation))))
-    if parsed is None:
+    sentences = message.annotation.sentences if message.annotation else ()
+    fiction = ((each.start, each.end) for each in sentences if each.source is Attribution.FICTION)
+    prose = blank_machine_text(compose(remove_control_characters(blank_spans(read_content(event), fiction))))
+    if message.parse is None:
         return find_mentions(prose)
     marked_names, rest = find_marked_names(prose)
-    return sort_mentions([*marked_names, *_locate_names(event, parsed, rest)])
-
-
-def _blank_fiction(text: str, annotation: Annotation | None) -> str:
-    for each in annotation.sentences if annotation else ():
-        if each.source is Attribution.FICTION:
-            text = text[: each.start].ljust(min(each.end, len(text))) + text[each.end :]
-    return text
+    return sort_mentions([*marked_names, *_locate_names(event, message.parse, rest)])
 
 
 def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[EntityMention]:

@@ -76,7 +76,8 @@ def find_facts(context: StepContext, batch: Batch) -> None:
 def _extract(context: StepContext, batch: Batch, segment: Segment) -> Extraction:
     plans = (plan for plan in batch.plans if plan.event.id in segment.new_ids)
     names = {name for plan in plans for written, entity in plan.names.items() for name in (written, entity.name)}
-    return unwrap(segment.extractor.extract(segment.events, segment.new_ids, names, context.tenant.catalog.predicates))
+    predicates = context.tenant.catalog.predicates
+    return unwrap(segment.extractor.extract(segment.events, segment.new_ids, names, predicates, batch.messages))
 
 
 def _add_findings(batch: Batch, segment: Segment, extraction: ModelExtraction) -> Sequence[ExtractedFact]:
@@ -118,7 +119,7 @@ def _is_meant(fact: ExtractedFact, event: ItemState, batch: Batch) -> bool:
     """The parser adds nothing to a sentence that a language model has read."""
     if isinstance(fact, ModelFact):
         return True
-    annotation, span = batch.read_annotation(event), (fact.start, fact.end)
+    annotation, span = batch.messages[event.id].annotation, (fact.start, fact.end)
     read = find_annotations(event, batch.model_annotations.get(event.id, annotation), span)
     return not any(each.is_from_model for each in read) and is_meant(
         event, annotation, span, [fact.subject], fact.predicate

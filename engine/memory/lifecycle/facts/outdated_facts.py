@@ -65,7 +65,7 @@ def link_outdated_facts(context: StepContext, batch: Batch) -> None:
     finds the facts decides this itself."""
     groups: dict[GroupKey, list[_Clause]] = defaultdict(list)
     for event in () if context.extractor.is_slow else filter(is_from_person, batch.events_with_memories):
-        for clause in _find_clauses(event, batch.facts.get(event.id, ()), batch.read_annotation(event)):
+        for clause in _find_clauses(event, batch.facts.get(event.id, ()), batch.messages[event.id].annotation):
             groups[GroupKey(event.owner, event.domain)].append(clause)  # type: ignore[arg-type]
     for key, clauses in groups.items():
         with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:

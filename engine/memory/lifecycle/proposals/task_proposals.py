@@ -12,10 +12,9 @@ from engine.model.documents import (
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_for_log
-from engine.text.annotation import Annotation
+from engine.text.annotated_text import AnnotatedText
 from engine.text.commitments import find_commitments
-from engine.text.control_characters import blank_control_characters
-from engine.text.event_text import clean_content, read_content
+from engine.text.event_text import clean_content
 from engine.text.time_expressions import to_datetime
 from memql.errors import Reason, Refusal
 
@@ -30,7 +29,7 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
     """Propose a task for each commitment. It is written before the memory of its event, so that none is lost, and has a
     key, so that none is proposed twice."""
     for pending in batch.pending:
-        for command in _plan_proposals(pending.event, batch.read_annotation(pending.event), context.tenant.clock.now()):
+        for command in _plan_proposals(pending.event, batch.messages[pending.event.id], context.tenant.clock.now()):
             result = context.tenant.write_sync(command, WORKER)
             if not isinstance(result, Refusal) or result.problems[0].code in _REPEATED_CODES:
                 continue
@@ -39,20 +38,20 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
             log.warning("task not proposed", id=pending.event.id, problem=describe_for_log(result))
 
 
-def _plan_proposals(event: ItemState, annotation: Annotation | None, now: int) -> Iterator[Propose]:
+def _plan_proposals(event: ItemState, message: AnnotatedText, now: int) -> Iterator[Propose]:
     """Yield the proposals for an event. What was due before `now`, as in an old conversation, is left out."""
     if event.valid_to <= now or is_section(event):
         return
-    text, author = blank_control_characters(read_content(event)), event.properties.get("author")
+    author = event.properties.get("author")
     name = author if isinstance(author, str) else ""
-    for commitment in find_commitments(text, name, local_time(event), annotation):
+    for commitment in find_commitments(message, local_time(event)):
         if commitment.due_at <= now:
             continue
         start, end = clean_content(event).locate(commitment.start, commitment.end)
         span = {"start": start, "end": end}
         task = {
             "title": commitment.title,
-            "description": text[commitment.start : commitment.end],
+            "description": message.text[commitment.start : commitment.end],
             "due_at": to_datetime(commitment.due_at).isoformat(),
             "domain": event.domain,
             "links": [{"kind": "DERIVED_FROM", "target": event.id, "properties": span}],

@@ -23,7 +23,7 @@ from engine.memory.lifecycle.facts.model_entries import wait_for_tracking, write
 from engine.memory.lifecycle.facts.noted_facts import write_notes
 from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts
 from engine.memory.lifecycle.forgetting.step import honour_model_requests
-from engine.memory.lifecycle.ignored_sentences import find_ignored, ignore_sentences, mark_ignored
+from engine.memory.lifecycle.ignored_sentences import create_messages, find_ignored, mark_ignored
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
 from engine.memory.lifecycle.proposals.proposal_writer import write_planned
 from engine.memory.lifecycle.proposals.work_proposals import propose_work
@@ -85,7 +85,7 @@ def _read_batch(context: StepContext, dense_ids: Sequence[int]) -> Batch:
 
 def _read_sentences(context: StepContext, batch: Batch) -> None:
     finish(annotate_events(context, batch))
-    ignore_sentences(context, batch)
+    create_messages(context, batch)
 
 
 def plan_missing_facts(context: StepContext, batch: Batch) -> None:

@@ -32,6 +32,7 @@ from engine.openai_api.failure import Failure
 from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from engine.runtime.worker import WorkerPhase, WorkerStatus
 from engine.text import event_attachments
+from engine.text.annotated_text import AnnotatedText
 from engine.text.event_attachments import READABLE_TAGS, READING_PREFIX, TRANSCRIPTION, UNREAD
 from memql.errors import Problem, Refusal
 from memql.text.attachments import Attachment
@@ -155,9 +156,8 @@ class AttachmentWorker(RetryingWorker):
         is_speech, author, metadata = category == TRANSCRIPTION, *map(memory.properties.get, ("author", "metadata"))
         properties = {"role": event.properties.get("role") if is_speech else "tool", "utc_offset": utc_offset(event)}
         embedder = self._tenant.embedder
-        (vector,) = (
-            unwrap(embed_accepted_texts(embedder, [text], {text} if is_speech else set())) if embedder else [None]
-        )
+        spoken = [AnnotatedText(text, "")] if is_speech else []
+        (vector,) = unwrap(embed_accepted_texts(embedder, [text], spoken)) if embedder else [None]
         return Remember(
             text=text,
             author=author if is_speech and isinstance(author, str) else None,

@@ -27,8 +27,10 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_bug, unwrap
 from engine.runtime.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
+from engine.text.annotated_text import AnnotatedText
+from engine.text.annotation import read_annotation
+from engine.text.model_inputs import find_embedded_sentences
 from engine.text.outline import is_outlined
-from engine.text.sentences import find_embedded_sentences
 from engine.text.speakers import is_from_person
 from memql.catalog.catalog import RUN_KIND
 from memql.errors import Refusal
@@ -163,7 +165,7 @@ class VectorWorker(Worker):
 
     def _embed(self, items: Sequence[tuple[ItemState, str]]) -> list[VectorInput]:
         """Return the vectors of these items, without those whose text the embedder refuses."""
-        spoken = {text for item, text in items if _has_sentences(item)}
+        spoken = [_read_message(item) for item, _ in items if _has_sentences(item)]
         outlined = {text for item, text in items if is_outlined(item, text)}
         results = unwrap(embed_accepted_texts(self._embedder, [text for _, text in items], spoken, outlined))
         vectors = []
@@ -178,4 +180,8 @@ class VectorWorker(Worker):
 def _has_sentences(item: ItemState) -> bool:
     """Return whether an item quotes a person's message with sentences that get vectors of their own."""
     is_spoken = item.kind == "Memory" and item.stream > 0 and is_from_person(item)
-    return is_spoken and bool(find_embedded_sentences(str(item.properties.get("text"))))
+    return is_spoken and bool(find_embedded_sentences(_read_message(item)))
+
+
+def _read_message(memory: ItemState) -> AnnotatedText:
+    return AnnotatedText(str(memory.properties.get("text")), "", annotation=read_annotation(memory.properties))

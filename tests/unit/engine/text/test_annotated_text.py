@@ -50,5 +50,5 @@ def test_sentences_tell_questions_quotations_and_code() -> None:
 
 def test_promise_that_is_taken_back_is_no_commitment() -> None:
     moment, promise = datetime(2025, 3, 3, tzinfo=UTC), "I'll send the report by Friday."
-    assert find_commitments(promise, "Ann", moment)
-    assert not find_commitments(f"{promise} Scratch that.", "Ann", moment)
+    assert find_commitments(AnnotatedText(promise, "Ann"), moment)
+    assert not find_commitments(AnnotatedText(f"{promise} Scratch that.", "Ann"), moment)

@@ -4,6 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from engine.text.annotated_text import AnnotatedText
 from engine.text.commitments import find_commitments
 from engine.text.time_expressions import to_datetime
 
@@ -69,23 +70,23 @@ OTHER_TEXTS = [
 
 @pytest.mark.parametrize(("text", "title", "due"), COMMITMENTS)
 def test_commitment_has_a_title_and_a_deadline(text: str, title: str, due: str) -> None:
-    (commitment,) = find_commitments(text, "Ada", WEDNESDAY)
+    (commitment,) = find_commitments(AnnotatedText(text, "Ada"), WEDNESDAY)
     assert (commitment.title, f"{to_datetime(commitment.due_at):%d %H:%M}") == (title, due)
 
 
 @pytest.mark.parametrize("text", OTHER_TEXTS)
 def test_other_sentences_hold_none(text: str) -> None:
-    assert find_commitments(text, "Ada", WEDNESDAY) == []
+    assert find_commitments(AnnotatedText(text, "Ada"), WEDNESDAY) == []
 
 
 def test_commitment_knows_its_sentence() -> None:
     text = "Hello. I'll send the report by Friday! I'll call Ada tomorrow."
-    report, call = find_commitments(text, "Ada", WEDNESDAY)
+    report, call = find_commitments(AnnotatedText(text, "Ada"), WEDNESDAY)
     assert text[report.start : report.end] == "I'll send the report by Friday!"
     assert text[call.start : call.end] == "I'll call Ada tomorrow."
 
 
 def test_sentence_begins_after_the_bracket_that_closes_the_one_before() -> None:
     text = "(It is late.) I'll send the invoice by Friday."
-    (commitment,) = find_commitments(text, "Ada", WEDNESDAY)
+    (commitment,) = find_commitments(AnnotatedText(text, "Ada"), WEDNESDAY)
     assert text[commitment.start : commitment.end] == "I'll send the invoice by Friday."

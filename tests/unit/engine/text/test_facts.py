@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from engine.text.annotated_text import AnnotatedText
 from engine.text.english.predicates import PHRASES, ROLE_PREDICATES
 from engine.text.facts import Fact, Speech, extract_facts, extract_procedures
 from memql.catalog.predicates import PREDICATES
@@ -17,7 +18,7 @@ NOW = datetime(2024, 5, 14, 10, tzinfo=UTC)
 
 
 def extract(text: str) -> list[Fact]:
-    return extract_facts(Speech(text, "Mina", NOW, "Ben", ["Mina", "Ben", "Ada"]))
+    return extract_facts(Speech(AnnotatedText(text, "Mina"), "Mina", NOW, "Ben", ["Mina", "Ben", "Ada"]))
 
 
 def microseconds(*date: int) -> int:

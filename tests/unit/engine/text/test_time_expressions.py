@@ -11,6 +11,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from engine.text.annotated_text import AnnotatedText
 from engine.text.facts import Speech, extract_facts
 from engine.text.time_expressions import find_time_expressions, mentions_time, to_datetime
 from tests.harness.text_cases import read_time_cases
@@ -75,7 +76,7 @@ def test_a_time_without_a_year_is_resolved_to_each_given_year() -> None:
     "parse",
     [
         lambda text: find_time_expressions(text, THURSDAY),
-        lambda text: extract_facts(Speech(f"I love {text}", "Ada", THURSDAY)),
+        lambda text: extract_facts(Speech(AnnotatedText(f"I love {text}", "Ada"), "Ada", THURSDAY)),
     ],
 )
 @pytest.mark.slow
