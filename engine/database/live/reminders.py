@@ -104,7 +104,7 @@ def update_agenda(
     """Return the reminders at a later cursor. They are only read if a goal or task may have changed."""
     columns = tenant.columns
     born, died = columns.column("born"), columns.column("died")
-    codes = [columns.codes[kind] for kind in WORK_KINDS if kind in columns.codes]
+    codes = columns.find_codes(WORK_KINDS)
     since, until = agenda.cursor.position, cursor.position
     has_changed = ((born > since) & (born <= until)) | ((died > since) & (died <= until))
     if cursor.at - agenda.read_at < _MAX_AGE and not np.any(has_changed & isin_codes(columns.column("kind"), codes)):

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 import numpy as np
 
 from engine.database.projections.columns.properties import PropertyColumn
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import (
     Batch,
     Column,
@@ -304,11 +304,6 @@ class PreparedExpression:
         return self._execution.evaluator.compile_condition(self._expression, self._traits.positions)
 
     @cached_property
-    def _kind_codes(self) -> list[int] | None:
-        kinds, codes = self._traits.tested_kinds, self._columns.codes
-        return None if kinds is None else [codes[name] for name in kinds if name in codes]
-
-    @cached_property
     def _columnar_condition(self) -> ColumnarCondition | None:
         execution = self._execution
         if not self._traits.is_columnar_safe:
@@ -386,9 +381,9 @@ class PreparedExpression:
 
     def mask(self, batch: Batch) -> Mask:
         """Return the rows for which the condition is true."""
-        if self._kind_codes is not None and isinstance(column := batch.columns[self._variables[0]], Nodes):
-            kinds = self._columns.column("kind").take(column.numbers)
-            return isin_codes(kinds, self._kind_codes) & (column.numbers > 0)
+        kinds = self._traits.tested_kinds
+        if kinds is not None and isinstance(column := batch.columns[self._variables[0]], Nodes):
+            return self._columns.are_of_kinds(column.numbers, kinds) & (column.numbers > 0)
         if self._stream_condition and isinstance(column := batch.columns[self._variables[0]], Nodes):
             streams = streams_of(self._graph, column)
             numbers, rows = np.unique(streams.numbers, return_inverse=True)
@@ -434,6 +429,4 @@ def kind_mask(execution: QueryExecution, dense_ids: Numbers, kinds: frozenset[st
     """Return which of these versions have one of the kinds."""
     if kinds is None:
         return np.ones(len(dense_ids), np.bool_)
-    columns = execution.view.scope.columns
-    codes = [columns.codes[kind] for kind in kinds if kind in columns.codes]
-    return isin_codes(columns.column("kind").take(dense_ids), codes)
+    return execution.view.scope.columns.are_of_kinds(dense_ids, kinds)

@@ -13,7 +13,7 @@ from typing import TypeAlias, TypeVar
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers, isin_codes
+from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.execution import QueryExecution
 from engine.database.read.read_view import ReadView
 from memql.catalog.catalog import Kind, RelationKind
@@ -111,7 +111,7 @@ class GraphSchema:
         codes, numbers[roots] = np.unique(kinds, return_inverse=True)
         shapes: dict[tuple[str, ...], int] = {(columns.names[code],): number for number, code in enumerate(codes)}
         if not (self._is_open or self.catalog.labels):
-            versions = versions[isin_codes(kinds, [columns.codes.get(kind, -1) for kind in (PLAIN_KIND, "Entity")])]
+            versions = versions[columns.are_of_kinds(versions, (PLAIN_KIND, "Entity"))]
         properties: defaultdict[int, Properties] = defaultdict(set)
         for item in (item for part in self._split(versions) for item in self._view.items(part.tolist())):
             numbers[item.root] = number = shapes.setdefault((item.kind, *item.labels), len(shapes))

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 import numpy as np
 
 from engine.database.projections.columns.key_index import KeyIndex, create_key
-from engine.database.projections.columns.visibility import Numbers, isin_codes
+from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
 from memql.types.graph_values import Datum
@@ -30,8 +30,7 @@ def find_by_values(
             current = scope.last_known_versions(roots) if includes_retired else scope.visible_versions(roots)
             is_match = (versions == current) & (versions > 0)
             if kinds is not None:
-                codes = [scope.columns.codes.get(kind, -1) for kind in kinds]
-                is_match &= isin_codes(scope.columns.column("kind")[versions], codes)
+                is_match &= scope.columns.are_of_kinds(versions, kinds)
             for position, version in zip(positions[is_match].tolist(), versions[is_match].tolist(), strict=True):
                 matches[position].add(version)
     by_key = dict(zip(distinct_rows, map(sorted, matches), strict=True))

@@ -108,7 +108,7 @@ def find_uses(
         is_included[np.flatnonzero(is_included)] = [
             bool(each.properties.get("cited")) == is_cited for each in relations
         ]
-    return RelationSteps(*(part[is_included] for part in (steps.rows, steps.origins, steps.ends, steps.weights)))
+    return steps.take(is_included)
 
 
 def find_outdated_answers(view: ReadView) -> Numbers:

@@ -5,7 +5,6 @@ it, and so does the one that quotes the sentence, unless that was taken out."""
 
 from collections.abc import Mapping, Sequence
 
-from engine.database.projections.columns.visibility import isin_codes
 from engine.database.read.hidden_sentences import find_lost_sentences
 from engine.database.read.lineage import find_source_spans
 from engine.database.read.read_view import ReadView
@@ -26,9 +25,7 @@ def find_restatements(view: ReadView, roots: Sequence[int]) -> Mapping[int, Sequ
     events = {root for root in (*roots, *own_steps.ends.tolist()) if kinds[root] == event_code}
     steps = view.expand(sorted(events), "in", ["DERIVED_FROM"], include_retired_sources=True)
     versions = view.scope.last_known_versions(steps.ends)
-    is_restatement = (columns.column("died")[versions] > view.position) & isin_codes(
-        columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in _KINDS]
-    )
+    is_restatement = (columns.column("died")[versions] > view.position) & columns.are_of_kinds(versions, _KINDS)
     own_relations = [each for each in view.relations(own_steps.rows) if each.target in events]
     relations = view.relations(steps.rows[is_restatement])
     spans = _find_spans(view, {each.row: each for each in (*own_relations, *relations)})

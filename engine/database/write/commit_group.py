@@ -12,7 +12,7 @@ from engine.database.journal.record_log import RecordLog
 from engine.database.journal.replication import apply_record
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.grants import Grants
-from engine.database.projections.columns.visibility import Columns, isin_codes
+from engine.database.projections.columns.visibility import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.decide.decision import Decision
 from engine.database.write.decide.dispatch import decide, find_skipped_events
@@ -153,7 +153,7 @@ class CommitGroup:
     def stream_items(self, stream: int, last: int = 0) -> list[int]:
         columns = self.columns
         versions = columns.by_stream.find([stream], columns.count)[-last:]
-        is_part = isin_codes(columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in STREAM_KINDS])
+        is_part = columns.are_of_kinds(versions, STREAM_KINDS)
         uncommitted = (
             event.root
             for record in self.records

@@ -3,7 +3,7 @@
 Expanding from many start nodes takes half a millisecond here and fifty milliseconds in Cypher.
 """
 
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Sequence, Set
 from copy import copy
 from dataclasses import dataclass
 from typing import Any, Literal, Self
@@ -57,6 +57,11 @@ class RelationSteps:
     origins: Numbers
     ends: Numbers
     weights: NDArray[np.float64]
+
+    def take(self, selection: Numbers | Mask) -> "RelationSteps":
+        return RelationSteps(
+            self.rows[selection], self.origins[selection], self.ends[selection], self.weights[selection]
+        )
 
 
 _NO_ROWS = np.empty(0, np.int64)
@@ -113,6 +118,9 @@ class Adjacency:
         """Return the column `name`, one value per row number."""
         return self._arrays[name][: self.count]
 
+    def are_of_kinds(self, rows: Numbers | slice, kinds: Iterable[str]) -> Mask:
+        return isin_codes(self._arrays["kind"][rows], self._columns.find_codes(kinds))
+
     def snapshot(self) -> Arrays:
         """Return all columns, with copies of those that later records change."""
         arrays = {name: self.column(name) for name in self._arrays}
@@ -164,8 +172,7 @@ class Adjacency:
     def _erase_relations(self, roots: Sequence[int]) -> None:
         """Hide these relations from all reads, unless they show provenance."""
         rows = self.versions(roots)
-        lasting_codes = [self._columns.codes[kind] for kind in LASTING if kind in self._columns.codes]
-        self._arrays["erased"][rows] = ~isin_codes(self._arrays["kind"][rows], lasting_codes)
+        self._arrays["erased"][rows] = ~self.are_of_kinds(rows, LASTING)
         for block in np.unique(rows // BLOCK_ROWS).tolist():
             self._block_changes[block] = self._block_changes.get(block, 0) + 1
 
@@ -253,8 +260,7 @@ class Adjacency:
         if len(rows) > max_relations:
             raise OverflowError(len(rows))
         if kinds is not None:
-            codes = [self._columns.codes[kind] for kind in kinds if kind in self._columns.codes]
-            rows = rows[isin_codes(self._arrays["kind"][rows], codes)]
+            rows = rows[self.are_of_kinds(rows, kinds)]
         rows = rows[self.is_current(scope, rows)]
         origins, ends = self._arrays[near_end][rows], self._arrays[far_end][rows]
         is_visible = self.has_visible_ends(scope, rows, origins, ends, is_outgoing or include_retired_sources, kinds)
@@ -272,8 +278,7 @@ class Adjacency:
         is_origin_visible: Mask
         is_visible, is_origin_visible = (scope.visible_versions(np.concatenate([ends, origins])) > 0).reshape(2, -1)
         if kinds is None or not LASTING.isdisjoint(kinds):
-            codes = [self._columns.codes[kind] for kind in LASTING if kind in self._columns.codes]
-            is_provenance = isin_codes(self._arrays["kind"][rows], codes)
+            is_provenance = self.are_of_kinds(rows, LASTING)
             # A path that reached a retired item by such a relation continues from it, or provenance would end there.
             is_origin_visible[is_provenance] |= scope.last_known_versions(origins[is_provenance]) > 0
             is_provenance &= reaches_retired
@@ -284,7 +289,7 @@ class Adjacency:
         """Return the rows of a block of `BLOCK_ROWS` that are current relations of these kinds, whether or not their
         ends are visible: as a slice if these are all of its rows."""
         rows = slice(max(block * BLOCK_ROWS, 1), min((block + 1) * BLOCK_ROWS, self.count))
-        codes = None if kinds is None else [self._columns.codes[kind] for kind in kinds if kind in self._columns.codes]
+        codes = None if kinds is None else self._columns.find_codes(kinds)
         if rows.stop == (block + 1) * BLOCK_ROWS and self._block_bounds(block, rows).all_current(scope, codes):
             return rows
         mask = self.is_current(scope, rows)
@@ -306,8 +311,7 @@ class Adjacency:
             yield from (self.current_rows(scope, block, kinds) for block in range(-(-self.count // BLOCK_ROWS)))
             return
         if kinds is not None:
-            codes = [self._columns.codes.get(kind, -1) for kind in kinds]
-            candidates = candidates[isin_codes(self._arrays["kind"][candidates], codes)]
+            candidates = candidates[self.are_of_kinds(candidates, kinds)]
         candidates = candidates[self.is_current(scope, candidates)]
         yield from (candidates[start : start + BLOCK_ROWS] for start in range(0, len(candidates), BLOCK_ROWS))
 

@@ -85,3 +85,9 @@ def concatenate_ranges(begins: Numbers, ends: Numbers) -> Numbers:
         return totals[:0]
     numbers: Numbers = (ends - totals).repeat(lengths) + np.arange(totals[-1])
     return numbers
+
+
+def find_sorted(ascending: Numbers, keys: Numbers) -> tuple[Numbers, Numbers]:
+    """Return each occurrence of a key in an ascending array, as two arrays: the index of the key, and its place."""
+    begins, ends = ascending.searchsorted(keys, "left"), ascending.searchsorted(keys, "right")
+    return np.arange(len(keys)).repeat(ends - begins), concatenate_ranges(begins, ends)

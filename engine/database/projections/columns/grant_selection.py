@@ -11,7 +11,8 @@ import numpy as np
 
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns, Mask, Numbers, isin_codes
+from engine.database.projections.columns.end_index import find_sorted
+from engine.database.projections.columns.visibility import Columns, Numbers
 from engine.model.grant import Grant
 from engine.model.state import NEVER
 from memql.catalog.catalog import SHAREABLE_KINDS
@@ -58,14 +59,14 @@ class GrantSelector:
     ) -> Numbers:
         column = self._columns.column
         versions = self._find_labelled(form.labels, own, index, position) if form.labels else own
-        versions = versions[self._are_of_kinds(versions, form.kinds)]
+        versions = versions[self._columns.are_of_kinds(versions, form.kinds)]
         starts = self._find_starts(grants, index)
         if form.has_ids:
             since = _look_up(starts, column("root")[versions])
         elif form.has_stream:
             since = _look_up(starts, column("stream")[versions])
             # A fact has no stream of its own: it may have been told in several.
-            facts = np.flatnonzero(self._are_of_kinds(versions, ["Fact"]))
+            facts = np.flatnonzero(self._columns.are_of_kinds(versions, ["Fact"]))
             indexes, events = self._find_events(versions[facts], position)
             np.minimum.at(since, facts[indexes], _look_up(starts, column("stream")[events]))
         else:
@@ -81,10 +82,6 @@ class GrantSelector:
         # An event can't be shown without its stream, at any time.
         streams = self._columns.versions(np.unique(column("stream")[events]), position)[1]
         return np.concatenate([versions, np.intersect1d(np.concatenate([events, streams]), own)])
-
-    def _are_of_kinds(self, versions: Numbers, kinds: Sequence[str]) -> Mask:
-        columns = self._columns
-        return isin_codes(columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in kinds])
 
     def _find_starts(self, grants: Sequence[Grant], index: ItemIndex) -> Mapping[int, int]:
         """Return the roots of the streams and items that the grants name, each with the position of the first one."""
@@ -104,18 +101,15 @@ class GrantSelector:
         rows = self._adjacency.rows_at(np.unique(roots))
         rows = rows[relation_column("kind")[rows] == self._columns.codes.get("DERIVED_FROM", -1)]
         rows = rows[(relation_column("born")[rows] <= position) & (relation_column("died")[rows] > position)]
-        rows = rows[self._are_of_kinds(relation_column("target")[rows], ["Event"])]
+        rows = rows[self._columns.are_of_kinds(relation_column("target")[rows], ["Event"])]
         rows = rows[np.argsort(relation_column("source")[rows], kind="stable")]
-        first, end = (np.searchsorted(relation_column("source")[rows], roots, side) for side in ("left", "right"))
-        counts = end - first
-        indexes = np.repeat(np.arange(len(roots)), counts)
-        offsets = np.arange(len(indexes)) - np.repeat(np.cumsum(counts) - counts, counts)
-        return indexes, relation_column("target")[rows[first[indexes] + offsets]].astype(np.int64)
+        indexes, places = find_sorted(relation_column("source")[rows], roots)
+        return indexes, relation_column("target")[rows[places]].astype(np.int64)
 
     def _find_labelled(self, labels: Sequence[str], own: Numbers, index: ItemIndex, position: int) -> Numbers:
         """Return the versions with one of these labels, of the items that still have one."""
         unread = own[own > self._last_labelled]
-        unread = unread[self._are_of_kinds(unread, SHAREABLE_KINDS)].tolist()
+        unread = unread[self._columns.are_of_kinds(unread, SHAREABLE_KINDS)].tolist()
         for start in range(0, len(unread), _ITEMS_PER_READ):
             for dense, item in sorted(index.items(unread[start : start + _ITEMS_PER_READ]).items()):
                 self._last_labelled = dense

@@ -80,7 +80,7 @@ class Grants:
         self._cache: LRUCache[frozenset[str], _CachedAccess] = LRUCache(_MAX_PRINCIPALS)
         if not catalog.is_declared(ANSWER_KIND):
             self._answers.load(index, adjacency)
-        codes = [columns.codes[kind] for kind in (GRANT_KIND, RESPONSE_KIND) if kind in columns.codes]
+        codes = columns.find_codes((GRANT_KIND, RESPONSE_KIND))
         versions = np.flatnonzero(isin_codes(columns.column("kind"), codes)).tolist()
         for _, item in sorted(index.items(versions).items()):
             if catalog.is_built_in(item.kind, item.id) and not item.erased:

@@ -12,7 +12,7 @@ import numpy as np
 from cachetools import LRUCache
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.projections.columns.end_index import concatenate_ranges
+from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Columns, Numbers
 from engine.model.state import ItemState
 from memql.types.comparison import as_time, group_key
@@ -76,9 +76,9 @@ class KeyIndex:
         hashes = np.fromiter(map(hash, keys), np.int64, len(keys))
         position_parts, version_parts = [], []
         for part in self._parts:
-            begins, ends = part.hashes.searchsorted(hashes, "left"), part.hashes.searchsorted(hashes, "right")
-            position_parts.append(np.arange(len(keys)).repeat(ends - begins))
-            version_parts.append(part.versions[concatenate_ranges(begins, ends)])
+            indexes, places = find_sorted(part.hashes, hashes)
+            position_parts.append(indexes)
+            version_parts.append(part.versions[places])
         positions, versions = np.concatenate(position_parts), np.concatenate(version_parts)
         return positions[versions < count], versions[versions < count]
 

@@ -5,7 +5,7 @@ all rows, or over those that the principal may access if these are few.
 """
 
 import sqlite3
-from collections.abc import Callable, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from copy import copy
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -191,6 +191,13 @@ class Columns:
     def column(self, name: str, count: int = 0) -> NDArray[Any]:
         """Return the column `name`, one value per dense id; with `count`, only so many."""
         return self._columns[name][: count or self.count]
+
+    def find_codes(self, names: Iterable[str]) -> list[int]:
+        """Return the codes of those names that have one."""
+        return [self.codes[name] for name in names if name in self.codes]
+
+    def are_of_kinds(self, versions: Numbers, kinds: Iterable[str]) -> Mask:
+        return isin_codes(self.column("kind").take(versions), self.find_codes(kinds))
 
     def find_versions(self, role: Literal["owner", "author"], name: str, count: int | None = None) -> Numbers:
         """Return all versions with this owner or author, ascending; with `count`, only those before it."""
@@ -591,8 +598,7 @@ class Scope:
 
     @cached_property
     def _owner_codes(self) -> list[int]:
-        codes = self.columns.codes
-        return [codes[name] for name in {self.principal.id, *self.principal.owners} if name in codes]
+        return self.columns.find_codes({self.principal.id, *self.principal.owners})
 
     def visible_in_stream(self, stream: int, kind: str) -> Numbers:
         """Return the visible versions of a kind in a stream, ascending, without computing a mask."""
@@ -607,5 +613,5 @@ class Scope:
 
     def of_kinds(self, mask: Mask, *kinds: str) -> Mask:
         """Return the part of a mask of accessible versions with those of these kinds."""
-        codes = [self.columns.codes[kind] for kind in kinds if kind in self.columns.codes]
+        codes = self.columns.find_codes(kinds)
         return self.select(mask, lambda rows: isin_codes(self._column("kind")[rows], codes))

@@ -9,6 +9,7 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.columns.end_index import concatenate_ranges
 from engine.model.rounded_vectors import unpack_vectors
 
 DenseIds: TypeAlias = NDArray[np.int64]
@@ -113,9 +114,7 @@ def locate_rows(dense_ids: DenseIds, versions: DenseIds) -> tuple[Offsets, Offse
     if counts.max(initial=0) <= 1:
         (indexes,) = counts.nonzero()
         return first[indexes], indexes
-    indexes = np.repeat(np.arange(len(versions)), counts)
-    numbers = np.arange(len(indexes)) - np.repeat(np.cumsum(counts) - counts, counts)
-    return first[indexes] + numbers, indexes
+    return concatenate_ranges(first, last), np.arange(len(versions)).repeat(counts)
 
 
 def rank_hits(dense_ids: DenseIds, scores: Scores, limit: int) -> Hits:

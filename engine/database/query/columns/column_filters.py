@@ -400,7 +400,7 @@ def _name_condition(
     if name == "domain":
         codes = [DOMAINS.index(value) for value in values if value in DOMAINS]
     elif name in ("kind", "owner", "author"):
-        codes = [columns.codes[value] for value in values if value in columns.codes]
+        codes = columns.find_codes(values)
     else:
         return None
 
@@ -430,9 +430,7 @@ def _undecided_rows(columns: Columns, name: str, dense_ids: Numbers) -> Mask:
     if name != "author":
         absent: Mask = dense_ids == 0
         return absent
-    codes = [columns.codes[kind] for kind in _KINDS_WITH_AUTHOR if kind in columns.codes]
-    other_kinds: Mask = ~np.isin(columns.column("kind")[dense_ids], codes)
-    return other_kinds
+    return ~columns.are_of_kinds(dense_ids, _KINDS_WITH_AUTHOR)
 
 
 def _is_time(value: Datum) -> bool:

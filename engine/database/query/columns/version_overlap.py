@@ -5,7 +5,7 @@ Positions are compared instead of recording times: both increase together.
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Batch, Column, Nodes, RelationChains, Relations, row_numbers
 from engine.database.read.read_view import ReadView
 from engine.model.state import NEVER
@@ -45,13 +45,12 @@ def _variable(expression: ir.Expression) -> ir.Variable:
 def _reached_mask(view: ReadView, condition: ir.VersionOverlap, node: ir.Expression, batch: Batch) -> Mask:
     """Return where a lasting relation leads to the node."""
     items, relations = view.scope.columns, view.adjacency
-    codes = [items.codes[kind] for kind in sorted(LASTING) if kind in items.codes]
     roots = items.column("root")[batch.columns[_variable(node)].numbers]  # type: ignore[attr-defined]
     mask = np.zeros(batch.size, np.bool_)
     for reached_node, relation, index in condition.reaching_relations:
         if reached_node == node:
             relation_rows = _adjacent_relations(batch.columns[_variable(relation)], index)
-            is_lasting = isin_codes(relations.column("kind")[relation_rows], codes) & (relation_rows > 0)
+            is_lasting = relations.are_of_kinds(relation_rows, LASTING) & (relation_rows > 0)
             mask |= is_lasting & (relations.column("target")[relation_rows] == roots)
     return mask
 

@@ -6,7 +6,7 @@ that a pattern reads, so it is usable whenever the records between its position 
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers, isin_codes
+from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
 from memql.optimizer.graph_engine import step_lengths
 from memql.planner.operators import GraphMatch
@@ -32,8 +32,7 @@ def has_pattern_data(view: ReadView, operator: GraphMatch, position: int, *, tes
     rows = rows if is_behind else rows[adjacency.column("root")[rows] != rows]
     steps = [expand.step for expand in operator.expands]
     if all(step.kinds is not None for step in steps):
-        codes = [columns.codes[kind] for step in steps for kind in step.kinds or () if kind in columns.codes]
-        rows = rows[isin_codes(adjacency.column("kind")[rows], codes)]
+        rows = rows[adjacency.are_of_kinds(rows, (kind for step in steps for kind in step.kinds or ()))]
     versions = _recorded_between(columns.column("born"), first, last)
     is_new_item = columns.column("root")[versions] == versions
     matches_single_items = all(step_lengths(step).start == 0 for step in steps)

@@ -10,6 +10,7 @@ from typing import Literal, TypeAlias
 
 import numpy as np
 
+from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import Batch, Column, Floats, Nodes, Values, concat_batches
 from engine.database.query.execution import QueryExecution
@@ -198,13 +199,10 @@ class _GroupBuilder:
         # Several relations to the same entity count as one mention.
         pairs = np.unique(np.stack([steps.origins, steps.ends]), axis=1)
         order = np.argsort(roots, kind="stable")
-        begins = np.searchsorted(roots[order], pairs[0], "left")
-        ends = np.searchsorted(roots[order], pairs[0], "right")
-        lengths = ends - begins
-        indexes = np.repeat(begins - np.concatenate([[0], np.cumsum(lengths)[:-1]]), lengths) + np.arange(lengths.sum())
-        self._execution.count(len(indexes))
-        entities = self._view.scope.visible_versions(np.repeat(pairs[1], lengths))
-        return batch.take(order[indexes.astype(np.int64)]).with_columns({variable: Nodes(entities)})
+        mentions, places = find_sorted(roots[order], pairs[0])
+        self._execution.count(len(places))
+        entities = self._view.scope.visible_versions(pairs[1][mentions])
+        return batch.take(order[places]).with_columns({variable: Nodes(entities)})
 
     def _measure_column(self, batch: Batch, n: int, measure: Measure) -> Column:
         items = batch.columns[self._item]

@@ -5,7 +5,8 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction, RelationSteps
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.end_index import concatenate_ranges
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Batch, Column, RelationChains, Values, concat_batches, dense_ids_of, row_numbers
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
 from engine.database.query.operators.relation_scan import scan_relations
@@ -79,10 +80,7 @@ def _visible_ends(view: ReadView, ends: Numbers, relation_rows: Numbers) -> tupl
     scope, relations = view.scope, view.adjacency
     if not scope.history:
         return np.arange(len(ends)), scope.last_known_versions(ends)
-    codes = [scope.columns.codes[kind] for kind in LASTING if kind in scope.columns.codes]
-    is_lasting = isin_codes(relations.column("kind")[relation_rows], codes) & (
-        relations.column("target")[relation_rows] == ends
-    )
+    is_lasting = relations.are_of_kinds(relation_rows, LASTING) & (relations.column("target")[relation_rows] == ends)
     return scope.versions(ends, is_lasting & (relation_rows > 0))
 
 
@@ -112,14 +110,8 @@ def follow_relations(
     order = np.argsort(steps.origins, kind="stable")
     origins = steps.origins[order]
     first, last = np.searchsorted(origins, roots, "left"), np.searchsorted(origins, roots, "right")
-    lengths = np.where(roots > 0, last - first, 0)
-    execution.count(int(lengths.sum()))
-    rows = np.repeat(np.arange(len(roots)), lengths)
-    offsets = np.arange(len(rows)) - np.repeat(np.cumsum(lengths) - lengths, lengths)
-    positions = order[np.repeat(first, lengths) + offsets]
-    return rows, RelationSteps(
-        steps.rows[positions], steps.origins[positions], steps.ends[positions], steps.weights[positions]
-    )
+    execution.count(int((last - first).sum()))
+    return np.arange(len(roots)).repeat(last - first), steps.take(order[concatenate_ranges(first, last)])
 
 
 def unused_mask(execution: QueryExecution, column: Column, rows: Numbers, relation_rows: Numbers) -> Mask:

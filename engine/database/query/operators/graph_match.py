@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Column, Nodes, Relations
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
@@ -118,8 +118,7 @@ def _follow_step(execution: QueryExecution, expand: Expand, matches: _Matches) -
             scope, rows, roots, ends, reaches_retired, step.kinds
         )
         if step.kinds is not None:
-            codes = [scope.columns.codes[kind] for kind in step.kinds if kind in scope.columns.codes]
-            is_allowed &= isin_codes(adjacency.column("kind")[rows], codes)
+            is_allowed &= adjacency.are_of_kinds(rows, step.kinds)
         for used_rows in used_columns:
             is_allowed &= rows != used_rows
         for earlier_roots in visited_roots if step.acyclic and step.repetition is not None else ():

@@ -12,6 +12,7 @@ from typing import Literal, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Batch, Column
 from engine.database.query.execution import PreparedExpression, QueryExecution
@@ -282,12 +283,7 @@ def trace_shortest_paths(execution: QueryExecution, states: SearchStates, ends: 
         empty = np.empty((len(current), 0), np.int64)
         path_relations, path_steps, path_nodes = empty, empty, states.node[current][:, None]
         for _ in range(depth):
-            first, last = np.searchsorted(targets, current, "left"), np.searchsorted(targets, current, "right")
-            lengths = last - first
-            rows = np.repeat(np.arange(len(current)), lengths)
-            positions = (
-                np.repeat(first, lengths) + np.arange(len(rows)) - np.repeat(np.cumsum(lengths) - lengths, lengths)
-            )
+            rows, positions = find_sorted(targets, current)
             current, final_states = sources[positions], final_states[rows]
             path_relations = np.column_stack([relations[positions], path_relations[rows]])
             path_steps = np.column_stack([route_steps[positions], path_steps[rows]])

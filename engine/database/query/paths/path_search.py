@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
+from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Batch, Column, NodeChains, concat_batches
 from engine.database.query.execution import QueryExecution
@@ -62,12 +63,8 @@ def _find_batch_paths(
         execution, operator, OutwardSearch(execution, operator, batch, origin_rows, starts[origin_rows], targets)
     ):
         path_keys = path_batch.start * count + path_batch.nodes[:, -1] if operator.end_is_bound else path_batch.start
-        first_matches = np.searchsorted(keys[order], path_keys, "left")
-        lengths = np.searchsorted(keys[order], path_keys, "right") - first_matches
-        paths = np.repeat(np.arange(len(path_keys)), lengths)
-        input_rows = rows[
-            order[np.repeat(first_matches - np.cumsum(lengths) + lengths, lengths) + np.arange(len(paths))]
-        ]
+        paths, places = find_sorted(keys[order], path_keys)
+        input_rows = rows[order[places]]
         for positions, columns in _path_columns(execution, operator, path_batch):
             selection = np.flatnonzero(np.isin(paths, positions))
             indexes = np.searchsorted(positions, paths[selection])

@@ -45,8 +45,7 @@ def _visibility_mask(execution: QueryExecution, operator: VisibilityCheck, batch
     hidden = _row_keys(scope.count, hidden_items)
     if not len(hidden):
         return np.ones(batch.size, np.bool_)
-    codes = [scope.columns.codes[kind] for kind in LASTING if kind in scope.columns.codes]
-    lasting_positions = np.flatnonzero(np.isin(adjacency.column("kind")[relation_rows], codes))
+    lasting_positions = np.flatnonzero(adjacency.are_of_kinds(relation_rows, LASTING))
     rows, relation_rows = rows[lasting_positions], relation_rows[lasting_positions]
     sources, targets = adjacency.column("source")[relation_rows], adjacency.column("target")[relation_rows]
     source_keys, target_keys = rows * scope.count + sources, rows * scope.count + targets
