@@ -5,6 +5,7 @@ their contents. So the keys depend on the result alone, not on when or where it 
 """
 
 import hashlib
+from bisect import bisect_left
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
@@ -117,10 +118,7 @@ def _longest_increasing_subsequence(numbers: Sequence[int]) -> set[int]:
     ends: list[int] = []
     predecessors: list[int] = [-1] * len(numbers)
     for index, number in enumerate(numbers):
-        low, high = 0, len(ends)
-        while low < high:
-            middle = (low + high) // 2
-            low, high = (middle + 1, high) if numbers[ends[middle]] < number else (low, middle)
+        low = bisect_left(ends, number, key=numbers.__getitem__)
         predecessors[index] = ends[low - 1] if low else -1
         ends[low : low + 1] = [index]
     subsequence: set[int] = set()

@@ -4,9 +4,9 @@ Nodes and relations are represented by numbers (dense ids and row numbers), and 
 their values. Most of the rows that a query processes are never read.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Protocol, Self, TypeAlias
+from typing import Any, Protocol, Self, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -21,7 +21,7 @@ from engine.database.projections.columns.properties import (
     STRING_LIST,
     PropertyColumn,
 )
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.database.query.lazy_values import LazyGraph
 from memql.ir import Variable
 from memql.types.comparison import group_key
@@ -106,9 +106,9 @@ class Relations(_Versions):
 
 
 @dataclass(frozen=True, slots=True)
-class RelationChains:
-    """A list of relations per row, as a tuple of row numbers; None is null. `time` is as for `Nodes`. `roots` maps row
-    numbers to identities."""
+class _Chains:
+    """A list of versions per row, as a tuple of their numbers; None is null. `time` is as for `Nodes`. `roots` maps
+    the numbers to identities."""
 
     chains: list[tuple[int, ...] | None]
     time: int = 0
@@ -117,13 +117,8 @@ class RelationChains:
     def __len__(self) -> int:
         return len(self.chains)
 
-    def take(self, rows: Indexes) -> "RelationChains":
-        return RelationChains([self.chains[row] for row in rows.tolist()], self.time, self.roots)
-
-    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
-        numbers = sorted({number for chain in self.chains if chain for number in chain})
-        by_number = dict(zip(numbers, graph.relations(np.array(numbers, np.int64), self.time), strict=True))
-        return [None if chain is None else [by_number[number] for number in chain] for chain in self.chains]
+    def take(self, rows: Indexes) -> Self:
+        return type(self)([self.chains[row] for row in rows.tolist()], self.time, self.roots)
 
     def keys(self) -> Sequence[object]:
         if (roots := self.roots) is None:
@@ -133,30 +128,28 @@ class RelationChains:
     def not_null(self) -> Mask:
         return np.array([chain is not None for chain in self.chains], np.bool_)
 
-
-@dataclass(frozen=True, slots=True)
-class NodeChains:
-    """A list of nodes per row, as a tuple of dense ids; None is null. `time` is as for `Nodes`."""
-
-    chains: list[tuple[int, ...] | None]
-    time: int = 0
-
-    def __len__(self) -> int:
-        return len(self.chains)
-
-    def take(self, rows: Indexes) -> "NodeChains":
-        return NodeChains([self.chains[row] for row in rows.tolist()], self.time)
-
-    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+    def _read_members(self, read: Callable[[Numbers, int], Sequence[Datum]]) -> Sequence[Datum]:
         numbers = sorted({number for chain in self.chains if chain for number in chain})
-        by_number = dict(zip(numbers, graph.nodes(np.array(numbers, np.int64), self.time), strict=True))
+        by_number = dict(zip(numbers, read(np.array(numbers, np.int64), self.time), strict=True))
         return [None if chain is None else [by_number[number] for number in chain] for chain in self.chains]
 
-    def keys(self) -> Sequence[object]:
-        return self.chains
 
-    def not_null(self) -> Mask:
-        return np.array([chain is not None for chain in self.chains], np.bool_)
+class RelationChains(_Chains):
+    """Lists of relation versions by row number."""
+
+    __slots__ = ()
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return self._read_members(graph.relations)
+
+
+class NodeChains(_Chains):
+    """Lists of item versions by dense id."""
+
+    __slots__ = ()
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return self._read_members(graph.nodes)
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,6 +180,11 @@ class Floats:
 
     numbers: NDArray[np.float64]
     absent: Mask
+
+    @classmethod
+    def of(cls, numbers: NDArray[np.number[Any]]) -> Self:
+        """Return a column without nulls."""
+        return cls(np.asarray(numbers, np.float64), np.zeros(len(numbers), np.bool_))
 
     def __len__(self) -> int:
         return len(self.numbers)
@@ -312,23 +310,16 @@ def concat_columns(columns: Sequence[Column]) -> Column:
     column_types = {type(column) for column in columns}
     if column_types in ({Nodes}, {Relations}):
         return _concat_items([column for column in columns if isinstance(column, Nodes | Relations)])
-    if column_types == {RelationChains}:
-        timed = next((column for column in columns if column.time), columns[0])  # type: ignore[attr-defined]
-        chains = [chain for column in columns for chain in column.chains]  # type: ignore[attr-defined]
-        return RelationChains(chains, timed.time, timed.roots)  # type: ignore[attr-defined]
-    if column_types == {NodeChains}:
-        time = max(column.time for column in columns)  # type: ignore[attr-defined]
-        return NodeChains([chain for column in columns for chain in column.chains], time)  # type: ignore[attr-defined]
+    if column_types in ({NodeChains}, {RelationChains}):
+        lists = [column for column in columns if isinstance(column, NodeChains | RelationChains)]
+        timed = max(lists, key=lambda column: column.time)  # Columns of nulls may lack the read time.
+        return type(timed)([chain for column in lists for chain in column.chains], timed.time, timed.roots)
     if column_types == {Floats}:
-        return Floats(
-            np.concatenate([column.numbers for column in columns]),  # type: ignore[attr-defined]
-            np.concatenate([column.absent for column in columns]),  # type: ignore[attr-defined]
-        )
+        floats = [(column.numbers, column.absent) for column in columns if isinstance(column, Floats)]
+        return Floats(*map(np.concatenate, zip(*floats, strict=True)))
     if column_types == {Ids}:
-        return Ids(
-            np.concatenate([column.numbers for column in columns]),  # type: ignore[attr-defined]
-            np.concatenate([column.roots for column in columns]),  # type: ignore[attr-defined]
-        )
+        ids = [(column.numbers, column.roots) for column in columns if isinstance(column, Ids)]
+        return Ids(*map(np.concatenate, zip(*ids, strict=True)))
     if column_types == {PropertyValues}:
         parts = [(each.property_column, each.numbers) for each in columns if isinstance(each, PropertyValues)]
         if all(property_column is parts[0][0] for property_column, _ in parts):
@@ -355,15 +346,14 @@ def _stored_values(column: Column) -> Sequence[Datum]:
     return column.values
 
 
-def as_floats(column: Column) -> Floats | None:
-    """Return the column as floats, or None unless every value is a float or null."""
-    if isinstance(column, PropertyValues):
-        type_codes = column.property_column.type_codes.take(column.numbers)
-        absent = type_codes == ABSENT
-        if not (absent | (type_codes == FLOAT)).all():
-            return None
-        return Floats(column.property_column.numbers.take(column.numbers), absent)
-    return column if isinstance(column, Floats) else None
+def as_floats(column: Column | None, type_codes: Sequence[int] = (FLOAT,)) -> Floats | None:
+    """Return the numbers that stand for the values of a column; None unless each is null or has one of these types."""
+    if not isinstance(column, PropertyValues):
+        return column if isinstance(column, Floats) and FLOAT in type_codes else None
+    codes = column.property_column.type_codes.take(column.numbers)
+    if not isin_codes(codes, (ABSENT, *type_codes)).all():
+        return None
+    return Floats(column.property_column.numbers.take(column.numbers), codes == ABSENT)
 
 
 def as_integers(column: Column) -> NDArray[np.float64] | None:
@@ -410,6 +400,16 @@ def relations_per_row(column: Column) -> list[tuple[int, ...]]:
         case Values(values=values) if any(isinstance(value, list) for value in values):
             return [tuple(relation.state.row for relation in value or ()) for value in values]
     return [(row,) if row else () for row in row_numbers(column).tolist()]
+
+
+def list_relations(column: Column) -> Numbers:
+    """Return two lines of numbers: the row of each relation in a column, and the relation."""
+    if isinstance(column, Relations):
+        rows = np.flatnonzero(column.numbers)
+        return np.stack([rows, column.numbers[rows]])
+    chains = relations_per_row(column)
+    rows = np.arange(len(chains)).repeat([len(chain) for chain in chains])
+    return np.stack([rows, np.array([number for chain in chains for number in chain], np.int64)])
 
 
 def row_numbers(column: Column) -> Numbers:

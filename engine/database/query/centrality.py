@@ -9,9 +9,9 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import Column, Floats
-from engine.database.query.execution import QueryExecution, limit_refusal
+from engine.database.query.errors import limit_error
+from engine.database.query.execution import QueryExecution
 from engine.database.query.graph_schema import GraphSchema
-from engine.runtime.refusals import RefusedError
 from memql.functions.function import UndefinedResultError
 from memql.interpreter import evaluation_error
 from memql.ir import Expression
@@ -43,7 +43,7 @@ def compute_centrality(execution: QueryExecution, operator: ProcedureCall) -> di
     order: Numbers = np.argsort(-scores, kind="stable")
     return {
         "node": execution.nodes(view.scope.visible_versions(roots[order]), operator.time),
-        "score": Floats(scores[order], np.zeros(len(order), np.bool_)),
+        "score": Floats.of(scores[order]),
     }
 
 
@@ -64,7 +64,7 @@ def _estimate_steps(execution: QueryExecution, name: str, nodes: int, edges: int
     if steps > maximum:
         message = f"`{name}` of {nodes:,} nodes and their relations takes more than {maximum:,} steps"
         hint = f"select labels and relation types, as in {name}(['Person'], ['KNOWS'])"
-        raise RefusedError(limit_refusal("query_steps", message, hint))
+        raise limit_error("query_steps", message, hint)
     return steps
 
 

@@ -1,10 +1,11 @@
-"""The commands of a statement before they are committed, and errors with their place in its text."""
+"""The commands of a statement before they are committed."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any
 
 from engine.database.query.batch import Batch
+from engine.database.query.errors import locate_refusal
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
     Absences,
@@ -19,7 +20,7 @@ from engine.model.commands import (
     SetGoal,
 )
 from engine.runtime.refusals import RefusedError
-from memql.errors import Problem, Reason, Refusal, Span
+from memql.errors import Refusal, Span
 from memql.ir import Variable
 from memql.types.comparison import as_text
 from memql.types.graph_values import Datum, Node, Path, Relation
@@ -99,31 +100,6 @@ def parse_step(command_type: type[Command] | str, body: Mapping[str, Any], span:
     if isinstance(command, Refusal):
         raise RefusedError(locate_refusal(command, span))
     return command
-
-
-def locate_refusal(refusal: Refusal, span: Span, *, include_field: bool = True) -> Refusal:
-    """Return the refusal of a command with the place of its verb in the text. The place in the command becomes part of
-    the message, unless `include_field` is false."""
-    problems = []
-    for problem in refusal.problems:
-        field = problem.place
-        if field.startswith("steps["):
-            field = field.rpartition("].")[2] if "]." in field else ""
-        message = f"{problem.message} ({field})" if field and include_field else problem.message
-        place = f"line {span.line}, column {span.column}"
-        problems.append(Problem(problem.code, message, place, problem.hint, span))
-    return Refusal(refusal.reason, tuple(problems))
-
-
-def query_error(code: str, message: str, span: Span, hint: str = "") -> RefusedError:
-    problem = Problem(code, message, f"line {span.line}, column {span.column}", hint, span)
-    return RefusedError(Refusal(Reason.INVALID, (problem,)))
-
-
-def add_hint(refusal: Refusal, hint: str) -> Refusal:
-    """Return the refusal with a further hint in its first problem."""
-    first, *others = refusal.problems
-    return replace(refusal, problems=(replace(first, hint="; ".join(filter(None, (first.hint, hint)))), *others))
 
 
 def find_ids(values: Iterable[Datum]) -> Iterator[str]:

@@ -40,15 +40,14 @@ from engine.database.query.columns.distinct_inputs import (
 from engine.database.query.columns.identities import identity_mask
 from engine.database.query.columns.stream_conditions import streams_of
 from engine.database.query.columns.version_overlap import overlap_mask
+from engine.database.query.errors import limit_error, query_error
 from engine.database.query.expression_traits import ExpressionTraits, analyze_expression
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.query.read_times import early_read_notice, resolve_read_time, view_at
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
-from engine.runtime.refusals import RefusedError
 from memql import ir
 from memql.catalog.statistics import UNKNOWN, Statistics
-from memql.errors import Problem, Reason, Refusal
 from memql.explain.store_calls import StoreCall
 from memql.functions.function import UndefinedResultError, measure_value
 from memql.interpreter import CompiledExpression, Evaluator, evaluation_error
@@ -87,9 +86,7 @@ class StepBudget:
         self.steps += steps
         if self.steps > self.maximum:
             message = f"the query takes more than {self.maximum:,} steps"
-            raise RefusedError(
-                limit_refusal("query_steps", message, "start from fewer rows: use a label, an id or a LIMIT")
-            )
+            raise limit_error("query_steps", message, "start from fewer rows: use a label, an id or a LIMIT")
 
 
 @dataclass(slots=True)
@@ -105,7 +102,6 @@ class QueryExecution:
     monotonic: Callable[[], float] | None = None
     costs: dict[int, Cost] = field(default_factory=dict)
     notices: list[str] = field(default_factory=list)
-    embedder: str = ""
     rows_held: int = 0
     characters_held: int = 0
     """Characters and members of the values held in memory."""
@@ -189,9 +185,7 @@ class QueryExecution:
         maximum = self.view.limits.query_rows_held
         if self.rows_held > maximum:
             message = f"more than {maximum:,} rows would be sorted or grouped at once"
-            raise RefusedError(
-                limit_refusal("query_rows_held", message, "filter before ORDER BY, DISTINCT or an aggregate")
-            )
+            raise limit_error("query_rows_held", message, "filter before ORDER BY, DISTINCT or an aggregate")
 
     def hold_values(self, columns: Iterable[Column]) -> int:
         """Count the texts and lists of these columns towards the limit `query_characters_held`. Returns their total
@@ -201,11 +195,8 @@ class QueryExecution:
         maximum = self.view.limits.query_characters_held
         if self.characters_held > maximum:
             message = f"values of more than {maximum:,} characters would be sorted or grouped at once"
-            raise RefusedError(
-                limit_refusal(
-                    "query_characters_held", message, "sort and group by ids, and return the texts afterwards"
-                )
-            )
+            hint = "sort and group by ids, and return the texts afterwards"
+            raise limit_error("query_characters_held", message, hint)
         return length
 
     def record_call(self, operator: Operator, call: StoreCall) -> None:
@@ -224,14 +215,10 @@ class QueryExecution:
         if relations > maximum:
             message = f"the paths of one pattern would have more than {maximum:,} relations in total"
             hint = "limit their length, as in {1,4}, or select fewer paths with ANY SHORTEST"
-            raise RefusedError(limit_refusal("query_path_relations", message, hint))
+            raise limit_error("query_path_relations", message, hint)
 
     def prepare(self, expression: Expression) -> "PreparedExpression":
         return PreparedExpression(self, expression, analyze_expression(expression, self.analysis_cache))
-
-    def root(self, id_: str) -> int:
-        """Return the identity of the item with this id, visible or not; 0 if there is none."""
-        return self.view.root_of(id_)
 
     def constant(self, expression: Expression) -> Datum:
         return self.evaluator.evaluate_constant(expression)
@@ -258,10 +245,7 @@ class QueryExecution:
         error."""
         value = self.constant(expression)
         if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-            span = expression.span
-            location = f"line {span.line}, column {span.column}"
-            problem = Problem("Q213", f"{clause} takes a whole number that is not negative", location, "", span)
-            raise RefusedError(Refusal(Reason.INVALID, (problem,)))
+            raise query_error("Q213", f"{clause} takes a whole number that is not negative", expression.span)
         return value
 
     def profile(self, operator: Operator, batches: Iterable[Batch]) -> Iterator[Batch]:
@@ -277,11 +261,6 @@ class QueryExecution:
                 return
             cost.rows += batch.size
             yield batch
-
-
-def limit_refusal(limit: str, message: str, hint: str) -> Refusal:
-    """Return the refusal for an exceeded query limit. `limit` is the name of the setting that raises it."""
-    return Refusal(Reason.LIMIT, (Problem("Q404", f"{message} (`{limit}`)", "", f"{hint}; or raise `limits.{limit}`"),))
 
 
 class PreparedExpression:
@@ -309,7 +288,7 @@ class PreparedExpression:
         if not self._traits.is_columnar_safe:
             return None
         context = ConditionContext(
-            self._columns, execution.constant, execution.root, execution.property_column, execution.predicate
+            self._columns, execution.constant, execution.view.root_of, execution.property_column, execution.predicate
         )
         return compile_condition(self._expression, context)
 

@@ -16,7 +16,6 @@ from engine.database.query.importance import find_importance_reasons
 from engine.database.read.activation import read_activation
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState, RelationState
-from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import COUNTERS, STATE
 from memql.functions import UndefinedResultError
 from memql.types.graph_values import Change, Node, Relation
@@ -59,8 +58,7 @@ class LazyGraph:
 
     def check(self) -> None:
         """Raise `RefusedError` if the query has exceeded its deadline or was cancelled."""
-        if self.view.is_overdue():
-            raise RefusedError(self.view.abort_refusal())
+        self.view.check_deadline()
 
     def nodes(self, dense_ids: Numbers, time: int = 0) -> list[Node | None]:
         """Return these item versions as values, as known at that read time; None for 0."""

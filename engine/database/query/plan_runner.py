@@ -1,12 +1,12 @@
 """Run plans: each operator lazily draws batches from its sources."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping
 from functools import partial
-from typing import cast
+from typing import Any, cast
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import (
     OUTER_ROW_BASE,
     UNIT,
@@ -19,6 +19,7 @@ from engine.database.query.batch import (
     Relations,
     Values,
     concat_columns,
+    dense_ids_of,
     null_column,
 )
 from engine.database.query.columns.built_in_properties import create_column
@@ -29,7 +30,6 @@ from engine.database.query.operators.graph_match import match_pattern
 from engine.database.query.operators.row_operators import distinct, filter_rows, order, page, project, union, unwind
 from engine.database.query.operators.scan import scan
 from engine.database.query.operators.search import search_rows
-from engine.database.query.operators.semi_join import semi_join
 from engine.database.query.paths.path_search import find_paths
 from engine.database.query.paths.path_selection import choose_paths, filter_acyclic
 from engine.database.query.paths.quantified_groups import repeat_group
@@ -66,55 +66,17 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
             return iter((argument,))
         case operators.TimeScope():
             return sources[0]
-        case operators.Scan():
-            return scan(execution, operator, sources[0])
-        case operators.Expand():
-            return expand(execution, operator, sources[0])
         case operators.Repeat():
             return repeat_group(execution, operator, sources[0], lambda rows: _run_subplan(execution, operator, rows))
         case operators.PathSelection():
             return choose_paths(execution, operator, sources[0], lambda rows: _run_subplan(execution, operator, rows))
-        case operators.PathSearch():
-            return find_paths(execution, operator, sources[0])
-        case operators.VisibilityCheck():
-            return filter_visible_matches(execution, operator, sources[0])
-        case operators.AcyclicFilter():
-            return filter_acyclic(execution, operator, sources[0])
-        case operators.GraphMatch():
-            return match_pattern(execution, operator, sources[0])
-        case operators.PathConstruction():
-            return trace_paths(execution, operator, sources[0])
-        case operators.Filter():
-            return filter_rows(execution, operator, sources[0])
-        case operators.Project():
-            return project(execution, operator, sources[0])
-        case operators.Unwind():
-            return unwind(execution, operator, sources[0])
-        case operators.ProcedureCall():
-            return call_procedure(execution, operator, sources[0])
-        case operators.Page():
-            return page(execution, operator, sources[0])
-        case operators.Order():
-            return order(execution, operator, sources[0])
-        case operators.Distinct():
-            return distinct(execution, operator, sources[0])
-        case operators.Aggregate():
-            return aggregate(execution, operator, sources[0])
         case operators.Union():
             return union(execution, operator, sources)
         case operators.Search(candidates=candidate_plan, row_filter=row_filter_plan):
             candidates = run_operator(execution, candidate_plan) if candidate_plan else None
             row_filter = partial(run_operator, execution, row_filter_plan) if row_filter_plan else None
             return search_rows(execution, operator, sources[0], candidates, row_filter)
-        case operators.Apply():
-            return _apply(execution, operator, sources[0])
-        case operators.OptionalMatch():
-            return _left_apply(execution, operator, sources[0])
-        case operators.SubqueryApply():
-            return _evaluate_subquery(execution, operator, sources[0])
-        case operators.SemiJoin(matches=matches):
-            return semi_join(execution, operator, sources[0], lambda: run_operator(execution, matches))
-    raise AssertionError(f"{type(operator)} is not an operator")
+    return _TRANSFORMS[type(operator)](execution, operator, sources[0])
 
 
 _COPYING = (
@@ -155,7 +117,7 @@ def _run_subplan(execution: QueryExecution, operator: _SubplanOperator, batch: B
         return _run_subplan_per_row(execution, operator, batch)
     depth = sum(1 for variable in batch.columns if variable.number < OUTER_ROW_BASE)
     row = Variable(OUTER_ROW_BASE - 1 - depth, "row", INTEGER)
-    tagged = batch.with_columns({row: Floats(np.arange(batch.size, dtype=np.float64), np.zeros(batch.size, np.bool_))})
+    tagged = batch.with_columns({row: Floats.of(np.arange(batch.size))})
     result = list(run_operator(execution, operator.inner, tagged))
     parts = [cast(Floats, batch.columns[row]).numbers.astype(np.int64) for batch in result]
     return result, np.concatenate([np.empty(0, np.int64), *parts])
@@ -207,6 +169,23 @@ def _left_apply(
         yield joined.with_columns(columns).take(order_)
 
 
+def _semi_join(execution: QueryExecution, operator: operators.SemiJoin, batches: Iterator[Batch]) -> Iterator[Batch]:
+    """Keep the rows whose node occurs in a pattern, which is matched once for the whole query."""
+
+    def find_nodes() -> Mask:
+        is_match = np.zeros(execution.view.scope.count, np.bool_)
+        for match in run_operator(execution, operator.matches):
+            is_match[dense_ids_of(match.columns[operator.node])] = True
+        is_match[0] = False
+        return is_match
+
+    for batch in batches:
+        is_match = execution.operator_state(operator, find_nodes)
+        result = batch.filter(is_match[dense_ids_of(batch.columns[operator.node])] != operator.is_negated)
+        if result.size:
+            yield result
+
+
 def _empty_column(variable: Variable) -> Column:
     """Return an empty column of the kind that the variable would have."""
     match variable.type.name:
@@ -247,3 +226,27 @@ def _subquery_values(
         return Values(list(lists))
     counts = np.bincount(numbers, minlength=size)
     return create_column(counts > 0 if operator.operation == "exists" else counts)
+
+
+_TRANSFORMS: Mapping[type, Callable[[QueryExecution, Any, Iterator[Batch]], Iterator[Batch]]] = {
+    operators.Scan: scan,
+    operators.Expand: expand,
+    operators.PathSearch: find_paths,
+    operators.VisibilityCheck: filter_visible_matches,
+    operators.AcyclicFilter: filter_acyclic,
+    operators.GraphMatch: match_pattern,
+    operators.PathConstruction: trace_paths,
+    operators.Filter: filter_rows,
+    operators.Project: project,
+    operators.Unwind: unwind,
+    operators.ProcedureCall: call_procedure,
+    operators.Page: page,
+    operators.Order: order,
+    operators.Distinct: distinct,
+    operators.Aggregate: aggregate,
+    operators.Apply: _apply,
+    operators.OptionalMatch: _left_apply,
+    operators.SubqueryApply: _evaluate_subquery,
+    operators.SemiJoin: _semi_join,
+}
+"""The operators that need nothing but the rows of their source."""

@@ -210,9 +210,7 @@ def _explain_plan(
 def _required_position(tenant: TenantInterface, compiled: CompiledQuery, params: Mapping[str, Any], now: int) -> int:
     """Return the highest position that an AS OF of the query refers to; 0 if there is none."""
     read_times = _resolve_read_times(compiled, params, now, compiled.query.times)
-    return max(
-        (tenant.position_at(read_time.as_of) for read_time in read_times if read_time.as_of is not None), default=0
-    )
+    return max((tenant.position_at(each.as_of) for each in read_times if each.as_of is not None), default=0)
 
 
 def _view_at_query_time(view: ReadView, compiled: CompiledQuery, params: Mapping[str, Any], now: int) -> ReadView:

@@ -8,11 +8,10 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
+from engine.database.query.errors import query_error
 from engine.database.query.parameters import to_microseconds
 from engine.database.read.read_view import ReadView
 from engine.model.local_time import MAX_CLOCK_SKEW
-from engine.runtime.refusals import RefusedError
-from memql.errors import Problem, Reason, Refusal
 from memql.ir import Expression, ReadTime
 from memql.types.graph_values import Datum
 from memql.types.values import iso
@@ -96,7 +95,7 @@ def future_events_notice(view: ReadView) -> str | None:
 def _time_argument(clause: str, expression: Expression, value: Datum) -> int:
     microseconds = to_microseconds(value)
     if microseconds is None:
-        raise _invalid_time(f"{clause} takes a date or a time", "such as 2026-03-14T09:00:00Z", expression)
+        raise query_error("Q213", f"{clause} takes a date or a time", expression.span, "such as 2026-03-14T09:00:00Z")
     return microseconds
 
 
@@ -107,9 +106,8 @@ def _valid_interval(during: Expression, until: Expression | None, constant: Cons
         ends = _interval_ends(during, constant(during))
     begin, end = (_time_argument("VALID DURING", during, end) for end in ends)
     if end <= begin:
-        raise _invalid_time(
-            "VALID DURING ends before it begins", "the end is exclusive, and must be after the beginning", during
-        )
+        hint = "the end is exclusive, and must be after the beginning"
+        raise query_error("Q213", "VALID DURING ends before it begins", during.span, hint)
     return begin, end
 
 
@@ -120,10 +118,4 @@ def _interval_ends(during: Expression, value: Datum) -> Sequence[Datum]:
         case {"from": begin, "to": end, **rest} if not rest:
             return begin, end
     hint = "VALID DURING a TO b, [a, b] or {from: a, to: b}"
-    raise _invalid_time("VALID DURING takes two times, a beginning and an exclusive end", hint, during)
-
-
-def _invalid_time(message: str, hint: str, expression: Expression) -> RefusedError:
-    span = expression.span
-    problem = Problem("Q213", message, f"line {span.line}, column {span.column}", hint, span)
-    return RefusedError(Refusal(Reason.INVALID, (problem,)))
+    raise query_error("Q213", "VALID DURING takes two times, a beginning and an exclusive end", during.span, hint)

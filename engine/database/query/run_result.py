@@ -4,8 +4,8 @@ from collections.abc import Callable, Sequence
 from typing import Any, TypeVar
 
 from engine.database.query.batch import UNIT, Batch
-from engine.database.query.execution import QueryExecution, limit_refusal
-from engine.database.query.operators.row_operators import too_many_rows
+from engine.database.query.errors import limit_error
+from engine.database.query.execution import QueryExecution
 from engine.database.query.plan_runner import run_operator
 from engine.database.query.result import measure_size, to_result_value
 from engine.runtime.refusals import RefusedError
@@ -30,13 +30,14 @@ def collect_rows(
     for batch in run_operator(execution, operator, argument):
         values = [batch.columns[variable].datums(execution.graph) for variable in columns]
         if len(rows) + batch.size > max_rows:
-            raise too_many_rows(max_rows)
+            message = f"the result has more than {max_rows:,} rows"
+            raise limit_error("query_rows", message, "end the query with LIMIT, and page with SKIP")
         for row in zip(*values, strict=True):
             size += sum(measure_size(value, max_size - size) for value in row)
             if size > max_size:
                 message = f"the result has more than {max_size:,} characters and list members"
                 hint = "return fewer rows or properties"
-                raise RefusedError(limit_refusal("query_result_characters", message, hint))
+                raise limit_error("query_result_characters", message, hint)
             rows.append(tuple(map(to_result_value, row)))
     return rows
 

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from engine.database.query.draft import locate_refusal
+from engine.database.query.errors import locate_refusal
 from engine.database.query.result import QueryResult, result_columns
 from engine.database.query.write_summary import count_actions
 from engine.database.tenant_interface import TenantInterface

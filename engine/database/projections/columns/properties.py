@@ -223,6 +223,13 @@ _DECODERS: dict[int, Callable[[float], Datum]] = {
 }
 
 
+def as_exact_float(value: Datum) -> float | None:
+    """Return a number as a float; None for any other value, and for an integer that a float may not represent."""
+    if isinstance(value, bool) or not isinstance(value, int | float):
+        return None
+    return float(value) if isinstance(value, float) or abs(value) <= MAX_EXACT_INTEGER else None
+
+
 def metadata_column_name(path: Sequence[str]) -> str:
     """Return the name of the column with the value at this path in the metadata of each version."""
     return _METADATA_PREFIX + orjson.dumps(path).decode()

@@ -16,10 +16,10 @@ from numpy.typing import NDArray
 from engine.database.projections.columns.properties import (
     FLOAT,
     INTEGER,
-    MAX_EXACT_INTEGER,
     NOT_STORED,
     STRING,
     PropertyColumn,
+    as_exact_float,
     metadata_column_name,
 )
 from engine.database.projections.columns.visibility import Columns, Mask, Numbers
@@ -37,7 +37,7 @@ COLUMN_PROPERTIES = frozenset({"kind", "owner", "domain", "author", "valid_from"
 _TIMES = ("valid_from", "valid_to", "recorded_at")
 _KINDS_WITH_AUTHOR = ("Event", "Memory")
 """Kinds whose author is a column. In other kinds, `author` is an ordinary property."""
-_MIRRORED_OPERATORS = {"=": "=", "<>": "<>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
+MIRRORED_OPERATORS = {"=": "=", "<>": "<>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 COMPARISONS: dict[str, Callable[[Any, Any], Any]] = {
     "=": np.equal,
     "<>": np.not_equal,
@@ -98,7 +98,7 @@ def _item_column_condition(
             if name := _property_name(left):
                 return _column_comparison(columns, name, operator, right, constant)
             if name := _property_name(right):
-                return _column_comparison(columns, name, _MIRRORED_OPERATORS[operator], left, constant)
+                return _column_comparison(columns, name, MIRRORED_OPERATORS[operator], left, constant)
         case ir.Call(function="IN", arguments=(operand, ir.ListLiteral() as member_list)):
             return _column_membership(columns, _property_name(operand), member_list.members, constant)
         case ir.Call(function="IS NULL" | "IS NOT NULL" as function, arguments=(operand,)):
@@ -331,17 +331,12 @@ def _number_comparison(
         case ir.Comparison(operator=operator, left=ir.Property(), right=ir.Constant() | ir.Parameter() as operand):
             pass
         case ir.Comparison(operator=operator, left=ir.Constant() | ir.Parameter() as operand, right=ir.Property()):
-            operator = _MIRRORED_OPERATORS[operator]
+            operator = MIRRORED_OPERATORS[operator]
         case _:
             return None
-    value = constant(operand)
-    if (
-        isinstance(value, bool)
-        or not isinstance(value, int | float)
-        or (type(value) is int and abs(value) > MAX_EXACT_INTEGER)
-    ):
+    if (number := as_exact_float(constant(operand))) is None:
         return None
-    return lambda numbers: np.asarray(COMPARISONS[operator](numbers, float(value)), np.bool_)
+    return lambda numbers: np.asarray(COMPARISONS[operator](numbers, number), np.bool_)
 
 
 # Columns of every item
@@ -354,11 +349,9 @@ def _column_comparison(
         return None
     value = constant(operand)
     if name in _TIMES:
-        return (
-            _time_condition(columns, name, lambda times: COMPARISONS[operator](times, _us(value)))
-            if _is_time(value)
-            else None
-        )
+        if not isinstance(value, datetime):
+            return None
+        return _time_condition(columns, name, lambda times: COMPARISONS[operator](times, micros(value)))
     if operator not in ("=", "<>") or not isinstance(value, str):
         return None
     return _name_condition(columns, name, [value], is_negated=operator == "<>")
@@ -373,9 +366,9 @@ def _column_membership(
     if not values:
         return _all_false
     if name in _TIMES:
-        if not all(map(_is_time, values)):
+        if not all(isinstance(value, datetime) for value in values):
             return None
-        return _time_condition(columns, name, lambda times: np.isin(times, [_us(value) for value in values]))
+        return _time_condition(columns, name, lambda times: np.isin(times, [micros(value) for value in values]))
     if not all(isinstance(value, str) for value in values):
         return None
     return _name_condition(columns, name, values, is_negated=False)
@@ -431,11 +424,3 @@ def _undecided_rows(columns: Columns, name: str, dense_ids: Numbers) -> Mask:
         absent: Mask = dense_ids == 0
         return absent
     return ~columns.are_of_kinds(dense_ids, _KINDS_WITH_AUTHOR)
-
-
-def _is_time(value: Datum) -> bool:
-    return isinstance(value, datetime)
-
-
-def _us(value: datetime) -> int:
-    return micros(value)

@@ -5,7 +5,7 @@ Where the reference evaluator differs from machine arithmetic, as for integers t
 each row is evaluated individually.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, NamedTuple, TypeAlias
@@ -13,17 +13,16 @@ from typing import Any, NamedTuple, TypeAlias
 import numpy as np
 
 from engine.database.projections.columns.properties import (
-    ABSENT,
     BOOLEAN,
     DATETIME,
     FLOAT,
     INTEGER,
     LABELS,
-    MAX_EXACT_INTEGER,
     NOT_STORED,
     PropertyColumn,
+    as_exact_float,
 )
-from engine.database.projections.columns.visibility import Mask, isin_codes
+from engine.database.projections.columns.visibility import Mask
 from engine.database.query.batch import Batch, Column, Floats, Nodes, PropertyValues, Relations, as_floats
 from engine.database.query.columns.built_in_properties import (
     create_values,
@@ -90,13 +89,9 @@ def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarVal
             return partial(_comparison_column, comparison)
         case ir.Call(function="+" | "-" | "*" | "/" as operator, arguments=(left, right)):
             left_operand, right_operand = _operand(sources, left), _operand(sources, right)
-            if (
-                left_operand is None
-                or right_operand is None
-                or (isinstance(left_operand, float) and isinstance(right_operand, float))
-            ):
-                return None
-            return lambda batch: _compute(operator, left_operand, right_operand, batch)
+            are_constant = isinstance(left_operand, float) and isinstance(right_operand, float)
+            if left_operand is not None and right_operand is not None and not are_constant:
+                return partial(_compute, operator, left_operand, right_operand)
     return None
 
 
@@ -105,10 +100,7 @@ def _operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | 
         case ir.Local(variable=variable):
             return lambda batch: batch.columns[variable]
         case ir.Constant() | ir.Parameter():
-            value = sources.constant(expression)
-            if isinstance(value, bool) or not isinstance(value, int | float):
-                return None
-            return float(value) if isinstance(value, float) or abs(value) <= MAX_EXACT_INTEGER else None
+            return as_exact_float(sources.constant(expression))
     return compile_value(sources, expression)
 
 
@@ -188,9 +180,8 @@ def _compute(
 def _as_floats(operand: ColumnarValue | float, batch: Batch) -> Floats | None:
     """Return the operand as floats; None if a value is neither a float nor null."""
     if isinstance(operand, float):
-        return Floats(np.full(batch.size, operand), np.zeros(batch.size, np.bool_))
-    column = operand(batch)
-    return None if column is None else as_floats(column)
+        return Floats.of(np.full(batch.size, operand))
+    return as_floats(operand(batch))
 
 
 def compile_comparison(sources: ColumnSources, expression: Expression) -> ColumnarComparison | None:
@@ -227,17 +218,7 @@ def _compare(
         return None
     left, right = left_side(batch), right_side(batch)
     for type_codes in ((FLOAT, INTEGER), (DATETIME,)):
-        if (first := as_numbers(left, type_codes)) and (second := as_numbers(right, type_codes)):
+        if (first := as_floats(left, type_codes)) and (second := as_floats(right, type_codes)):
             matches, is_null = COMPARISONS[operator](first.numbers, second.numbers), first.absent | second.absent
             return ComparisonResult(matches, np.broadcast_to(is_null, batch.size))
     return None
-
-
-def as_numbers(column: Column | None, type_codes: Sequence[int]) -> Floats | None:
-    """Return the numbers that stand for the values of a column; None unless each is null or has one of these types."""
-    if not isinstance(column, PropertyValues):
-        return column if isinstance(column, Floats) and FLOAT in type_codes else None
-    codes = column.property_column.type_codes.take(column.numbers)
-    if not isin_codes(codes, (ABSENT, *type_codes)).all():
-        return None
-    return Floats(column.property_column.numbers.take(column.numbers), codes == ABSENT)

@@ -22,9 +22,9 @@ from engine.database.projections.columns.properties import (
     PropertyColumn,
 )
 from engine.database.projections.columns.visibility import Numbers, isin_codes
-from engine.database.query.batch import Batch, Column, Floats, Indexes, Nodes, PropertyValues, Values
+from engine.database.query.batch import Batch, Column, Floats, Indexes, Nodes, PropertyValues, Values, as_floats
 from engine.database.query.columns.built_in_properties import create_values
-from engine.database.query.columns.column_values import ColumnSources, as_numbers, compile_value
+from engine.database.query.columns.column_values import ColumnSources, compile_value
 from engine.database.query.columns.row_comparison import group_rows
 from memql import ir
 from memql.functions import FUNCTIONS
@@ -136,7 +136,7 @@ def find_distinct_inputs(sources: ColumnSources, expression: Expression, batch: 
 
 def _truncate_to_days(column: Column | None) -> PropertyValues | None:
     """Return the start of the day of each time, if the column has nothing else. All its times are in UTC."""
-    if (times := as_numbers(column, (DATETIME,))) is None:
+    if (times := as_floats(column, (DATETIME,))) is None:
         return None
     days = times.numbers.astype(np.int64) // _DAY_MICROSECONDS
     return create_values(DATETIME, days * _DAY_MICROSECONDS, times.absent)

@@ -179,7 +179,7 @@ def sum_groups(numbers: NDArray[np.float64], groups: Indexes, count: int, mean_c
     if (sizes == 0).any():
         # The sum of no values is the integer 0.
         return Values([total if size else 0 for total, size in zip(totals.tolist(), sizes.tolist(), strict=True)])
-    return Floats(totals, np.zeros(count, np.bool_))
+    return Floats.of(totals)
 
 
 def _add_by_group(numbers: NDArray[np.float64], groups: Indexes, sizes: Indexes) -> NDArray[np.float64]:

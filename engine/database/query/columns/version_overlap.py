@@ -6,7 +6,7 @@ Positions are compared instead of recording times: both increase together.
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers
-from engine.database.query.batch import Batch, Column, Nodes, RelationChains, Relations, row_numbers
+from engine.database.query.batch import Batch, Column, Nodes, RelationChains, list_relations, row_numbers
 from engine.database.read.read_view import ReadView
 from engine.model.state import NEVER
 from memql import ir
@@ -30,7 +30,7 @@ def overlap_mask(view: ReadView, condition: ir.VersionOverlap, batch: Batch) -> 
             )
             is_valid &= ~is_bounded | valid
         else:
-            row_indexes, rows = _flatten_relations(column)
+            row_indexes, rows = list_relations(column)
             np.maximum.at(known_from, row_indexes, relations.column("born")[rows])
             np.minimum.at(known_until, row_indexes, relations.column("died")[rows])
     overlap: Mask = is_valid & (known_from < known_until)
@@ -60,13 +60,3 @@ def _adjacent_relations(column: Column, index: int) -> Numbers:
     if not isinstance(column, RelationChains):
         return row_numbers(column)
     return np.array([chain[index] if chain else 0 for chain in column.chains], np.int64)
-
-
-def _flatten_relations(column: Column) -> tuple[Numbers, Numbers]:
-    """Return every relation of the column, and the row of each."""
-    if isinstance(column, Relations):
-        return np.arange(len(column)), column.numbers
-    assert isinstance(column, RelationChains), "a pattern binds its relations as row numbers"
-    lengths = [len(chain or ()) for chain in column.chains]
-    rows = [row for chain in column.chains for row in chain or ()]
-    return np.repeat(np.arange(len(lengths)), lengths), np.array(rows, np.int64)

@@ -12,7 +12,9 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TypeAlias
 
+from engine.database.projections.columns.properties import MAX_EXACT_INTEGER
 from engine.database.projections.graph import cypher
+from engine.database.query.columns.column_filters import MIRRORED_OPERATORS
 from memql import ir
 from memql.catalog.catalog import ADDED_PROPERTIES, KINDS
 from memql.ir import Expression, Variable
@@ -31,9 +33,7 @@ _PROPERTY_TYPES = {
     for kind in KINDS
 }
 """The properties that every item of a kind has with this type, or not at all."""
-_MIRRORED = {"=": "=", "<>": "<>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 _TEXT_OPERATORS = ("STARTS WITH", "ENDS WITH", "CONTAINS")
-_MAX_EXACT_INTEGER = 2**53
 _MAX_LIST_MEMBERS = 32
 """The store compares each row with each member."""
 
@@ -81,7 +81,7 @@ class ConditionWriter:
                     return f"({' OR '.join(filter(None, (self.write(each, elements) for each in operands)))})"
             case ir.Comparison(operator=operator, left=left, right=right):
                 comparison = self._compare(left, operator, right, elements)
-                return comparison or self._compare(right, _MIRRORED[operator], left, elements)
+                return comparison or self._compare(right, MIRRORED_OPERATORS[operator], left, elements)
             case ir.Call(function=function, arguments=(left, right)) if function in (*_TEXT_OPERATORS, "IN"):
                 return self._compare(left, function, right, elements)
             case ir.Call(function="IS NOT NULL", arguments=(operand,)) if column := _find_column(operand, elements):
@@ -100,7 +100,7 @@ class ConditionWriter:
         name, type_name = column
         if type_name in ("string", "boolean") and operator in ("<", "<=", ">", ">="):
             return None
-        if operator not in _MIRRORED and type_name != "string":
+        if operator not in MIRRORED_OPERATORS and type_name != "string":
             return None
         if isinstance(right, ir.Parameter) and right.name not in self.values:
             return f"{name} {operator} {self.parameter('', f'{type_name} ${right.name}')}"
@@ -148,9 +148,9 @@ def _to_engine_value(value: Datum, operator: str, type_name: str) -> EngineValue
             return value
         case _, bool():
             return None
-        case "integer", int() if abs(value) <= _MAX_EXACT_INTEGER:
+        case "integer", int() if abs(value) <= MAX_EXACT_INTEGER:
             return value
-        case "float", int() if abs(value) <= _MAX_EXACT_INTEGER:
+        case "float", int() if abs(value) <= MAX_EXACT_INTEGER:
             return float(value)
         case "float", float() if math.isfinite(value):
             return value

@@ -13,6 +13,7 @@ import numpy as np
 from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import Batch, Column, Floats, Nodes, Values, concat_batches
+from engine.database.query.columns.stream_conditions import streams_of
 from engine.database.query.execution import QueryExecution
 from engine.database.query.item_queries.conditions import ITEM, time_column
 from engine.database.query.lazy_values import LazyGraph
@@ -140,7 +141,10 @@ class _GroupBuilder:
         aggregates = [(Variable(-1, "count", ANY), AggregateCall("count", None, False, type=Type("integer")))]
         for n, variable in enumerate(self._variables[len(self._keys) :]):
             aggregates += [
-                (Variable(-2 - n * len(FUNCTIONS) - position, name, ANY), _aggregate_call(name, variable))
+                (
+                    Variable(-2 - n * len(FUNCTIONS) - position, name, ANY),
+                    AggregateCall(name, ir.local(variable), False, type=ANY),
+                )
                 for position, name in enumerate(FUNCTIONS)
             ]
         operator = operators.Aggregate(
@@ -149,22 +153,15 @@ class _GroupBuilder:
             tuple(aggregates),
         )
         output = (*key_variables, *(name for name, _ in aggregates))
-        groups = []
+        formatters = [_key_formatter(key, self._view) for key in self._keys]
+        groups, key_count = [], len(key_variables)
         for part in run_operator(self._execution, operator, batch):
             for row in zip(*(part.columns[variable].datums(self._execution.graph) for variable in output), strict=True):
-                starts = range(len(key_variables) + 1, len(row), len(FUNCTIONS))
+                keys = tuple(format_key(key) for format_key, key in zip(formatters, row[:key_count], strict=True))
+                starts = range(key_count + 1, len(row), len(FUNCTIONS))
                 values = tuple(row[start : start + len(FUNCTIONS)] for start in starts)
-                groups.append(GroupAggregates(row[: len(key_variables)], row[len(key_variables)], values))
-        formatters = [_key_formatter(key, self._view) for key in self._keys]
-        formatted_groups = [
-            GroupAggregates(
-                tuple(format_key(key) for format_key, key in zip(formatters, group.keys, strict=True)),
-                group.count,
-                group.measures,
-            )
-            for group in groups
-        ]
-        return sorted(formatted_groups, key=lambda group: (-group.count, [sort_key(key) for key in group.keys]))
+                groups.append(GroupAggregates(keys, row[key_count], values))
+        return sorted(groups, key=lambda group: (-group.count, [sort_key(key) for key in group.keys]))
 
     def _add_key_column(self, batch: Batch, n: int, key: GroupingKey) -> Batch:
         """Return the batch with the column of a key. An item with several values gets a row for each."""
@@ -172,25 +169,21 @@ class _GroupBuilder:
         assert isinstance(items, Nodes)
         columns, dense_ids = self._view.scope.columns, items.numbers
         match key:
-            case ExpressionKey(is_list=False):
+            case ExpressionKey(is_list=is_list):
                 expression = self._key_expressions[n]
                 assert expression is not None
-                return batch.with_columns({variable: self._execution.prepare(expression).column(batch)})
-            case ExpressionKey():
-                expression = self._key_expressions[n]
-                assert expression is not None
+                if not is_list:
+                    return batch.with_columns({variable: self._execution.prepare(expression).column(batch)})
                 unwound = operators.Unwind(operators.Argument(tuple(batch.columns)), expression, variable)
-                parts = list(run_operator(self._execution, unwound, batch))
-                return _concat_or_empty(parts, batch, variable)
+                if parts := list(run_operator(self._execution, unwound, batch)):
+                    return concat_batches(parts)
+                return batch.take(np.empty(0, np.int64)).with_columns({variable: Values([])})
             case ColumnKey(column=name):
-                return batch.with_columns({variable: _integer_column(columns.column(name)[dense_ids])})
+                return batch.with_columns({variable: Floats.of(columns.column(name)[dense_ids])})
             case PeriodKey(column=name, unit=unit):
-                return batch.with_columns(
-                    {variable: _integer_column(_period_starts(columns.column(name)[dense_ids], unit))}
-                )
+                return batch.with_columns({variable: Floats.of(_period_starts(columns.column(name)[dense_ids], unit))})
             case StreamKey():
-                streams = self._view.scope.last_known_versions(columns.column("stream")[dense_ids].astype(np.int64))
-                return batch.with_columns({variable: Nodes(streams)})
+                return batch.with_columns({variable: streams_of(self._execution.graph, items)})
         return self._add_mention_column(batch, variable, dense_ids)
 
     def _add_mention_column(self, batch: Batch, variable: Variable, dense_ids: Numbers) -> Batch:
@@ -210,20 +203,6 @@ class _GroupBuilder:
         if measure.time:
             return time_column(self._view.scope.columns, measure.time, items.numbers)
         return self._execution.prepare(self._measure_expressions[n]).column(batch)
-
-
-def _aggregate_call(name: str, variable: Variable) -> AggregateCall:
-    return AggregateCall(name, ir.local(variable), False, type=ANY)
-
-
-def _concat_or_empty(parts: Sequence[Batch], empty: Batch, variable: Variable) -> Batch:
-    return (
-        concat_batches(list(parts)) if parts else empty.take(np.empty(0, np.int64)).with_columns({variable: Values([])})
-    )
-
-
-def _integer_column(numbers: Numbers) -> Floats:
-    return Floats(numbers.astype(np.float64), np.zeros(len(numbers), np.bool_))
 
 
 def _period_starts(microseconds: Numbers, unit: PeriodUnit) -> Numbers:

@@ -116,10 +116,9 @@ def _compare_column(
 
 
 def sort_items(
-    view: ReadView, kinds: Sequence[str], dense_ids: Numbers, sort_keys: Sequence[SortKey], first: int | None = None
+    view: ReadView, kinds: Sequence[str], dense_ids: Numbers, sort_keys: Sequence[SortKey]
 ) -> Numbers | Refusal:
-    """Sort these versions of items of these kinds, and return all or the `first` of them. Ties are ordered by dense
-    id."""
+    """Sort these versions of items of these kinds. Ties are ordered by dense id."""
     bound_keys = bind_item_expressions(
         [key.expression or ast.Literal(None) for key in sort_keys], ITEM, kinds, view.catalog
     )
@@ -135,14 +134,8 @@ def sort_items(
             else execution.prepare(expression).column(batch)
             for key, expression in zip(sort_keys, bound_keys.expressions, strict=True)
         ]  # fmt: skip
-        rows = sort_rows(
-            columns,
-            [key.descending for key in sort_keys],
-            execution.graph,
-            first,
-            [key.nulls_last for key in sort_keys],
-        )
-        sorted_ids: Numbers = dense_ids[rows]
+        descending, nulls_last = [key.descending for key in sort_keys], [key.nulls_last for key in sort_keys]
+        sorted_ids: Numbers = dense_ids[sort_rows(columns, descending, execution.graph, None, nulls_last)]
         return sorted_ids
 
     return run_or_refuse(work)

@@ -134,12 +134,12 @@ def filter_items(
     """
     if candidates is None:
         candidates = view.scope.visible_of_kinds(*kinds) if kinds else view.scope.visible_mask
-    return _ItemFilterEvaluator(view, kinds).where_true(predicate, candidates, limit)
+    return _ItemFilterEvaluator(view, kinds).where(predicate, True, candidates, limit)
 
 
 def filter_steps(view: ReadView, predicate: Filter, steps: RelationSteps) -> Mask:
     """Return which of these steps satisfy the filter: by the relation, or by the item at its other end."""
-    return _StepFilterEvaluator(view, steps).where_true(predicate, np.ones(len(steps.rows), np.bool_))
+    return _StepFilterEvaluator(view, steps).where(predicate, True, np.ones(len(steps.rows), np.bool_))
 
 
 class _FilterEvaluator(ABC):
@@ -152,45 +152,28 @@ class _FilterEvaluator(ABC):
         self._view = view
 
     def where(self, predicate: Filter, expected_value: bool, candidates: Mask, limit: int | None = None) -> Mask:
-        """Return the candidates for which the filter has the `expected_value`."""
-        return (self.where_true if expected_value else self.where_false)(predicate, candidates, limit)
-
-    def where_true(self, predicate: Filter, candidates: Mask, limit: int | None = None) -> Mask:
-        """Return the candidates for which the filter is true."""
+        """Return the candidates for which the filter has the `expected_value`, and so is not null."""
         match predicate:
             case Not(operand=operand):
-                return self.where_false(operand, candidates, limit)
-            case And(operands=members):
-                return self._where_all([(part, True) for part in _merge_expressions(members, "AND")], candidates, limit)
-            case Or(operands=members):
-                return self._where_any([(part, True) for part in _merge_expressions(members, "OR")], candidates)
+                return self.where(operand, not expected_value, candidates, limit)
+            case And(operands=members) | Or(operands=members):
+                parts = _merge_expressions(members, "AND" if isinstance(predicate, And) else "OR")
+                if isinstance(predicate, And) == expected_value:  # AND is true, and OR is false, only if all parts are.
+                    return self._where_all(parts, expected_value, candidates, limit)
+                return self._where_any(parts, expected_value, candidates)
             case ExpressionFilter(expression=condition):
+                condition = condition if expected_value else ast.Unary("NOT", condition)
                 return self._where_expression(condition, candidates, limit)
-        return self._where_other(predicate, True, candidates)
+        return self._where_other(predicate, expected_value, candidates)
 
-    def where_false(self, predicate: Filter, candidates: Mask, limit: int | None = None) -> Mask:
-        """Return the candidates for which the filter is false, not those for which it is null."""
-        match predicate:
-            case Not(operand=operand):
-                return self.where_true(operand, candidates, limit)
-            case And(operands=members):
-                return self._where_any([(part, False) for part in _merge_expressions(members, "AND")], candidates)
-            case Or(operands=members):
-                return self._where_all([(part, False) for part in _merge_expressions(members, "OR")], candidates, limit)
-            case ExpressionFilter(expression=condition):
-                return self._where_expression(ast.Unary("NOT", condition), candidates, limit)
-        return self._where_other(predicate, False, candidates)
+    def _where_all(self, parts: Sequence[Filter], expected_value: bool, candidates: Mask, limit: int | None) -> Mask:
+        for index, part in enumerate(parts):
+            candidates = self.where(part, expected_value, candidates, limit if index == len(parts) - 1 else None)
+        return candidates
 
-    def _where_all(self, parts: Sequence[tuple[Filter, bool]], candidates: Mask, limit: int | None) -> Mask:
-        remaining_rows = candidates
-        for index, (part, expected_value) in enumerate(parts):
-            part_limit = limit if index == len(parts) - 1 else None
-            remaining_rows = self.where(part, expected_value, remaining_rows, part_limit)
-        return remaining_rows
-
-    def _where_any(self, parts: Sequence[tuple[Filter, bool]], candidates: Mask) -> Mask:
+    def _where_any(self, parts: Sequence[Filter], expected_value: bool, candidates: Mask) -> Mask:
         matches = np.zeros(len(candidates), np.bool_)
-        for part, expected_value in parts:
+        for part in parts:
             matches |= self.where(part, expected_value, candidates & ~matches)
         return matches
 
@@ -295,8 +278,7 @@ class _ItemFilterEvaluator(_FilterEvaluator):
         view = self._view
         roots = [state.root for name in names for state in lookup.find_entities(view, name)]
         steps = view.expand(roots, "in", ["MENTIONS"])
-        mention_mask = np.zeros(view.scope.count, np.bool_)
-        mention_mask[view.scope.visible_versions(steps.ends)] = True
+        mention_mask = self._to_mask(view.scope.visible_versions(steps.ends))
         mention_mask[0] = False
         return mention_mask
 
@@ -306,9 +288,7 @@ class _ItemFilterEvaluator(_FilterEvaluator):
         roots = view.scope.columns.column("root")[: view.scope.count]
         steps = view.expand(np.unique(roots[candidates]), quantifier.direction, quantifier.kinds)
         view.check_deadline()
-        is_match = _StepFilterEvaluator(view, steps).where_true(
-            quantifier.relation_filter, np.ones(len(steps.rows), np.bool_)
-        )
+        is_match = filter_steps(view, quantifier.relation_filter, steps)
         root_mask = np.zeros(view.scope.count, np.bool_)
         root_mask[steps.origins[~is_match if quantifier.quantifier == "every" else is_match]] = True
         has_match = view.scope.select(candidates, lambda rows: root_mask[roots[rows]])

@@ -98,7 +98,7 @@ class _AggregateValues:
         match self._name:
             case "sum" | "avg" if (floats := as_floats(column)) is not None:
                 if (sums := partial_sums(floats.numbers, numbers, count)) is not None:
-                    return sums[0], Floats(sums[1], np.zeros(len(sums[1]), np.bool_))
+                    return sums[0], Floats.of(sums[1])
             case "sum" | "avg" if (integers := as_integers(column)) is not None:
                 if (sums := partial_sums(integers, numbers, count)) is not None:
                     return sums[0], Values(list(map(int, sums[1].tolist())))

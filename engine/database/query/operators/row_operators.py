@@ -15,8 +15,6 @@ from engine.database.query.batch import (
 )
 from engine.database.query.columns.row_comparison import group_rows, row_keys, sort_rows
 from engine.database.query.execution import QueryExecution
-from engine.runtime.refusals import RefusedError
-from memql.errors import Problem, Reason, Refusal
 from memql.functions import UndefinedResultError
 from memql.functions.function import describe_value
 from memql.interpreter import evaluation_error
@@ -159,9 +157,3 @@ def union(execution: QueryExecution, operator: Union, parts: Sequence[Iterator[B
                 for column, part_column in zip(operator.columns, part_columns, strict=True)
             }
             yield Batch(batch.size, columns)
-
-
-def too_many_rows(max_rows: int) -> RefusedError:
-    message = f"the result has more than {max_rows:,} rows (`query_rows`)"
-    hint = "end the query with LIMIT, and page with SKIP; or raise `limits.query_rows`"
-    return RefusedError(Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),)))

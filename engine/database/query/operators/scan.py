@@ -119,20 +119,15 @@ def _cross_join(execution: QueryExecution, operator: Scan, batch: Batch, dense_i
 
 def _visible_items(execution: QueryExecution, operator: Scan) -> Numbers:
     """Return the dense ids of the items of the scan's kinds, in order."""
-    view = execution.view_at(operator.time)
-    if operator.includes_retired and view.scope.history:
-        dense_ids = np.flatnonzero(view.scope.accessible_mask)
-        dense_ids = dense_ids[kind_mask(execution, dense_ids, operator.kinds)]
-    elif operator.includes_retired:
-        roots = np.flatnonzero(view.scope.columns.column("root")[: view.scope.count] == np.arange(view.scope.count))
-        dense_ids = np.sort(view.scope.last_known_versions(roots[roots > 0]))
-        dense_ids = dense_ids[dense_ids > 0]
-        dense_ids = dense_ids[kind_mask(execution, dense_ids, operator.kinds)]
+    scope, kinds = execution.view_at(operator.time).scope, operator.kinds
+    if not operator.includes_retired:
+        return scope.list_versions(scope.visible_mask if kinds is None else scope.visible_of_kinds(*kinds))
+    if scope.history:
+        dense_ids = np.flatnonzero(scope.accessible_mask)
     else:
-        kinds = operator.kinds
-        mask = view.scope.visible_mask if kinds is None else view.scope.visible_of_kinds(*kinds)
-        dense_ids = view.scope.list_versions(mask)
-    return dense_ids
+        roots = np.flatnonzero(scope.columns.column("root")[: scope.count] == np.arange(scope.count))
+        dense_ids = np.sort(scope.last_known_versions(roots[roots > 0]))
+    return dense_ids[(dense_ids > 0) & kind_mask(execution, dense_ids, kinds)]
 
 
 def plan_scan_calls(execution: QueryExecution, operator: Scan) -> list[StoreCall]:

@@ -9,7 +9,8 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Batch, Column, Floats, Values, concat_batches, dense_ids_of
-from engine.database.query.execution import QueryExecution, limit_refusal
+from engine.database.query.errors import limit_error
+from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.search_operands import SignalOperands, resolve_fusion
 from engine.database.search.ranking import MAX_CANDIDATES, Ranking, ScorePart
 from engine.database.search.search import SearchSession, SearchSignal
@@ -62,12 +63,8 @@ def _search_batch(search: "_SearchRun", batch: Batch, mask: Mask, row_filter: Ro
         search.execution.count(len(dense_ids))
         if len(dense_ids):
             repeated = batch.take(np.full(len(dense_ids), row, np.int64))
-            yield repeated.with_columns(
-                {
-                    variable: execution.nodes(dense_ids, search.operator.time),
-                    **_score_columns(search, ranking, len(dense_ids)),
-                }
-            )
+            nodes = execution.nodes(dense_ids, search.operator.time)
+            yield repeated.with_columns({variable: nodes, **_score_columns(search, ranking, len(dense_ids))})
 
 
 def _filter_for_row(search: "_SearchRun", batch: Batch, row: int, mask: Mask, row_filter: RowFilter) -> Mask:
@@ -135,7 +132,7 @@ class _SearchRun:
         max_rows = execution.view.limits.search_rows
         if self.limit > max_rows:
             message = f"a SEARCH returns at most {max_rows:,} rows"
-            raise RefusedError(limit_refusal("search_rows", message, "ask for fewer"))
+            raise limit_error("search_rows", message, "ask for fewer")
         self._fusion = resolve_fusion(execution, operator.fusion)
         self._searches = SearchSession(execution.view_at(operator.time))
         self._operands = SignalOperands(execution, operator.signals, self._searches)
@@ -179,7 +176,6 @@ class _SearchRun:
         execution.count(len(ranking.dense_ids))
         for notice in ranking.notices:
             execution.add_notice(notice)
-        execution.embedder = ranking.embedder
         if shared:
             if len(self._rankings) >= MAX_CACHED_RANKINGS:
                 self._rankings.clear()
@@ -201,7 +197,7 @@ def _score_columns(search: _SearchRun, ranking: Ranking, count: int) -> Mapping[
     is_read = operator.score not in search.execution.unread_scores
     columns: dict[Variable, Column] = {operator.score: Values(_scores(ranking, count) if is_read else [None] * count)}
     if operator.total is not None:
-        columns[operator.total] = Floats(ranking.totals[:count].astype(np.float64), np.zeros(count, np.bool_))
+        columns[operator.total] = Floats.of(ranking.totals[:count])
     return columns
 
 
@@ -221,19 +217,16 @@ def _scores(ranking: Ranking, count: int) -> list[Datum]:
     parts = [_part_scores(part, count) for part in ranking.parts]
     totals, relevances = ranking.totals[:count].tolist(), ranking.relevances[:count].tolist()
     signals = list(zip(*(column.tolist() for column in raw.values()), strict=True))
-    scores: list[Datum] = []
-    for index, total in enumerate(totals):
-        part_scores = [scores_by_hit[index] for scores_by_hit in parts]
-        scores.append(
-            {
-                "total": total,
-                "rank": index + 1,
-                "relevance": relevances[index],
-                **dict(zip(raw, signals[index], strict=True)),
-                "parts": part_scores,
-            }
-        )
-    return scores
+    return [
+        {
+            "total": total,
+            "rank": index + 1,
+            "relevance": relevances[index],
+            **dict(zip(raw, signals[index], strict=True)),
+            "parts": [scores_by_hit[index] for scores_by_hit in parts],
+        }
+        for index, total in enumerate(totals)
+    ]
 
 
 def _part_scores(part: ScorePart, count: int) -> list[Datum]:

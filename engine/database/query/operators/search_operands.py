@@ -9,7 +9,8 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import Batch
-from engine.database.query.execution import QueryExecution, limit_refusal
+from engine.database.query.errors import limit_error, query_error
+from engine.database.query.execution import QueryExecution
 from engine.database.search.graph_proximity import DEFAULT_MAX_DISTANCE
 from engine.database.search.ranking import Fusion
 from engine.database.search.search import SearchSession, SearchSignal
@@ -17,7 +18,6 @@ from engine.database.search.signals import Vector
 from engine.runtime.refusals import RefusedError
 from memql import ir
 from memql.binder.searches import NORMALIZATIONS, ZERO_WEIGHT_HINT
-from memql.errors import Problem, Reason, Refusal
 from memql.functions.function import describe_value
 from memql.ir import Expression, visitor
 from memql.types.graph_values import Datum, Node
@@ -65,7 +65,7 @@ class SignalOperands:
                 target: str | Vector | Numbers | None = self._semantic_target(signal.query, value)
             case "words":
                 if not isinstance(value, str | None):
-                    raise _type_error(signal.query, "MATCHES takes a text", value)
+                    raise _operand_error(signal.query, "MATCHES takes a text", value)
                 target = value
             case "graph":
                 target = _roots(signal.query, value)
@@ -86,20 +86,19 @@ class SignalOperands:
             case list() if set(map(type, value)) <= {int, float}:
                 vector = np.array(value, np.float64).astype(np.float32)
                 if mismatch := self._searches.query_vectors.find_mismatch(vector):
-                    raise _invalid_operand(
-                        expression, mismatch, "embed it with the same model, or give the text itself"
-                    )
+                    hint = "embed it with the same model, or give the text itself"
+                    raise query_error("Q213", mismatch, expression.span, hint)
                 return vector
             case None:
                 return None
-        raise _type_error(expression, "SIMILAR TO takes a text, a node or a vector as a list of numbers", value)
+        raise _operand_error(expression, "SIMILAR TO takes a text, a node or a vector as a list of numbers", value)
 
 
 def _roots(expression: Expression, value: Datum) -> Numbers | None:
     """Return the identities of a node or a list of nodes, ignoring nulls; None if there are none."""
     nodes = value if isinstance(value, list) else [value]
     if not all(isinstance(node, Node) or node is None for node in nodes):
-        raise _type_error(expression, "NEAR takes a node, or a list of them", value)
+        raise _operand_error(expression, "NEAR takes a node, or a list of them", value)
     roots = sorted({node.state.root for node in nodes if node is not None})
     return np.array(roots, np.int64) if roots else None
 
@@ -118,14 +117,10 @@ def _resolve_method(execution: QueryExecution, fusion: ir.Fusion) -> Fusion:
     value = execution.constant(fusion.option)
     if fusion.method == "linear":
         if value not in NORMALIZATIONS:
-            raise _invalid_operand(
-                fusion.option, f"`normalize` is one of {', '.join(NORMALIZATIONS)}, not {describe_value(value)}", ""
-            )
+            raise _operand_error(fusion.option, f"`normalize` is one of {', '.join(NORMALIZATIONS)}", value)
         return Fusion(fusion.method, normalize=value)
     if not _is_number(value) or not 0 < value < math.inf:
-        raise _invalid_operand(
-            fusion.option, f"`k` takes a number above 0, not {describe_value(value)}", "60 is the usual one"
-        )
+        raise _operand_error(fusion.option, "`k` takes a number above 0", value, "60 is the usual one")
     return Fusion(fusion.method, k=float(value))
 
 
@@ -134,9 +129,7 @@ def _weight(execution: QueryExecution, expression: Expression | None, name: str,
         return 1.0
     value = execution.constant(expression)
     if not _is_number(value) or not 0 <= value < math.inf:
-        raise _invalid_operand(
-            expression, f"{name} takes a finite number that is not negative, not {describe_value(value)}", hint
-        )
+        raise _operand_error(expression, f"{name} takes a finite number that is not negative", value, hint)
     return float(value)
 
 
@@ -145,10 +138,10 @@ def _max_hops(execution: QueryExecution, expression: Expression | None) -> int:
         return DEFAULT_MAX_DISTANCE
     hops = execution.constant_count(expression, "WITHIN")
     if hops < 1:
-        raise _invalid_operand(expression, "WITHIN takes a number of hops, from 1 on", "")
+        raise query_error("Q213", "WITHIN takes a number of hops, from 1 on", expression.span)
     maximum = execution.view.limits.near_hops
     if hops > maximum:
-        raise RefusedError(limit_refusal("near_hops", f"NEAR reaches at most {maximum} hops", "ask for fewer"))
+        raise limit_error("near_hops", f"NEAR reaches at most {maximum} hops", "ask for fewer")
     return hops
 
 
@@ -156,11 +149,5 @@ def _is_number(value: Datum) -> bool:
     return isinstance(value, int | float) and not isinstance(value, bool)
 
 
-def _type_error(expression: Expression, message: str, value: Datum) -> RefusedError:
-    return _invalid_operand(expression, f"{message}, not {describe_value(value)}", "")
-
-
-def _invalid_operand(expression: Expression, message: str, hint: str) -> RefusedError:
-    span = expression.span
-    problem = Problem("Q213", message, f"line {span.line}, column {span.column}", hint, span)
-    return RefusedError(Refusal(Reason.INVALID, (problem,)))
+def _operand_error(expression: Expression, rule: str, value: Datum, hint: str = "") -> RefusedError:
+    return query_error("Q213", f"{rule}, not {describe_value(value)}", expression.span, hint)

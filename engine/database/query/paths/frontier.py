@@ -110,10 +110,7 @@ class OutwardSearch:
 
     def may_return_to_start(self) -> bool:
         """Return whether a path may end at its start node."""
-        if self.targets is None:
-            return True
-        start_keys = self.states.start[self._start_states] * self.count + self.states.node[self._start_states]
-        return bool(np.isin(start_keys, self.targets).any())
+        return self.targets is None or bool(np.isin(self._node_keys(self._start_states), self.targets).any())
 
     def _prepare_conditions(self, conditions: Sequence[Expression]) -> PreparedExpression | None:
         if not conditions:
@@ -128,17 +125,16 @@ class OutwardSearch:
         counts only at its minimum distance."""
         states, max_length = self.states, self.operator.route.max_length
         state_numbers = np.zeros(len(self.rows) * self.count * self._route_state_count, np.int32)
-        state_numbers[self._keys(self._start_states)] = self._start_states + 1
+        state_numbers[self._node_keys(self._start_states) * self._route_state_count] = self._start_states + 1
         self._found_nodes = np.zeros(len(self.rows) * self.count, np.bool_)
         self._missing_ends = self._ends_per_start()
+        end_states = np.array([route_step.end_state for route_step in self.operator.route.steps], np.int64)
         ends = [self._find_ends(self._start_states, retention)]
         frontier, depth = self._unfinished(self._start_states, retention), 0
         while len(frontier) and (max_length is None or depth < max_length):
             depth += 1
             sources, relations, nodes, route_steps = self._follow_steps(frontier)
-            route_states = np.array([route_step.end_state for route_step in self.operator.route.steps], np.int64)[
-                route_steps
-            ]
+            route_states = end_states[route_steps]
             start = states.start[sources]
             keys = (start * self.count + nodes) * self._route_state_count + route_states
             unreached = np.flatnonzero(state_numbers[keys] == 0)
@@ -149,25 +145,17 @@ class OutwardSearch:
             recorded = (
                 selection if retention == "one" else unreached if retention == "shortest" else np.arange(len(keys))
             )
-            states.transitions.append(
-                (
-                    sources[recorded],
-                    state_numbers[keys[recorded]].astype(np.int64) - 1,
-                    relations[recorded],
-                    route_steps[recorded],
-                )
-            )
+            targets = state_numbers[keys[recorded]].astype(np.int64) - 1
+            states.transitions.append((sources[recorded], targets, relations[recorded], route_steps[recorded]))
             ends.append(self._find_ends(new_states, retention))
             frontier = self._unfinished(new_states, retention)
         return PathEnds(
             np.concatenate([end.states for end in ends]), np.concatenate([end.final_states for end in ends])
         )
 
-    def _keys(self, numbers: Numbers) -> Numbers:
-        states = self.states
-        return (
-            states.start[numbers] * self.count + states.node[numbers]
-        ) * self._route_state_count + states.route_state[numbers]
+    def _node_keys(self, numbers: Numbers) -> Numbers:
+        """Return the start and the node of each of these states as one number, like `targets`."""
+        return self.states.start[numbers] * self.count + self.states.node[numbers]
 
     def _ends_per_start(self) -> Numbers | None:
         """Return the number of ends still to be found for each start; None without targets."""
@@ -222,9 +210,7 @@ class OutwardSearch:
             if final_state.state == 0:
                 candidates = candidates[scope.visible_versions(states.node[candidates]) > 0]
             if self.targets is not None:
-                candidates = candidates[
-                    np.isin(states.start[candidates] * self.count + states.node[candidates], self.targets)
-                ]
+                candidates = candidates[np.isin(self._node_keys(candidates), self.targets)]
             if (condition := self._final_conditions[number]) is not None and len(candidates):
                 nodes: Column = self.execution.nodes(
                     scope.last_known_versions(states.node[candidates]), self.operator.time
@@ -242,8 +228,7 @@ class OutwardSearch:
 
     def _nearest_ends(self, ends: PathEnds, retention: Retention) -> PathEnds:
         """Drop ends whose node was found at a smaller distance, and repeated nodes where only one path is kept."""
-        states = self.states
-        nodes = states.start[ends.states] * self.count + states.node[ends.states]
+        nodes = self._node_keys(ends.states)
         selection = np.flatnonzero(~self._found_nodes[nodes])
         unique, first = np.unique(nodes[selection], return_index=True)
         if retention == "one":

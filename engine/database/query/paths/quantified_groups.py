@@ -4,12 +4,10 @@ All rows go through the group together, one iteration at a time, by running its 
 refer to those of the previous one, and lists are built only for the paths that are returned.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TypeAlias
 
 import numpy as np
-from numpy.typing import NDArray
 
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import (
@@ -25,13 +23,11 @@ from engine.database.query.batch import (
 )
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.expand import INPUT_ROW, roots_of, sort_by_input_row, unused_mask
+from engine.database.query.paths.frontier import Matrix
+from engine.database.query.paths.path_selection import SubplanRunner
 from memql.ir import Variable
 from memql.planner.operators import Argument, ReadTime, Repeat, is_reversed
 from memql.planner.traversal import walk_operators
-
-SubplanRunner: TypeAlias = Callable[[Batch], tuple[list[Batch], Numbers]]
-"""Runs a subplan for the rows of a batch. Returns its batches, and the input row of each of their rows."""
-Matrix: TypeAlias = NDArray[np.int64]
 
 
 @dataclass(frozen=True, slots=True)

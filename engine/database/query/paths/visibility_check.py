@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers
-from engine.database.query.batch import Batch, Column, Relations, relations_per_row
+from engine.database.query.batch import Batch, list_relations
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.expand import roots_of
 from memql.catalog.catalog import LASTING
@@ -34,7 +34,7 @@ def _visibility_mask(execution: QueryExecution, operator: VisibilityCheck, batch
     """Return the rows in which every retired or invalid item is reached by lasting relations."""
     view = execution.view_at(operator.time)
     scope, adjacency = view.scope, view.adjacency
-    parts = [_list_relations(batch.columns[variable]) for variable in operator.relations]
+    parts = [list_relations(batch.columns[variable]) for variable in operator.relations]
     rows, relation_rows = np.concatenate([np.empty((2, 0), np.int64), *parts], axis=1)
     nodes = [roots_of(execution, batch.columns[node]) for node in operator.nodes]
     all_rows = np.arange(batch.size)
@@ -60,15 +60,6 @@ def _visibility_mask(execution: QueryExecution, operator: VisibilityCheck, batch
     mask = np.ones(batch.size, np.bool_)
     mask[hidden[~np.isin(hidden, reached)] // scope.count] = False
     return mask
-
-
-def _list_relations(column: Column) -> Numbers:
-    """Return two lines of numbers: the row of each relation in a column, and the relation."""
-    if isinstance(column, Relations):
-        rows = np.flatnonzero(column.numbers)
-        return np.stack([rows, column.numbers[rows]])
-    pairs = [(row, number) for row, chain in enumerate(relations_per_row(column)) for number in chain]
-    return np.array(pairs, np.int64).reshape(-1, 2).T
 
 
 def _row_keys(count: int, pairs: list[tuple[Numbers, Numbers]]) -> Numbers:

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from engine.database.query.columns.distinct_inputs import LONG_VALUE_SIZE
-from engine.database.query.draft import query_error
+from engine.database.query.errors import query_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.expression_traits import analyze_expression
 from engine.database.query.updates import values

@@ -1,6 +1,7 @@
 """Turn the differences between a draft and the stored graph into commands: one version for each node and relation."""
 
-from engine.database.query.draft import Draft, add_hint, create_item_command
+from engine.database.query.draft import Draft, create_item_command
+from engine.database.query.errors import add_hint
 from engine.database.query.updates.draft_graph import DraftGraph, Edit
 from engine.model.commands import AddItem, Command, Relate, RetireItem, RetireRelation, ReviseItem, ReviseRelation
 from engine.runtime.refusals import RefusedError

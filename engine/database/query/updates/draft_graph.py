@@ -12,14 +12,13 @@ from weakref import WeakValueDictionary
 
 import numpy as np
 
-from engine.database.query.execution import limit_refusal
+from engine.database.query.errors import limit_error
 from engine.database.query.lazy_values import LazyGraph, as_node, convert_state
 from engine.database.read.draft_view import create_draft_view
 from engine.database.read.read_view import ReadView
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.model.write_budget import WriteBudget
 from engine.runtime.clock import ULID_ENTROPY_BYTES, generate_id
-from engine.runtime.refusals import RefusedError
 from memql.errors import Span
 from memql.types.graph_values import Change, Datum, Node, Path, Relation
 from memql.types.plain_nodes import PLAIN_KIND
@@ -124,7 +123,7 @@ class DraftGraph(LazyGraph):
         self.edits[edit.entity.id] = edit
         if len(self.edits) > (maximum := self.stored.limits.curated_steps):
             message = f"the statement would write more than {maximum:,} nodes and relations"
-            raise RefusedError(limit_refusal("curated_steps", message, self.suggest_batches()))
+            raise limit_error("curated_steps", message, self.suggest_batches())
 
     def _generate_id(self, prefix: str) -> str:
         known_id = next(self._known_ids, None)

@@ -6,8 +6,9 @@ from itertools import dropwhile
 from typing import NamedTuple
 
 from engine.database.query.batch import UNIT, Batch, Values
-from engine.database.query.draft import Draft, find_ids, query_error
-from engine.database.query.execution import Cost, QueryExecution, limit_refusal
+from engine.database.query.draft import Draft, find_ids
+from engine.database.query.errors import limit_error, query_error
+from engine.database.query.execution import Cost, QueryExecution
 from engine.database.query.plan_runner import run_operator
 from engine.database.query.run_result import collect_rows
 from engine.database.query.updates.clauses import ClauseRunner, Findings
@@ -15,7 +16,6 @@ from engine.database.query.updates.commands import add_commands
 from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.merge import Bindings
 from engine.database.query.updates.values import ACCESS_HINT
-from engine.runtime.refusals import RefusedError
 from memql.compiler import CompiledQuery
 from memql.ir import updates
 from memql.planner import operators, traversal
@@ -135,7 +135,7 @@ def _check_change_count(graph: DraftGraph, findings: Findings) -> None:
     count = sum(edit.before is not None and id_ not in findings.merged_ids for id_, edit in graph.edits.items())
     if count > (maximum := graph.stored.limits.curated_rows):
         message = f"the statement would change or delete more than {maximum:,} matched nodes and relations"
-        raise RefusedError(limit_refusal("curated_rows", message, graph.suggest_batches()))
+        raise limit_error("curated_rows", message, graph.suggest_batches())
 
 
 def _detach_deleted_nodes(graph: DraftGraph, findings: Findings) -> None:
@@ -165,7 +165,7 @@ def _check_degrees(graph: DraftGraph, nodes: Mapping[int, Node], relations: Sequ
         if degree >= graph.stored.limits.curated_steps:
             match = f"MATCH (n)-[r]-() WHERE id(n) = '{nodes[root].id}'"
             hint = f"delete them first: {match} CALL (r) {{ DELETE r }} IN TRANSACTIONS"
-            raise RefusedError(limit_refusal("curated_steps", f"`{nodes[root].id}` has {degree:,} relations", hint))
+            raise limit_error("curated_steps", f"`{nodes[root].id}` has {degree:,} relations", hint)
 
 
 def suggest_transactions(compiled: CompiledQuery) -> str:

@@ -5,7 +5,7 @@ Later clauses read them, so values are converted here. All other rules of kinds 
 
 from collections.abc import Mapping
 
-from engine.database.query.draft import query_error
+from engine.database.query.errors import query_error
 from engine.database.query.updates.draft_graph import DraftGraph, Entity
 from engine.model.references import DOMAINS
 from memql.catalog.catalog import COMMON_PROPERTIES, RESERVED, WORK_KINDS, Catalog, Property

@@ -13,7 +13,8 @@ import numpy as np
 import orjson
 
 from engine.database.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
-from engine.database.query.draft import Draft, add_hint, locate_refusal
+from engine.database.query.draft import Draft
+from engine.database.query.errors import add_hint, locate_refusal, query_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.lazy_values import LazyGraph, as_node
 from engine.database.query.result import QueryResult, result_columns
@@ -32,7 +33,7 @@ from engine.model.record_format import Receipt, Record
 from engine.runtime.clock import Clock
 from engine.runtime.refusals import RefusedError
 from memql.compiler import CompiledQuery
-from memql.errors import Problem, Reason, Refusal
+from memql.errors import Reason, Refusal
 from memql.explain.plan_tree import explain_query, plan_tree
 from memql.explain.store_calls import StoreCall
 from memql.ir import Variable
@@ -95,8 +96,7 @@ def refuse_writes(compiled: CompiledQuery) -> Refusal | None:
         return None
     span = compiled.write_operators[0].span
     hint = "run it with the mutation `memqlWrite`, or preview it with EXPLAIN"
-    place = f"line {span.line}, column {span.column}"
-    return Refusal(Reason.INVALID, (Problem(READ_ONLY_CODE, "a query cannot write", place, hint, span),))
+    return query_error(READ_ONLY_CODE, "a query cannot write", span, hint).refusal
 
 
 def original_read(record: Record) -> tuple[int, int]:

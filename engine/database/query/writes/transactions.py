@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-from engine.database.query.draft import add_hint
+from engine.database.query.errors import add_hint
 from engine.database.query.result import QueryResult
 from engine.database.query.run_result import run_or_refuse
 from engine.database.query.updates.plan import RowBatch, read_transaction_rows

@@ -8,23 +8,15 @@ from collections.abc import Sequence
 from typing import Any
 
 from engine.database.query.batch import Batch, concat_batches
-from engine.database.query.draft import (
-    Draft,
-    create_item_command,
-    find_ids,
-    new_item_fields,
-    parse_step,
-    query_error,
-    without_nulls,
-)
-from engine.database.query.execution import QueryExecution, limit_refusal
+from engine.database.query.draft import Draft, create_item_command, find_ids, new_item_fields, parse_step, without_nulls
+from engine.database.query.errors import limit_error, query_error
+from engine.database.query.execution import QueryExecution
 from engine.database.query.parameters import to_microseconds
 from engine.database.query.plan_runner import run_operator
 from engine.model.commands import (
     MeetEntity,
     NameEntity,
 )
-from engine.runtime.refusals import RefusedError
 from memql import ir
 from memql.functions.function import describe_value
 from memql.ir import Expression, Variable, visitor
@@ -45,9 +37,7 @@ def build_draft(execution: QueryExecution, operator: operators.Write) -> Draft:
         max_rows = execution.view.limits.curated_rows
         if size > max_rows:
             message = f"the statement would write for more than {max_rows:,} rows"
-            raise RefusedError(
-                limit_refusal("curated_rows", message, "select fewer rows, or write in several statements")
-            )
+            raise limit_error("curated_rows", message, "select fewer rows, or write in several statements")
     rows = concat_batches(row_batches) if row_batches else Batch(0, {})
     draft = Draft(rows, position=execution.view.scope.position)
     if draft.rows.size:
