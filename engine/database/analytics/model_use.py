@@ -48,18 +48,17 @@ def count_model_use(view: ReadView, period: Period, answers: DatedItems) -> dict
 def _read_properties(view: ReadView, dense_ids: Numbers, names: Sequence[str]) -> list[list[object]]:
     """Return the texts and integers that these versions have in each property, from its column if that is cheaper."""
 
-    def check() -> None:
-        view.check_deadline()
-
     if not len(dense_ids):
         return [[] for _ in names]
     count = view.scope.count
-    columns = [view.properties.get_column(name, count, len(dense_ids), view.index, check) for name in names]
+    columns = [
+        view.properties.get_column(name, count, len(dense_ids), view.index, view.check_deadline) for name in names
+    ]
     if all(column and column.is_complete for column in columns):
         return [_decode(column, dense_ids) for column in columns if column]
     values: list[list[object]] = [[] for _ in names]
     for start in range(0, len(dense_ids), _ANSWERS_PER_CHECK):
-        check()
+        view.check_deadline()
         items = view.items(dense_ids[start : start + _ANSWERS_PER_CHECK].tolist())
         for name, own_values in zip(names, values, strict=True):
             own_values += [item.properties.get(name) for item in items]

@@ -12,7 +12,7 @@ import numpy as np
 
 from engine.database.export.change_format import END, FORMAT, IDEMPOTENCY, VERSION, ExportedIds, write_event
 from engine.database.journal.item_index import ItemIndex
-from engine.database.journal.journal import JournalError
+from engine.database.journal.journal import require_intact
 from engine.database.journal.salvage import walk_records
 from engine.database.read.audit_log import is_visible
 from engine.database.read.read_view import ReadView
@@ -29,7 +29,7 @@ from engine.model.events import (
     VectorRecorded,
     VersionsErased,
 )
-from engine.model.record_format import GENESIS, Record, RecordDamage
+from engine.model.record_format import GENESIS, Record
 from memql.types.values import iso
 
 PART_BYTES = 1_000_000
@@ -124,9 +124,7 @@ def _read_records(index: ItemIndex, after: int, end: int) -> tuple[list[Record],
     (previous_hash,) = row.fetchone() or (GENESIS,)
     records, size = list[Record](), 0
     for entry in walk_records(index.db, after, previous_hash):
-        if isinstance(entry, RecordDamage):
-            raise JournalError(f"the record at position {entry.position} is damaged: {entry.problem}")
-        stored_record, record = entry
+        stored_record, record = require_intact(entry)
         if record.position > end:
             break
         if size > PART_BYTES:

@@ -40,15 +40,8 @@ def read_witness(path: Path) -> WitnessFile:
         data = path.read_bytes()
     except FileNotFoundError:
         return WitnessFile(None, 0)
-    states: list[WitnessState] = []
-    damaged_copies = 0
-    for start in (0, _SLOT_BYTES):
-        state = _decode_slot(data[start : start + _SLOT_BYTES])
-        if state:
-            states.append(state)
-        else:
-            damaged_copies += 1
-    return WitnessFile(max(states, key=lambda state: state.position, default=None), damaged_copies)
+    slots = [_decode_slot(data[start : start + _SLOT_BYTES]) for start in (0, _SLOT_BYTES)]
+    return WitnessFile(max(filter(None, slots), key=lambda state: state.position, default=None), slots.count(None))
 
 
 def _decode_slot(slot: bytes) -> WitnessState | None:

@@ -11,13 +11,14 @@ from contextlib import ExitStack, closing, contextmanager, suppress
 from enum import Enum
 from functools import cache
 from pathlib import Path
-from typing import Self
+from typing import Self, TypeVar
 
 from engine.database.journal.commit_witness import CommitWitness
 from engine.database.journal.record_rows import RECORD_COLUMNS, is_packed, pack_record, unpack_record
-from engine.model.record_format import GENESIS, StoredRecord
+from engine.model.record_format import GENESIS, RecordDamage, StoredRecord
 from engine.runtime.durable_files import sync_file, sync_handle
 
+T = TypeVar("T")
 SCHEMA_VERSION = 4
 """Version of the file's schema. A file of an older version is rebuilt from its records when it is opened."""
 PACKED_FILE_VERSION = 6
@@ -293,6 +294,13 @@ class Journal:
 
 def is_disk_full(error: Exception) -> bool:
     return isinstance(error, DiskFullError) or getattr(error, "sqlite_errorcode", None) == sqlite3.SQLITE_FULL
+
+
+def require_intact(entry: T | RecordDamage) -> T:
+    """Return a record that was decoded or checked, or raise `JournalError` if it is damaged."""
+    if isinstance(entry, RecordDamage):
+        raise JournalError(f"the record at position {entry.position} is damaged: {entry.problem}")
+    return entry
 
 
 def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> None:

@@ -5,9 +5,11 @@ from collections import deque
 from collections.abc import Sequence
 from itertools import takewhile
 
-from engine.database.journal.journal import Journal, JournalError
+from cachetools import FIFOCache
+
+from engine.database.journal.journal import Journal, require_intact
 from engine.limits import Limits
-from engine.model.record_format import Record, RecordDamage, decode_record
+from engine.model.record_format import Record, decode_record
 
 _MAX_RECENT_RECORDS = 4_096
 _MAX_RECENT_EVENTS = 32_768
@@ -26,7 +28,7 @@ class RecordSource:
         self._limits = limits
         self._recent: deque[Record] = deque()
         self._event_count = 0
-        self._batches: dict[int, list[Record]] = {}
+        self._batches: FIFOCache[int, list[Record]] = FIFOCache(_MAX_CACHED_BATCHES)
         self._lock = threading.Lock()
         self._read_lock = threading.Lock()
 
@@ -56,22 +58,14 @@ class RecordSource:
     def read_records(self, position: int) -> list[Record]:
         """Return records after a position from the journal. A batch is read once; concurrent callers wait for it."""
         with self._read_lock:
-            if (batch := self._batches.get(position)) is not None:
-                return batch
-            records = self._batches[position] = self.read_uncached(position)
-            while len(self._batches) > _MAX_CACHED_BATCHES:
-                del self._batches[next(iter(self._batches))]
-            return records
+            if position not in self._batches:
+                self._batches[position] = self.read_uncached(position)
+            return self._batches[position]
 
     def read_uncached(self, position: int) -> list[Record]:
         """Return records after a position as the journal has them now, without any content that was erased."""
-        records = []
-        for stored_record in self._journal.read_records(position, self._limits.apply_records, _READ_BYTES):
-            record = decode_record(stored_record)
-            if isinstance(record, RecordDamage):
-                raise JournalError(f"the record at position {record.position} is damaged: {record.problem}")
-            records.append(record)
-        return records
+        stored_records = self._journal.read_records(position, self._limits.apply_records, _READ_BYTES)
+        return [require_intact(decode_record(each)) for each in stored_records]
 
     def clear_cache(self) -> None:
         """Drop the cached batches: all workers are up to date, or content was erased."""

@@ -14,8 +14,6 @@ from pathlib import Path
 
 import orjson
 
-_CHUNK = 1 << 20
-
 
 @dataclass(frozen=True, slots=True)
 class SealState:
@@ -114,12 +112,10 @@ class StoreSeal:
         cached_digest = self._digest_cache.get(name)
         if cached_digest and cached_digest[0] == stamp:
             return status.st_size, cached_digest[1]
-        sha = hashlib.sha256()
         with path.open("rb") as source:
-            while chunk := source.read(_CHUNK):
-                sha.update(chunk)
-        self._digest_cache[name] = (stamp, sha.hexdigest())
-        return status.st_size, sha.hexdigest()
+            digest = hashlib.file_digest(source, "sha256").hexdigest()
+        self._digest_cache[name] = (stamp, digest)
+        return status.st_size, digest
 
 
 def read_seal(path: Path) -> SealState | None:

@@ -11,7 +11,7 @@ from typing import Literal, TypeAlias
 import numpy as np
 import orjson
 
-from engine.database.journal.journal import JournalError
+from engine.database.journal.journal import require_intact
 from engine.database.journal.provenance import read_chained_records
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.read.read_view import ReadView
@@ -127,12 +127,8 @@ def find_positions(
 def read_entries(view: ReadView, positions: Sequence[int]) -> list[AuditEntry]:
     """Return the records at `positions`, in that order, with their visible changes. Raises `JournalError` if one is
     damaged."""
-    entries_by_position: dict[int, AuditEntry] = {}
-    for stored_record in read_chained_records(view.index.db, positions):
-        record = decode_record(stored_record)
-        if not isinstance(record, Record):
-            raise JournalError(f"the record at position {record.position} is damaged")
-        entries_by_position[record.position] = create_entry(view, record)
+    records = (require_intact(decode_record(each)) for each in read_chained_records(view.index.db, positions))
+    entries_by_position = {record.position: create_entry(view, record) for record in records}
     return [entries_by_position[position] for position in positions]
 
 
@@ -168,14 +164,12 @@ def _event_changes(event: Event) -> Iterator[AuditedChange]:
             yield AuditedChange(action, event.id, event.row, event.previous, reason=event.reason)
         case RelationRetired():
             yield AuditedChange("forgotten", event.id, event.row, reason=event.reason)
-        case KindDeclared() | RelationKindDeclared() | PredicateDeclared():
+        case KindDeclared() | RelationKindDeclared() | PredicateDeclared() | IndexDeclared():
             yield AuditedChange("declared", name=event.name)
         case PropertyDeclared():
             yield AuditedChange("declared", name=f"{event.kind}.{event.name}")
         case LabelDeclared():
             yield AuditedChange("declared", name=event.label)
-        case IndexDeclared():
-            yield AuditedChange("declared", name=event.name)
         case IndexDropped():
             yield AuditedChange("declared", name=f"dropped {event.name}")
         case TenantConfigured():
@@ -269,16 +263,12 @@ def _visible_rows(view: ReadView, rows: Numbers) -> Mask:
 def _filter_by_header(view: ReadView, positions: Numbers, text: bytes) -> Numbers:
     """Return those of the positions whose record header contains `text`, an actor or a command."""
     matches: list[int] = []
-    for first, last in _ranges(positions):
+    for start in range(0, len(positions), _RECORDS_PER_CHECK):
         view.check_deadline()
+        first, last = positions[start : start + _RECORDS_PER_CHECK][[0, -1]].tolist()
         rows = view.index.db.execute(
             "SELECT position FROM records WHERE position BETWEEN ? AND ? AND instr(header, ?) > 0", (first, last, text)
         )
         matches += [position for (position,) in rows]
     filtered_positions: Numbers = np.intersect1d(positions, np.array(matches, np.int64))
     return filtered_positions
-
-
-def _ranges(positions: Numbers) -> Iterable[tuple[int, int]]:
-    chunks = (positions[start : start + _RECORDS_PER_CHECK] for start in range(0, len(positions), _RECORDS_PER_CHECK))
-    return ((int(chunk[0]), int(chunk[-1])) for chunk in chunks)

@@ -1,6 +1,6 @@
 """The progress of goals and tasks: as somebody set it, or as it follows from their parts."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from graphlib import TopologicalSorter
 
 from engine.database.read.read_view import ReadView
@@ -29,9 +29,8 @@ def compute_progress(view: ReadView, items: Sequence[ItemState]) -> Mapping[int,
     progress: dict[int, float | None] = {}
     for root in TopologicalSorter({root: parts.get(root, ()) for root in states}).static_order():
         own_progress = _own_progress(states[root])
-        progress[root] = (
-            _mean(progress[part] or 0.0 for part in parts.get(root, ())) if own_progress is None else own_progress
-        )
+        values = [progress[part] or 0.0 for part in parts.get(root, ())]
+        progress[root] = sum(values) / len(values) if own_progress is None and values else own_progress
     return progress
 
 
@@ -40,8 +39,3 @@ def _own_progress(item: ItemState) -> float | None:
     if isinstance(value, int | float):
         return float(value)
     return 1.0 if item.properties.get("status") == "done" else None
-
-
-def _mean(values: Iterable[float]) -> float | None:
-    all_values = list(values)
-    return sum(all_values) / len(all_values) if all_values else None
