@@ -3,27 +3,20 @@ then a single one tests whether the API works again."""
 
 import math
 import threading
-from dataclasses import dataclass
 
 from engine.openai_api.failure import ApiNames, Failure
 from engine.runtime.clock import Clock
 
 
-@dataclass(frozen=True, slots=True)
-class PauseRules:
-    """When requests are paused: after `max_failures` in a row for `pause_seconds`, and if the API asks to wait for more
-    than `max_wait_seconds`, for as long as it asks."""
-
-    max_failures: int
-    pause_seconds: float
-    max_wait_seconds: float
-
-
 class CircuitBreaker:
-    """Counts consecutive failures, and pauses requests. Safe to use from any thread."""
+    """Pauses requests: after `max_failures` in a row for `pause_seconds`, and if the API asks to wait for more than
+    `max_wait_seconds`, for as long as it asks. Safe to use from any thread."""
 
-    def __init__(self, names: ApiNames, rules: PauseRules, clock: Clock) -> None:
-        self._names, self._rules, self._clock = names, rules, clock
+    def __init__(
+        self, names: ApiNames, clock: Clock, max_failures: int, pause_seconds: float, max_wait_seconds: float
+    ) -> None:
+        self._names, self._clock = names, clock
+        self._max_failures, self._pause_seconds, self._max_wait_seconds = max_failures, pause_seconds, max_wait_seconds
         self._lock = threading.Lock()
         self._failures, self._last_problem = 0, ""
         self._paused_until: float | None = None
@@ -66,8 +59,8 @@ class CircuitBreaker:
             self._is_testing = False
             self._failures += 1
             self._last_problem = failure.problem.message
-            pause = failure.retry_after if failure.retry_after > self._rules.max_wait_seconds else 0.0
-            if self._failures >= self._rules.max_failures:
-                pause = max(self._rules.pause_seconds, failure.retry_after)
+            pause = failure.retry_after if failure.retry_after > self._max_wait_seconds else 0.0
+            if self._failures >= self._max_failures:
+                pause = max(self._pause_seconds, failure.retry_after)
             if pause:
                 self._paused_until = self._clock.monotonic() + pause

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import orjson
 
-from engine.openai_api.circuit_breaker import CircuitBreaker, PauseRules
+from engine.openai_api.circuit_breaker import CircuitBreaker
 from engine.openai_api.failure import ApiNames, Failure
 from engine.runtime.clock import Clock
 from engine.runtime.retry_after import parse_retry_after
@@ -85,8 +85,9 @@ class ApiClient:
         self._sleep = sleep or self._closing.wait
         self._client_lock = threading.Lock()
         self._openai: OpenAI | None = None
-        rules = PauseRules(options.breaker_failures, options.rest_seconds, options.wait_seconds)
-        self._breaker = CircuitBreaker(names, rules, clock)
+        self._breaker = CircuitBreaker(
+            names, clock, options.breaker_failures, options.rest_seconds, options.wait_seconds
+        )
 
     @property
     def problem(self) -> Refusal | None:

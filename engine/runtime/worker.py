@@ -74,6 +74,11 @@ class Worker(ABC):
         if thread:
             thread.join()
 
+    def _sleep(self, seconds: float) -> bool:
+        """Wait for this time whatever the news. Return False, and at once, if the worker is closed."""
+        with self._condition:
+            return not self._condition.wait_for(lambda: self._is_closing, seconds)
+
     @abstractmethod
     def _run(self) -> None:
         """Work until `_is_closing`. This is the thread."""

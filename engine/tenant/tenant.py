@@ -32,7 +32,7 @@ from engine.database.projections.contract import Projection, StoreDamagedError
 from engine.database.projections.stores import STORES, Stores
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.worker import ProjectionWorker
-from engine.database.read.read_options import LATEST, ReadOptions
+from engine.database.read.read_options import ANY_TIME, LATEST, ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.request_times import RequestTimes
 from engine.database.read.screening_cache import ScreeningCache
@@ -144,7 +144,7 @@ class Tenant:
         self._lifecycle = LifecycleWorkers(
             self, consolidate=environment.consolidate, readers=environment.attachment_readers
         )
-        self.fact_worker = self._lifecycle.facts
+        self.fact_worker, self._usage = self._lifecycle.facts, self._lifecycle.usage
         self.readiness = Readiness(
             journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits
         )
@@ -265,7 +265,7 @@ class Tenant:
         """Return the requests of one principal with the sentences that tell what they forget."""
         if not any(map(may_remove_sentences, requests)):
             return requests
-        principal, options = requests[0].principal, ReadOptions(valid_at=None)
+        principal, options = requests[0].principal, ANY_TIME
         return self.read_sync(lambda view: list(add_removals(view, requests)), principal, options)
 
     def _mask(self, command: Command) -> Command:
@@ -441,23 +441,27 @@ class Tenant:
 
     def count_use(self, ids: Iterable[str]) -> None:
         """Count that a search has returned these items."""
-        self._lifecycle.count_use(ids)
+        if self._usage:
+            self._usage.add(ids)
 
     def link_hits(self, principal: Principal, hits: Iterable[ItemState]) -> None:
         """Count that one search has returned these items together, the best first."""
-        self._lifecycle.link_hits(principal, hits)
+        if self._usage:
+            self._usage.add_pairs(principal, hits)
 
     def count_search(self, principal: str, *, is_empty: bool) -> None:
         """Count a search of a principal, for analytics."""
-        self._lifecycle.count_search(principal, is_empty=is_empty)
+        if self._usage:
+            self._usage.add_search(principal, is_empty=is_empty)
 
     def count_reported_searches(self, counts: Iterable[SearchCount]) -> None:
         """Add the searches that a copy has counted."""
-        self._lifecycle.count_reported_searches(counts)
+        if self._usage:
+            self._usage.add_reported_searches(counts)
 
     def take_use_counts(self) -> Mapping[str, int]:
         """Return these counts of a copy, for the process that can record them."""
-        return self._lifecycle.take_use_counts()
+        return self._usage.take_counts() if self._usage else {}
 
     def _create_view(self, scope: Scope, index: ItemIndex) -> ReadView:
         cancellation, deadline = current_cancellation(), self.clock.monotonic() + self.limits.read_ms / 1000

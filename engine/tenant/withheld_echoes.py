@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.withholding.prompt_view import find_withheld_echoes
 from engine.model.commands import CONSOLIDATION_ID, CommandRequest, EraseItem, Principal
@@ -22,7 +22,7 @@ def add_withheld_echoes(tenant: TenantInterface, request: CommandRequest) -> Com
     for owner in {item.owner for item in erased if item.kind in ("Memory", "Fact")} - {command.owner or ""}:
         principal, own = Principal(CONSOLIDATION_ID, frozenset([owner]), receives_grants=False), None
         while own is None:  # One read screens a limited amount of text.
-            with tenant.read_view(principal, ReadOptions(valid_at=None)) as view:
+            with tenant.read_view(principal, ANY_TIME) as view:
                 own = find_withheld_echoes(view, roots)
         echoes |= own
     return replace(request, withheld=sorted(echoes - roots))

@@ -8,7 +8,6 @@ A snapshot with the deltas after it always equals the result at the cursor. Subs
 """
 
 import asyncio
-import threading
 from collections.abc import AsyncGenerator, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
@@ -104,8 +103,6 @@ class LiveQueries(Worker):
         self._queries: dict[QueryKey, _LiveQuery] = {}
         self._names: dict[int, str] = {}
         self._compared_position = 0
-        self._is_woken = False
-        self._close_event = threading.Event()
 
     # Called by other threads
 
@@ -179,7 +176,6 @@ class LiveQueries(Worker):
     def wake(self) -> None:
         """Wake the thread: there is a new record, subscriber or time. It runs only while there are queries."""
         with self._condition:
-            self._is_woken = True
             if self._thread is None:
                 if not self._queries:
                     return
@@ -188,7 +184,6 @@ class LiveQueries(Worker):
 
     def close(self) -> None:
         """Finish the current step, and end all subscriptions with the cursor to resume from."""
-        self._close_event.set()
         super().close()
         with self._condition:
             for query in self._queries.values():
@@ -214,9 +209,9 @@ class LiveQueries(Worker):
                     self._feed.remove_callback(self.wake)
                     return
                 queries = list(self._queries.values())
-                self._is_woken = False
+                self._has_news = False
             if self._compared_position < self._feed.position:
-                self._close_event.wait(_BATCH_DELAY)
+                self._sleep(_BATCH_DELAY)
             self._read_feed(queries)
             now, ticks = self._clock.now(), self._clock.monotonic()
             for query in queries:
@@ -234,7 +229,7 @@ class LiveQueries(Worker):
         all_delays = [*delays, (min(change_times) - self._clock.now()) / 1e6] if change_times else delays
         delay = min(all_delays, default=FOREVER)
         with self._condition:
-            if not (self._is_woken or self._is_closing):
+            if not (self._has_news or self._is_closing):
                 self._condition.wait(max(delay, 0.001) if delay < _MAX_WAIT else None if delay > 1e9 else _MAX_WAIT)
 
     # Invalidation

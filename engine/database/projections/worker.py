@@ -333,10 +333,8 @@ class ProjectionWorker(Worker):
             while self._applied_position < target and not self._is_closing:
                 self._apply_records()
             self._settle()
-        position, started_at = self._running_purge = self._running_purge or (
-            self.projection.position,
-            self._clock.monotonic(),
-        )
+            self._running_purge = self.projection.position, self._clock.monotonic()
+        position, started_at = self._running_purge
         if self.projection.purge():
             self._purged_position, self._running_purge, self._purge_at = position, None, None
             duration = self._clock.monotonic() - started_at

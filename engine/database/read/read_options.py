@@ -39,3 +39,5 @@ class ReadOptions:
 
 LATEST = ReadOptions()
 """Read the latest state, without waiting."""
+ANY_TIME = ReadOptions(valid_at=None)
+"""The same, with the items of all valid times."""

@@ -96,7 +96,7 @@ class CheckpointWriter(Worker):
         while True:
             with self._condition:
                 self._condition.wait_for(lambda: self._is_closing or self._is_due(_OPEN_SHARE) or self._has_erased())
-                if self._condition.wait_for(lambda: self._is_closing, _DELAY_SECONDS):
+                if not self._sleep(_DELAY_SECONDS):
                     return
             self._update(is_due=self._is_due(_OPEN_SHARE))
 

@@ -75,13 +75,11 @@ class ColumnWriter(Worker):
         with self._condition:
             self._condition.wait_for(lambda: self._is_closing or self._is_outdated())
             if self._has_erased:
-                self._condition.wait_for(lambda: self._is_closing, self._columns.count / _VERSIONS_PER_PAUSE_SECOND)
+                self._sleep(self._columns.count / _VERSIONS_PER_PAUSE_SECOND)
                 self._has_erased = False
             for _ in range(_MAX_WAITS):
                 position = self._columns.position
-                if self._condition.wait_for(lambda: self._is_closing, _QUIET_SECONDS):
-                    return False
-                if position == self._columns.position:
+                if not self._sleep(_QUIET_SECONDS) or position == self._columns.position:
                     break
             return not self._is_closing
 

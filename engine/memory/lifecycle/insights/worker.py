@@ -210,5 +210,5 @@ class InsightWorker(Worker):
         with self._condition:
             self._written_roots |= written_roots
             self._changed_memories |= changed_memories
-            self._condition.wait_for(lambda: self._is_closing, _RETRY_SECONDS)
+            self._sleep(_RETRY_SECONDS)
             self._first_change_at = self._last_change_at = self._clock.monotonic()

@@ -61,10 +61,7 @@ class RetentionWorker(Worker):
     # The thread
 
     def _run(self) -> None:
-        while True:
-            with self._condition:
-                if self._condition.wait_for(lambda: self._is_closing, self._next_run_seconds):
-                    return
+        while self._sleep(self._next_run_seconds):
             self._next_run_seconds = self._interval_seconds
             apply_rules(self._tenant, lambda: self._is_closing)
 

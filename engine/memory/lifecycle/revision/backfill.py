@@ -12,7 +12,7 @@ from itertools import chain, takewhile
 
 import numpy as np
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, Batch
 from engine.memory.lifecycle.reading.segments import ContextPool, split_segments
@@ -82,7 +82,7 @@ def backfill_facts(
 
 def _list_next_events(tenant: TenantInterface, after: str | None) -> tuple[list[ItemState], int]:
     """Return the next events, and the number of all that follow the one with the id `after`."""
-    with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with tenant.read_view(WORKER, ANY_TIME) as view:
         last_event = view.index.item(after) if after else None
         if after and (last_event is None or last_event.kind != "Event"):
             raise RefusedError(not_found("event", after[:80], "after"))

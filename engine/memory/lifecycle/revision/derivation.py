@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.annotation_step import annotate_events, lacks_annotation
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_state
@@ -35,8 +35,6 @@ from engine.model.state import ItemState
 from engine.runtime.turns import finish
 from memql.compiler import Store
 
-_ANY_TIME = ReadOptions(valid_at=None)
-
 
 def derive_again(context: StepContext, dense_ids: Sequence[int], *, counts_events: bool = False) -> Batch:
     """Make the items of events those that they give now. With a slow extractor they must be a segment, whose locks the
@@ -47,7 +45,7 @@ def derive_again(context: StepContext, dense_ids: Sequence[int], *, counts_event
     batch = plan_events(context, dense_ids)
     write_facts(context, batch, event_count=len(batch.events) if counts_events else 0)
     if context.extractor.is_slow and (consolidated := [dense for dense in dense_ids if dense <= end]):
-        with tenant.read_view(WORKER, _ANY_TIME) as view:
+        with tenant.read_view(WORKER, ANY_TIME) as view:
             values = plan_read(view.scope, stream, consolidated)
             updates = [StateInput(id=each.id, set=values) for each in view.last_known_items([stream]) if values]
         write_state(context, updates)
@@ -68,13 +66,13 @@ def plan_events(context: StepContext, dense_ids: Sequence[int]) -> Batch:
         plan_missing_facts(context, batch := _read_batch(context, dense_ids))
         if not context.extractor.is_slow:
             return batch
-        with context.tenant.read_view(WORKER, _ANY_TIME) as view:  # Labels may have changed while the model answered.
+        with context.tenant.read_view(WORKER, ANY_TIME) as view:  # Labels may have changed while the model answered.
             if find_ignored(view, batch.events_with_memories, batch.annotations) == batch.ignored:
                 return batch
 
 
 def _read_batch(context: StepContext, dense_ids: Sequence[int]) -> Batch:
-    with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+    with context.tenant.read_view(WORKER, ANY_TIME) as view:
         context.state.update_entities(view)
         context.state.update_run(view)
         events = [event for event in view.items(dense_ids) if not (event.retired or event.erased)]

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.tracked_items import list_own_versions
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
@@ -28,7 +28,6 @@ from memql.catalog.catalog import FICTION_STATE
 
 _POSITION_STATE = "revised_position"
 _EVENTS_PER_TURN = 32
-_ANY_TIME = ReadOptions(valid_at=None)
 
 
 def find_changed_streams(record: Record) -> list[int]:
@@ -71,7 +70,7 @@ def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InT
     if key.domain != ORGANIZATION:
         yield from track_group(context, reader, key, reads_all=bool(streams))
     if streams:
-        with tenant.read_view(WORKER, _ANY_TIME) as view:
+        with tenant.read_view(WORKER, ANY_TIME) as view:
             revised = view.last_known_items(streams) if view.catalog.settings == settings else []
         write_state(context, [StateInput(id=each.id, set={_POSITION_STATE: position}) for each in revised])
 
@@ -85,7 +84,7 @@ def _apply_labels(context: StepContext, versions: Sequence[int]) -> None:
     if changed and not context.extractor.is_slow:
         derive_again(context, [event.dense for event in changed])
     elif changed and (values := plan_waiting(columns, changed[0].stream, changed[0].dense)):  # For `FactWorker`.
-        with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+        with context.tenant.read_view(WORKER, ANY_TIME) as view:
             (stream,) = view.last_known_items([changed[0].stream])
         write_state(context, [StateInput(id=stream.id, set=values)])
     write_state(context, [StateInput(id=each.id, set={IGNORED_STATE: digests[each.id]}) for each in changed])

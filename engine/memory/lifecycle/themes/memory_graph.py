@@ -17,7 +17,6 @@ from numpy.typing import NDArray
 Numbers: TypeAlias = NDArray[np.int64]
 Weights: TypeAlias = NDArray[np.float64]
 Vectors: TypeAlias = NDArray[np.float32]
-Mask: TypeAlias = NDArray[np.bool_]
 
 _NEIGHBOURS = 10
 """Nearest neighbours of a memory. With more, themes run into each other; with fewer, they fall apart."""
@@ -93,7 +92,7 @@ def _neighbour_edges(rows: Vectors) -> tuple[Numbers, Numbers, Weights]:
         keys = steps * len(rows) - np.arange(len(rows))
         nearest = np.argpartition(keys, -limit, axis=1)[:, -limit:]
         cosines = steps[block[:, None], nearest] / _COSINE_STEPS
-        is_similar: Mask = cosines > _MIN_SIMILARITY
+        is_similar = cosines > _MIN_SIMILARITY
         row, column = np.nonzero(is_similar)
         one, other = start + row, nearest[row, column]
         parts.append((np.minimum(one, other), np.maximum(one, other), cosines[row, column] / 2))

@@ -12,7 +12,7 @@ import numpy as np
 import structlog
 
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.embedding.passage_embedding import embed_accepted_texts
@@ -41,7 +41,6 @@ from memql.types.values import instant
 log = structlog.get_logger(__name__)
 
 _SCANNED_ITEMS = 512
-_ANY_TIME = ReadOptions(valid_at=None)
 
 
 class AttachmentWorker(RetryingWorker):
@@ -74,7 +73,7 @@ class AttachmentWorker(RetryingWorker):
 
     def _take_turn(self) -> bool:
         """Do what the next memories with tags need. Return whether there may be more."""
-        with self._tenant.read_view(WORKER, replace(_ANY_TIME, at_least=self._tenant.position)) as view:
+        with self._tenant.read_view(WORKER, replace(ANY_TIME, at_least=self._tenant.position)) as view:
             memories = view.items(self._find_tagged(view)[:_SCANNED_ITEMS].tolist())
             if not memories:
                 self._last_dense, self._position = view.scope.count - 1, None
@@ -99,7 +98,7 @@ class AttachmentWorker(RetryingWorker):
 
     def _read_next_attachment(self, memory: ItemState) -> bool:
         """Read one attachment of the message that a memory quotes. Return whether there may be more."""
-        with self._tenant.read_view(WORKER, _ANY_TIME) as view:
+        with self._tenant.read_view(WORKER, ANY_TIME) as view:
             unread = None if self._is_closing else self._find_unread(view, memory)
         if unread is None:
             return False
@@ -179,7 +178,7 @@ class AttachmentWorker(RetryingWorker):
 
     def _find_facts(self, transcription: ItemState) -> None:
         """Derive from a transcription the facts that its message would tell if it were typed."""
-        with self._tenant.read_view(WORKER, _ANY_TIME) as view:
+        with self._tenant.read_view(WORKER, ANY_TIME) as view:
             if transcription.root in view.scope.columns.state.get("facts_read", {}) or not view.item(transcription.id):
                 return
             self._context.state.update_entities(view)

@@ -13,7 +13,7 @@ from functools import partial
 
 import structlog
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
 from engine.memory.lifecycle.doubts.arbitration import Arbitration
@@ -56,7 +56,6 @@ _LIMIT_SECONDS = 60.0
 """Time without any job after the day's limit was met."""
 _FAILURES_BEFORE_PASSING = 3
 """Failures of a stream in a row, each followed by an answered probe, after which other streams pass it."""
-_ANY_TIME = ReadOptions(valid_at=None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,7 +140,7 @@ class FactWorker(RetryingWorker):
         return any(is_stopped or owner in self._retries or it in self._passed for it in self._waiting.get(owner, ()))
 
     def estimate_unread(self) -> UnreadEstimate:
-        with self._tenant.read_view(WORKER, _ANY_TIME) as view:
+        with self._tenant.read_view(WORKER, ANY_TIME) as view:
             unread = list_unread(view.scope)
             if self._extractor and len(unread) != self._estimate[0]:
                 estimator = BackfillEstimator(view.scope, view.index, view.catalog, self._extractor)
@@ -333,6 +332,6 @@ def _skip_removed_events(context: StepContext, ranges: Ranges) -> None:
     """End the waiting of ranges whose events were forgotten or erased."""
     columns = context.tenant.columns
     roots = [root for root, (after, _) in ranges.items() if read_state(columns, "facts_read", root) == after]
-    with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+    with context.tenant.read_view(WORKER, ANY_TIME) as view:
         streams = view.index.items(roots).values() if roots else ()
     write_state(context, [StateInput(id=each.id, set={"facts_read": ranges[each.root][1]}) for each in streams])

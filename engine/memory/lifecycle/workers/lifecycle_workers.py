@@ -1,10 +1,9 @@
 """All background work on the contents of one tenant: consolidation, facts, attachments, insights and more."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from typing import TypeAlias
 
 from engine.database.journal.record_log import NOT_OWNER
-from engine.database.read.search_counts import SearchCount
 from engine.database.tenant_interface import TenantInterface
 from engine.embedding.recent_results import RecentResults
 from engine.memory.lifecycle.insights.worker import InsightWorker
@@ -15,9 +14,7 @@ from engine.memory.lifecycle.workers.fact_worker import FactWorker
 from engine.memory.lifecycle.workers.rereading_worker import RereadingWorker
 from engine.memory.lifecycle.workers.vector_worker import VectorWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker
-from engine.model.commands import Principal
 from engine.model.record_format import Record
-from engine.model.state import ItemState
 from engine.openai_api.attachment_reader import AttachmentReader
 from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import WorkerStatus
@@ -36,18 +33,20 @@ class LifecycleWorkers:
         self.consolidation = ConsolidationWorker(tenant) if consolidate else None
         self._vectors = VectorWorker(tenant, tenant.embedder) if consolidate and tenant.embedder else None
         self._rereading = RereadingWorker(tenant, tenant.reader) if consolidate and tenant.reader else None
-        self._usage = UsageWorker(tenant) if consolidate else None
+        self.usage = UsageWorker(tenant) if consolidate else None
         self._attachments = [AttachmentWorker(tenant, reader) for reader in readers if consolidate]
-        self._workers: list[_LifecycleWorker] = [
-            worker
-            for worker in (self.consolidation, self._vectors, self._rereading, self._usage, *self._attachments)
-            if worker
-        ]
-        if consolidate:
-            self._workers += [InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant)]
         self.facts = FactWorker(tenant) if consolidate and tenant.extractor.is_slow else None
-        if self.facts:
-            self._workers.append(self.facts)
+        others = (InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant)) if consolidate else ()
+        workers = (
+            self.consolidation,
+            self._vectors,
+            self._rereading,
+            self.usage,
+            *self._attachments,
+            *others,
+            self.facts,
+        )
+        self._workers: list[_LifecycleWorker] = [worker for worker in workers if worker]
 
     def pause(self) -> None:
         """Let no worker start until `resume`: another process does their work."""
@@ -72,27 +71,6 @@ class LifecycleWorkers:
     @property
     def missing_vector_count(self) -> int:
         return self._vectors.remaining_count if self._vectors else 0
-
-    def count_use(self, ids: Iterable[str]) -> None:
-        """Count that a search has returned these items."""
-        if self._usage:
-            self._usage.add(ids)
-
-    def link_hits(self, principal: Principal, hits: Iterable[ItemState]) -> None:
-        if self._usage:
-            self._usage.add_pairs(principal, hits)
-
-    def count_search(self, principal: str, *, is_empty: bool) -> None:
-        if self._usage:
-            self._usage.add_search(principal, is_empty=is_empty)
-
-    def count_reported_searches(self, counts: Iterable[SearchCount]) -> None:
-        if self._usage:
-            self._usage.add_reported_searches(counts)
-
-    def take_use_counts(self) -> Mapping[str, int]:
-        """Return how often searches have returned each item, instead of recording that."""
-        return self._usage.take_counts() if self._usage else {}
 
     def statuses(self) -> Iterator[WorkerStatus]:
         """Yield the progress of embedding and of reading older texts while these last, and that of consolidation and

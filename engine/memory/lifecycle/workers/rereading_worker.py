@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
@@ -55,7 +55,7 @@ class RereadingWorker(RetryingWorker):
 
     def _take_turn(self) -> bool:
         tenant, start = self._context.tenant, time.perf_counter()
-        with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with tenant.read_view(WORKER, ANY_TIME) as view:
             remaining = self._remaining = _list_events(view) if self._remaining is None else self._remaining
             events = view.items(remaining[:_EVENTS_PER_TURN].tolist())
             streams = view.last_known_items(each.stream for each in events)
@@ -68,8 +68,7 @@ class RereadingWorker(RetryingWorker):
         write_state(self._context, [StateInput(id=each.id, set=progress) for each in streams[:1]])
         track_again(self._context, events, int(remaining[-1]))
         self._remaining, self._position = remaining[_EVENTS_PER_TURN:], events[-1].born
-        with self._condition:
-            return not self._condition.wait_for(lambda: self._is_closing, _REST * (time.perf_counter() - start))
+        return self._sleep(_REST * (time.perf_counter() - start))
 
 
 def _list_events(view: ReadView) -> Numbers:

@@ -34,7 +34,7 @@ class RetryingWorker(Worker):
         while True:
             with self._condition:
                 if backoff:
-                    self._condition.wait_for(lambda: self._is_closing, backoff)
+                    self._sleep(backoff)
                 else:
                     self._condition.wait_for(lambda: self._is_closing or self._has_news, self._seconds_to_wait())
                 if self._is_closing:

@@ -99,8 +99,7 @@ class VectorWorker(Worker):
             except Exception as error:  # A bug: the next start of the tenant tries again.
                 log.error("vectors not computed", **describe_bug(error))
                 return
-            with self._condition:
-                self._condition.wait_for(lambda: self._is_closing, pause)
+            self._sleep(pause)
 
     def _finish(self) -> bool:
         """Return whether the thread ends, in which case `wake` starts another."""
