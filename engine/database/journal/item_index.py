@@ -362,6 +362,10 @@ class ItemIndex:
         rows = self.db.execute("SELECT dense FROM items WHERE root = ? AND version > 1 ORDER BY dense", (root,))
         return [root, *(dense for (dense,) in rows)]
 
+    def read_versions(self, root: int) -> list[ItemState]:
+        """Return all versions of an item, oldest first."""
+        return [state for _, state in sorted(self.items(self.versions(root)).items())]
+
     def relation(self, id_: str) -> RelationState | None:
         row = self.db.execute(
             f"SELECT {_RELATION}, r.sum, r.id, r.body FROM ids JOIN relations r ON r.row = ids.current "

@@ -15,11 +15,7 @@ from engine.text.sentences import split_sentences
 def read_memory_versions(view: ReadView, event: ItemState) -> list[ItemState]:
     """Return all versions of the memory of an event, oldest first, whatever the position of the view."""
     root = view.index.root_by_key(item_scope("Memory", event.owner), event.id)
-    return read_versions(view, root) if root else []
-
-
-def read_versions(view: ReadView, root: int) -> list[ItemState]:
-    return [version for _, version in sorted(view.index.items(view.index.versions(root)).items())]
+    return view.index.read_versions(root) if root else []
 
 
 def find_lost_sentences(versions: Sequence[ItemState]) -> list[str]:

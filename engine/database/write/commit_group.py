@@ -7,7 +7,7 @@ from typing import Literal
 import numpy as np
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.journal.journal import Journal, JournalError
+from engine.database.journal.journal import Journal, JournalError, require_intact
 from engine.database.journal.record_log import RecordLog
 from engine.database.journal.replication import apply_record
 from engine.database.projections.columns.adjacency import Adjacency
@@ -16,17 +16,18 @@ from engine.database.projections.columns.visibility import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.decide.decision import Decision
 from engine.database.write.decide.dispatch import decide, find_skipped_events
+from engine.database.write.erasure.decision import decide_erasure
 from engine.database.write.erasure.stored_items import StoredItems
-from engine.database.write.exclusive_commands import EXCLUSIVE_COMMANDS, decide_exclusive
 from engine.database.write.link_targets import read_link_targets
 from engine.database.write.prepared_decision import PreparedDecision
-from engine.database.write.recorded_vectors import RecordedVectors
+from engine.database.write.recorded_vectors import RecordedVectors, decide_vectors
 from engine.database.write.relation_changes import RelationChanges
 from engine.database.write.request_digest import digest_request
+from engine.database.write.undo import decide_undo
 from engine.database.write.unique_keys import GroupKeys
 from engine.database.write.uniqueness import check_uniqueness
 from engine.limits import Limits
-from engine.model.commands import CommandRequest, EraseItem, Principal, Undo
+from engine.model.commands import CommandRequest, EraseItem, Principal, RecordVectors, Undo
 from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.item_names import NameQuery
@@ -36,6 +37,9 @@ from engine.runtime.clock import ULID_ENTROPY_BYTES, Clock, generate_id
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import STREAM_KINDS, Catalog
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
+
+EXCLUSIVE_COMMANDS = (EraseItem, Undo, RecordVectors)
+"""Commands that are decided on all committed data, and committed alone."""
 
 MAX_KEY_CHARACTERS = 200
 """Maximum length of an idempotency key. Keys are hashed, so the limit only catches mistakes."""
@@ -124,10 +128,7 @@ class CommitGroup:
         return self.journal.read_records(position - 1, 1)[0]
 
     def record(self, position: int) -> Record:
-        record = decode_record(self.stored_record(position))
-        if isinstance(record, Record):
-            return record
-        raise JournalError(f"the record at position {position} is damaged: {record.problem}")
+        return require_intact(decode_record(self.stored_record(position)))
 
     def vector(self, item: ItemState) -> Vector | None:
         return self.vectors.find(item, self.record)
@@ -138,7 +139,7 @@ class CommitGroup:
         return tuple(sorted(positions.union(self.vectors.added_positions(root, self.record))))
 
     def recorded_versions(self, root: int) -> list[ItemState]:
-        return [state for _, state in sorted(self.index.items(self.index.versions(root)).items())]
+        return self.index.read_versions(root)
 
     def versions_after(self, position: int) -> tuple[list[ItemState], list[RelationState]]:
         if position >= self.position:
@@ -233,11 +234,18 @@ class CommitGroup:
         return replace(decision, byte_size=byte_size)
 
     def _decide_events(self, request: CommandRequest) -> Decision | Refusal:
-        if not isinstance(request.command, EXCLUSIVE_COMMANDS):
-            self.read_items = dict(read_link_targets(self.index, request.command, self._read_newest))
+        command = request.command
+        if not isinstance(command, EXCLUSIVE_COMMANDS):
+            self.read_items = dict(read_link_targets(self.index, command, self._read_newest))
             return decide(self, request)
         data = StoredItems(self.index, self.columns, self.adjacency, self.record)
-        return decide_exclusive(self, data, request, self.position + 1)
+        match command:
+            case EraseItem():
+                return decide_erasure(self, data, command, request)
+            case Undo():
+                return decide_undo(self, data, command, request.principal)
+            case RecordVectors():
+                return decide_vectors(self, data, command, self.position + 1)
 
     def _read_newest(self, dense_ids: Sequence[int]) -> Iterable[ItemState]:
         """Return these versions, each the newest of its item, if they exist."""

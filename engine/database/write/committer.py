@@ -18,7 +18,13 @@ import structlog
 
 from engine.database.journal.catalog_loader import load_catalog
 from engine.database.journal.item_index import ItemIndex
-from engine.database.journal.journal import JOURNAL_READ_ERRORS, AppendOutcome, JournalError, is_disk_full
+from engine.database.journal.journal import (
+    JOURNAL_READ_ERRORS,
+    AppendOutcome,
+    JournalError,
+    is_disk_full,
+    require_intact,
+)
 from engine.database.journal.record_log import NOT_OWNER, RecordLog
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.grants import Grants
@@ -26,11 +32,10 @@ from engine.database.projections.columns.grouped_rows import DistinctValues
 from engine.database.projections.columns.key_index import KeyIndexes
 from engine.database.projections.columns.visibility import Columns
 from engine.database.read.version_cache import VersionCache
-from engine.database.write.commit_group import CommitGroup
+from engine.database.write.commit_group import EXCLUSIVE_COMMANDS, CommitGroup
 from engine.database.write.decide.decision import Decision
 from engine.database.write.decide.dispatch import decide
 from engine.database.write.decide.staged_view import ViewAfterForgetting
-from engine.database.write.exclusive_commands import EXCLUSIVE_COMMANDS
 from engine.database.write.pending_command import PendingCommand, deliver_results, refuse_all
 from engine.database.write.prepared_decision import FIRST_PROVISIONAL, OUTDATED, PreparedDecision, ReadSet
 from engine.database.write.tracking_view import TrackingView
@@ -370,7 +375,5 @@ class Committer:
             self._index.clear_name_cache()
             while stored_records := self._journal.read_records(self._columns.position, _FOLLOWED_RECORDS):
                 for stored_record in stored_records:
-                    record = decode_record(stored_record)
-                    if not isinstance(record, Record):
-                        raise JournalError(f"the record at position {record.position} is damaged: {record.problem}")
+                    record = require_intact(decode_record(stored_record))
                     self._publish([record], reduce(apply_declaration, record.events, self.catalog))

@@ -72,32 +72,27 @@ class _Change:
         return self.before is None and self.current.retired
 
 
-def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal: Principal) -> Decision | Refusal:
-    """Decide a command on the committed data."""
-    try:
-        check_reason(view, command.reason)
-        records = select_records(data, command, principal, view.limits)
-        changes = _read_changes(data, records)
-        _check_access(view, changes, command.position or 0, principal)
-        remaining_changes = {id_: change for id_, change in changes.items() if not change.is_undone}
-        problems = [*_later_changes(remaining_changes.values()), *_later_uses(view, data, remaining_changes, principal)]
-        if problems:
-            raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:_MAX_PROBLEMS])))
-        if not remaining_changes:
-            return Decision(())
-        result = StagedView(view)
-        for change in remaining_changes.values():
-            result.add_events([_restore(result, change, command.reason or "")])
-        sections = [
-            it.current.root for it in remaining_changes.values() if it.before is None and _is_section(it.current)
-        ]
-        if sections:
-            result.add_events(follow_sources(view, result.events, sections, principal))
-        for change in remaining_changes.values():
-            result.add_events(list(_retire_tracked(result, data, change)))
-        _check_result(view, result, remaining_changes, principal)
-    except RefusedError as error:
-        return error.refusal
+def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal: Principal) -> Decision:
+    """Decide a command on the committed data. Raise `RefusedError` if it is refused."""
+    check_reason(view, command.reason)
+    records = select_records(data, command, principal, view.limits)
+    changes = _read_changes(data, records)
+    _check_access(view, changes, command.position or 0, principal)
+    remaining_changes = {id_: change for id_, change in changes.items() if not change.is_undone}
+    problems = [*_later_changes(remaining_changes.values()), *_later_uses(view, data, remaining_changes, principal)]
+    if problems:
+        raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:_MAX_PROBLEMS])))
+    if not remaining_changes:
+        return Decision(())
+    result = StagedView(view)
+    for change in remaining_changes.values():
+        result.add_events([_restore(result, change, command.reason or "")])
+    sections = [it.current.root for it in remaining_changes.values() if it.before is None and _is_section(it.current)]
+    if sections:
+        result.add_events(follow_sources(view, result.events, sections, principal))
+    for change in remaining_changes.values():
+        result.add_events(list(_retire_tracked(result, data, change)))
+    _check_result(view, result, remaining_changes, principal)
     ids = tuple(event.id for event in result.events if isinstance(event, _ChangeEvent))
     return Decision((*result.events, *(RecordUndone(record.position) for record in records)), ids)
 
@@ -277,7 +272,7 @@ def _retire_tracked(view: StagedView, data: StoredItems, change: _Change) -> Ite
     for root in dict.fromkeys(neighbours(view, "DERIVED_FROM", memory.root, "in")):
         item = view.item_by_root(root)
         if is_tracked(item) and not item.retired and read_first_memory(item) == memory.id:
-            positions = np.array([version.born for version in data.versions(root)])
+            positions = np.array([version.born for version in data.index.read_versions(root)])
             if positions[0] > change.start and not any(data.positions_of_others(positions, CONSOLIDATION_ID)):
                 yield ItemRetired(item.id, item.root, item.dense, 0, FOLLOWED_SOURCE)
 

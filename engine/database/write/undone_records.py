@@ -47,7 +47,7 @@ def unknown_record(position: int) -> Refusal:
 def _read_records_of_plea(data: StoredItems, record: Record) -> list[Record]:
     """Return all records that have hidden something for the same plea. Each has a version of its proposal."""
     roots = (each.root for each in record.events if isinstance(each, ItemRecorded) and each.kind == "Proposal")
-    records = (data.record(version.born) for root in roots for version in data.versions(root))
+    records = (data.record(version.born) for root in roots for version in data.index.read_versions(root))
     return [each for each in records if each.actor == PLEAS_ID] or [record]
 
 

@@ -11,7 +11,7 @@ import numpy as np
 
 from engine.database.projections.columns.shared_access import unite
 from engine.database.projections.columns.visibility import Numbers, isin_codes
-from engine.database.read.hidden_sentences import find_lost_sentences, read_versions
+from engine.database.read.hidden_sentences import find_lost_sentences
 from engine.database.read.read_view import ReadView
 from engine.model.pleas import read_erased_ids
 from engine.model.state import NEVER
@@ -53,7 +53,9 @@ class _HiddenVersions:
         changed = changed[self._column("stream")[changed] > 0]
         forgotten = np.setdiff1d(changed, self._list_current(changed))
         revised = self._select(np.setdiff1d(changed, forgotten), "Memory").tolist()
-        shortened = np.array([it for it in revised if find_lost_sentences(read_versions(self._view, it))], np.int64)
+        shortened = np.array(
+            [it for it in revised if find_lost_sentences(self._view.index.read_versions(it))], np.int64
+        )
         messages = unite(forgotten, shortened)
         events = unite(self._select(forgotten, "Event"), self._find_quoted(self._select(messages, "Memory")))
         events = unite(events, self._select(self._follow(self._erased_memories, "source", "DERIVED_FROM"), "Event"))
@@ -104,7 +106,7 @@ class _HiddenVersions:
         )
         if not is_extracted(entity) or len(np.setdiff1d(ends, shortened)):
             return True
-        memories = (read_versions(self._view, each)[-1].properties for each in ends.tolist())
+        memories = (self._view.index.read_versions(each)[-1].properties for each in ends.tolist())
         return any(has_phrase(f"{it.get('author')} {it['text']}", str(entity.properties["name"])) for it in memories)
 
     def _list_current(self, roots: Numbers) -> Numbers:

@@ -117,13 +117,13 @@ def check_built_in(view: DecisionView, *names: str) -> None:
         raise RefusedError(conflict("KIND_REDECLARED", message, "", "use a tenant without that declaration"))
 
 
-def _check_properties(validator: Validator, properties: Sequence[PropertyInput], place: str = "properties") -> None:
-    validator.check_limit("properties_per_kind", len(properties), place)
+def _check_properties(validator: Validator, properties: Sequence[PropertyInput]) -> None:
+    validator.check_limit("properties_per_kind", len(properties), "properties")
     names: set[str] = set()
     for index, entry in enumerate(properties):
-        _check_property(validator, entry.name, entry.type, entry.description, f"{place}[{index}].")
+        _check_property(validator, entry.name, entry.type, entry.description, f"properties[{index}].")
         if entry.name in names:
-            validator.add_problem("GIVEN_TWICE", f"`{entry.name}` is given twice", f"{place}[{index}].name")
+            validator.add_problem("GIVEN_TWICE", f"`{entry.name}` is given twice", f"properties[{index}].name")
         names.add(entry.name)
 
 

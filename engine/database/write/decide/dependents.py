@@ -115,8 +115,7 @@ class _Cascade:
 
     def __init__(self, before: DecisionView, events: Sequence[Event], principal: Principal, kept: Set[int]) -> None:
         self._before, self._principal, self._kept = before, principal, kept
-        self.after = StagedView(before)
-        self.after.add_events(events)
+        self.after = StagedView(before, events)
         self._written = {event.root for event in events if isinstance(event, ItemRecorded)}
         self._forgotten: set[int] = set()
         self._forgotten_quotations: set[int] = set()

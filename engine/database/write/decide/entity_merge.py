@@ -36,8 +36,7 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
     old, new = view.item_by_root(supersession.target), view.item_by_root(supersession.source)
     if old.kind != "Entity" or new.kind != "Entity":
         return decision
-    staged_view = StagedView(view)
-    staged_view.add_events(decision.events)
+    staged_view = StagedView(view, decision.events)
     _add_aliases(staged_view, old, new, principal)
     relations = [relation for relation in view.relations_at(old.root) if relation.kind not in _OWN_RELATIONS]
     if len(relations) > view.limits.merged_relations:

@@ -42,8 +42,7 @@ def check_restored_keys(view: DecisionView, events: Sequence[Event], place: str)
     restored = [event for event in events if isinstance(event, ItemRecorded) and _is_restored(view, event)]
     if not restored:
         return
-    result = StagedView(view)
-    result.add_events(events)
+    result = StagedView(view, events)
     holders: dict[tuple[str, str], int] = {}
     for event in restored:
         key = scoped_key(event)

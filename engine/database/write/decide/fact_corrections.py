@@ -35,8 +35,7 @@ def complete_correction(view: DecisionView, command: ReviseItem, decision: Decis
         object_, is_negated = read_correction(old, text)
         properties = {name: value for name, value in fact.properties.items() if name != "negated"}
         fact = replace(fact, properties=properties | {"object": object_} | ({"negated": True} if is_negated else {}))
-    staged = StagedView(view)
-    staged.add_events([fact])
+    staged = StagedView(view, [fact])
     entities = FactEntities(staged, fact, principal)
     subject, old_entity = entities.read_linked("SUBJECT"), entities.read_linked("OBJECT")
     if subject and len(subjects := _find_subjects(entities, subject, str(old.get("text")), text)) == 1:

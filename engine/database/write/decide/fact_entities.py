@@ -6,7 +6,7 @@ from engine.database.write.decide import items
 from engine.database.write.decide.decision import neighbours
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import Link, NameEntity, Principal, ReviseItem
-from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired
+from engine.model.events import ItemRecorded, RelationRetired
 from engine.model.item_names import NameQuery, normalize_name
 from engine.model.state import ItemState
 from engine.text.english import read_words
@@ -88,8 +88,7 @@ class FactEntities:
             return
         view.add_events([RelationRetired(each.id, each.root, each.row) for each in relations])
         if len(candidates) == 1:
-            id_, row, target = view.generate_id("rel"), view.next_row, candidates[0].root
-            view.add_events([RelationRecorded(id_, row, row, 1, 0, kind, fact.root, target, 1.0, fact.valid_from)])
+            view.relate(fact.root, kind, candidates[0].root, fact.valid_from)
 
     def move_role(self, subject: ItemState, old: ItemState, new: ItemState | None) -> None:
         """Give an alias such as "Ann's manager" to the new object: later messages find the person by it."""
@@ -105,8 +104,7 @@ class FactEntities:
             change = ReviseItem(id=entity.id, set={"aliases": aliases or None})
             view.add_events(items.revise_item(view, change, self._principal).events)
             if added and fact.root not in neighbours(view, "DERIVED_FROM", entity.root):
-                id_, row, ends = view.generate_id("rel"), view.next_row, (entity.root, fact.root)
-                view.add_events([RelationRecorded(id_, row, row, 1, 0, "DERIVED_FROM", *ends, 1.0, fact.valid_from)])
+                view.relate(entity.root, "DERIVED_FROM", fact.root, fact.valid_from)
 
 
 def _read_aliases(entity: ItemState) -> list[str]:

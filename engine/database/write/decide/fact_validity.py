@@ -5,7 +5,6 @@ fact (`asserted_at`). If an older message arrives that ends the fact, it continu
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
 from datetime import datetime
 
 from engine.database.write.decide.decision import DecisionView, create_version, neighbours
@@ -51,7 +50,7 @@ def end_fact(view: StagedView, fact: ItemState, moment: int, successor: ItemStat
         change_validity(view, fact, fact.valid_from, moment, successor.root)
     else:
         view.add_events([ItemRetired(fact.id, fact.root, fact.dense, successor.root)])
-    _relate(view, successor.root, "SUPERSEDES", fact.root)
+    view.relate(successor.root, "SUPERSEDES", fact.root, view.recorded_at)
     if (start := min(resume_at, next_assertion)) < fact.valid_to:
         _continue_fact(view, fact, start, has_earlier_sources=start != next_assertion)
 
@@ -80,7 +79,7 @@ def _continue_fact(view: StagedView, fact: ItemState, start: int, *, has_earlier
         if is_later:
             view.add_events([RelationRetired(relation.id, relation.root, relation.row)])
         if is_later or has_earlier_sources or relation.kind != "DERIVED_FROM":
-            _relate(view, continuation.root, relation.kind, relation.target, relation)
+            _copy_relation(view, relation, continuation.root)
 
 
 def end_doubts(view: StagedView, fact: ItemState, asserted_at: int) -> None:
@@ -97,13 +96,12 @@ def change_validity(view: StagedView, fact: ItemState, valid_from: int, valid_to
     view.add_events([version])
 
 
-def _relate(view: StagedView, source: int, kind: str, target: int, original: RelationState | None = None) -> None:
+def _copy_relation(view: StagedView, original: RelationState, source: int) -> None:
     row = view.next_row
-    relation = RelationRecorded(view.generate_id("rel"), row, row, 1, 0, kind, source, target, 1.0, view.recorded_at)
-    if original:
-        relation = replace(
-            relation, valid_from=original.valid_from, read_version=original.read_version, properties=original.properties
-        )
+    relation = RelationRecorded(
+        view.generate_id("rel"), row, row, 1, 0, original.kind, source, original.target, 1.0, original.valid_from,
+        read_version=original.read_version, properties=original.properties,
+    )  # fmt: skip
     view.add_events([relation])
 
 

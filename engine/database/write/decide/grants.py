@@ -109,8 +109,7 @@ def check_grants(view: DecisionView, events: Sequence[Event], principal: Princip
     ]
     if not versions:
         return
-    result = StagedView(view)
-    result.add_events(events)
+    result = StagedView(view, events)
     for version in versions:
         _check_version(view, version)
         grant = read_grant(version, 0)

@@ -142,8 +142,7 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, default_start, "")
     embedded_text = view.catalog.text_of(name, properties) if command.embedding else ""
     vector = validator.check_embedding(command.embedding, embedded_text, "embedding")
-    if command.reason is not None:
-        validator.check_text(command.reason, "reason")
+    validator.check_reason(command.reason)
     if replaces_by_key(command) and command.external_key is None:
         validator.add_problem("MISSING", "an item is replaced by its external key", "external_key", "give one")
     validator.raise_problems()
@@ -416,8 +415,7 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
         check_rule(validator, properties, item.owner, principal)
     text = view.catalog.text_of(item.kind, properties)
     vector = validator.check_embedding(command.embedding, text, "embedding")
-    if command.reason is not None:
-        validator.check_text(command.reason, "reason")
+    validator.check_reason(command.reason)
     validator.raise_problems()
     if vector is None and text == view.catalog.text_of(item.kind, item.properties):
         vector = view.vector(item)

@@ -9,7 +9,7 @@ from engine.database.write.decide.decision import DecisionView
 from engine.database.write.decide.dependents import follow_sources
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import Principal
-from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
+from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.item_names import NameQuery, message_name
 from engine.model.state import ItemState
 from memql.types.values import Value
@@ -55,8 +55,5 @@ def replace_versions(
     # The relations come last: what is derived from a superseded item would stay.
     result.add_events(follow_sources(view, result.events, [old.root for old, _ in edits], principal))
     for old, new in edits:
-        id_, row = view.generate_id("rel"), result.next_row
-        result.add_events(
-            [RelationRecorded(id_, row, row, 1, 0, "SUPERSEDES", new.root, old.root, 1.0, view.recorded_at)]
-        )
+        result.relate(new.root, "SUPERSEDES", old.root, view.recorded_at)
     return result.events[len(recorded) :]

@@ -19,8 +19,7 @@ def check_own_items(view: DecisionView, events: Sequence[Event], principal: Prin
     """Return a refusal if the principal is an end user, and the events change what is not theirs alone."""
     if not principal.is_end_user:
         return None
-    result = StagedView(view)
-    result.add_events(events)
+    result = StagedView(view, events)
     for event in events:
         for item in _find_changed_items(result, event):
             is_declined = isinstance(event, ItemRetired) and is_grant_to(item, principal)

@@ -13,8 +13,7 @@ def unpin_derived(view: DecisionView, command: ReviseItem, decision: Decision, p
     memory = view.item(decision.ids[0]) if command.set.get(PINNED) is False else None
     if memory is None or memory.kind != "Memory":
         return decision
-    staged = StagedView(view)
-    staged.add_events(decision.events)
+    staged = StagedView(view, decision.events)
     sources = filter(None, (memory, find_quoted_event(view, memory)))
     roots = {root for source in sources for root in neighbours(view, "DERIVED_FROM", source.root, "in")}
     for item in map(view.item_by_root, sorted(roots)):

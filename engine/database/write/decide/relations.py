@@ -4,7 +4,7 @@ from contextlib import suppress
 
 from engine.database.write.decide.cycles import check_cycle
 from engine.database.write.decide.decision import Decision, DecisionView
-from engine.database.write.decide.items import check_current, find_editable_item, find_relation_kind
+from engine.database.write.decide.items import check_current, check_reason, find_editable_item, find_relation_kind
 from engine.database.write.decide.validation import Validator
 from engine.model.commands import Principal, Relate, RetireRelation, ReviseRelation
 from engine.model.events import RelationRecorded, RelationRetired
@@ -33,8 +33,7 @@ def create_relation(view: DecisionView, command: Relate, principal: Principal) -
     )
     if is_plain:
         validator.check_size(properties, "properties")
-    if command.reason is not None:
-        validator.check_text(command.reason, "reason")
+    validator.check_reason(command.reason)
     validator.raise_problems()
     assert kind, "an unknown kind is reported as a problem"
     is_timed = command.valid_from is not None
@@ -71,12 +70,9 @@ def _find_target(view: DecisionView, reference: ItemReference, principal: Princi
 def find_visible_relation(view: DecisionView, id_: str, principal: Principal, place: str) -> RelationState:
     """Return the relation with that id, if the principal sees both of its ends."""
     relation = view.relation(id_)
-    if relation is None:
+    ends = map(view.item_by_root, (relation.source, relation.target) if relation else ())
+    if relation is None or not all(principal.can_see(end.owner, end.domain) for end in ends):
         raise RefusedError(not_found("relation", id_, place))
-    for root in (relation.source, relation.target):
-        item = view.item_by_root(root)
-        if not principal.can_see(item.owner, item.domain):
-            raise RefusedError(not_found("relation", id_, place))
     return relation
 
 
@@ -111,8 +107,7 @@ def revise_relation(view: DecisionView, command: ReviseRelation, principal: Prin
     properties = {k: v for k, v in {**old.properties, **changes}.items() if v is not None}
     if is_plain:
         validator.check_size(properties, "set")
-    if command.reason is not None:
-        validator.check_text(command.reason, "reason")
+    validator.check_reason(command.reason)
     validator.raise_problems()
     if (weight, span) == (old.weight, (old.valid_from, old.valid_to)) and is_identical(properties, old.properties):
         return Decision((), (old.id,))
@@ -125,8 +120,5 @@ def revise_relation(view: DecisionView, command: ReviseRelation, principal: Prin
 
 def retire_relation(view: DecisionView, command: RetireRelation, principal: Principal) -> Decision:
     old = _find_editable_relation(view, command.id, principal, command.if_version)
-    validator = Validator(view.catalog, view.limits)
-    if command.reason is not None:
-        validator.check_text(command.reason, "reason")
-    validator.raise_problems()
+    check_reason(view, command.reason)
     return Decision((RelationRetired(old.id, old.root, old.row, command.reason or ""),), (old.id,))

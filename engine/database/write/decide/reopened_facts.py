@@ -44,8 +44,7 @@ def reopen_facts(
 
 def reopen_unlinked_facts(view: DecisionView, events: Sequence[Event]) -> list[Event]:
     """Return new versions of the facts whose SUPERSEDES relations the events retire. `view` is the state before."""
-    after = StagedView(view)
-    after.add_events(events)
+    after = StagedView(view, events)
     for event in events:
         if isinstance(event, RelationRetired) and (link := view.relation(event.id)) and link.kind == "SUPERSEDES":
             after.add_events([*reopen_facts(after, [link.target], {link.source}, after.next_dense, event.reason)])

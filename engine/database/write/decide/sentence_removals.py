@@ -25,8 +25,7 @@ def remove_statements(
     facts that stay although they lose their sentence: "I have gout and live in Ghent" tells two things."""
     if not removals:
         return [], [], set()
-    after, memories, kept_facts = StagedView(view), [], set[int]()
-    after.add_events(events)
+    after, memories, kept_facts = StagedView(view, events), [], set[int]()
     forgotten = [after.item_by_root(event.root) for event in events if isinstance(event, ItemRetired)]
     objects = {str(item.properties.get("object") or "") for item in forgotten if item.kind == "Fact"}
     for removal in removals:

@@ -20,9 +20,9 @@ _UNCOMMITTED = 0
 
 
 class StagedView:
-    """A view on top of another view. An id `@n` refers to the item that step n created or found."""
+    """A view on top of another view, after `events`. An id `@n` refers to the item that step n created or found."""
 
-    def __init__(self, view: DecisionView) -> None:
+    def __init__(self, view: DecisionView, events: Sequence[Event] = ()) -> None:
         self._view = view
         self.recorded_at, self.catalog, self.limits = view.recorded_at, view.catalog, view.limits
         self.next_dense, self.next_row = view.next_dense, view.next_row
@@ -38,6 +38,7 @@ class StagedView:
         self._vectors: dict[int, Vector | None] = {}
         self._keys: dict[tuple[str, str], int] = {}
         self._roots_by_name: dict[str, set[int]] = {}
+        self.add_events(events)
 
     def add_decision(self, step: int, decision: Decision) -> None:
         """Add the decision of the step with that number."""
@@ -63,6 +64,11 @@ class StagedView:
                     assert relation is not None, "a retired relation exists"
                     self._relations[event.id] = replace(relation, died=_UNCOMMITTED, retired_at=self.recorded_at)
         self.events += events
+
+    def relate(self, source: int, kind: str, target: int, valid_from: int) -> None:
+        """Add a new relation between the items with these roots, without any check."""
+        id_, row = self.generate_id("rel"), self.next_row
+        self.add_events([RelationRecorded(id_, row, row, 1, 0, kind, source, target, 1.0, valid_from)])
 
     def _add_item(self, event: ItemRecorded) -> None:
         state = create_item_state(event, _UNCOMMITTED, self.recorded_at)

@@ -5,7 +5,6 @@ from dataclasses import dataclass, field, replace
 
 from engine.database.write.decide.copied_messages import mark_copies
 from engine.database.write.decide.decision import Decision, DecisionView, find_owner
-from engine.database.write.decide.event_offsets import find_local_offset
 from engine.database.write.decide.external_keys import find_key_holder
 from engine.database.write.decide.group_members import mark_group_member
 from engine.database.write.decide.items import revise_item
@@ -16,12 +15,13 @@ from engine.database.write.decide.validation import MAX_PROBLEMS, Validator
 from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents, ReviseItem
 from engine.model.events import ItemRecorded, StateFolded
 from engine.model.inherited_metadata import inherit_metadata
-from engine.model.key_scopes import event_scope
+from engine.model.key_scopes import event_scope, item_scope
 from engine.model.pleas import OFF_RECORD_STATE
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
+from engine.model.time_zones import TIME_ZONE_KEY, offset_in, read_zone
 from engine.model.tombstones import FICTIONAL_STATE, KEPT_OUT_STATE, digest_stream_key
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import FICTION, FICTION_STATE
@@ -222,7 +222,7 @@ class _EventBatch:
             occurred_at = earlier.valid_from
             properties |= {name: earlier.properties[name] for name in earlier.properties.keys() & {"utc_offset"}}
         if "utc_offset" not in properties and self.target.domain != "organization":
-            properties |= find_local_offset(view, self.target.owner, occurred_at)
+            properties |= _find_local_offset(view, self.target.owner, occurred_at)
         dense = view.next_dense + len(self.new_events)
         event = ItemRecorded(
             view.generate_id("evt"), dense, dense, 1, 0, "Event", self.target.owner, self.target.domain, occurred_at,
@@ -241,6 +241,13 @@ class _EventBatch:
         root = self.view.root_by_key(event_scope(self.target.root), key)
         event = self.view.item_by_root(root) if root else None
         return None if event and is_withdrawn(self.view, event) else event
+
+
+def _find_local_offset(view: DecisionView, owner: str, occurred_at: int) -> dict[str, Value]:
+    """Return the property `utc_offset` for that time in the owner's zone; nothing without a zone, or at UTC."""
+    root = view.root_by_key(item_scope("Entity", owner), TIME_ZONE_KEY)
+    zone = read_zone(view.item_by_root(root)) if root else None
+    return {"utc_offset": offset} if zone and (offset := offset_in(zone, occurred_at)) else {}
 
 
 def find_stream(

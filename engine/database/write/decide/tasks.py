@@ -32,8 +32,7 @@ def find_violation(view: DecisionView, events: Sequence[Event], principal: Princ
     dependencies = [event for event in events if isinstance(event, RelationRecorded) and event.kind == "DEPENDS_ON"]
     if not items and not dependencies:
         return None
-    result = StagedView(view)
-    result.add_events(events)
+    result = StagedView(view, events)
     checks = _Checks(view, result, principal)
     changes: list[ItemRecorded | RelationRecorded] = [*items.values(), *dependencies]
     for event in changes:

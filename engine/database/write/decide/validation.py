@@ -70,6 +70,10 @@ class Validator:
         elif self.check_limit("text_characters", len(text), place) and (mismatch := check_text(text)):
             self.add_problem("BAD_CHARACTER", mismatch.message, place, "remove it")
 
+    def check_reason(self, reason: str | None) -> None:
+        if reason is not None:
+            self.check_text(reason, "reason")
+
     def check_key(self, key: str | None, place: str) -> None:
         """Check an external key. Release 0.1.0 limited keys like names, so a higher limit for these still applies."""
         is_longer = self.limits.key_characters >= self.limits.name_characters

@@ -34,7 +34,7 @@ def find_accepted_changes(data: StoredItems, sources: Numbers, is_erased: Mask) 
     derived, targets = data.current_relations(sources, "DERIVED_FROM")
     derived = np.unique(derived[np.isin(targets, sources) & is_erased[derived]])
     for root in derived[data.are_of_kind(derived, "Proposal")].tolist():
-        first, *later = data.versions(root)
+        first, *later = data.index.read_versions(root)
         for proposal in later:
             record = data.record(proposal.born)
             # A verdict is accepted by the statement that proposes it.
@@ -51,7 +51,7 @@ def reduce_work(data: StoredItems, changes: Iterable[AcceptedChange]) -> Iterato
         if change.version.kind in WORK_KINDS and change.proposal.properties.get("command") == ReviseItem.__name__:
             changes_by_root[change.version.root].append(change)
     for root, own_changes in changes_by_root.items():
-        versions = [version for version in data.versions(root) if not version.erased]
+        versions = [version for version in data.index.read_versions(root) if not version.erased]
         lost = {place: value for change in own_changes for place, value in _find_lost_values(versions, change)}
         if not lost:
             continue
@@ -97,6 +97,6 @@ def outlasts_erasure(data: StoredItems, change: AcceptedChange, reduced: Mapping
     reduction = reduced.get(version.root)
     if version.kind not in WORK_KINDS or not (version.erased or (reduction and version.dense in reduction.versions)):
         return True
-    versions = [each for each in data.versions(version.root) if not each.erased]
+    versions = [each for each in data.index.read_versions(version.root) if not each.erased]
     statuses = [each.properties.get("status") for each in versions if each.dense < version.dense]
     return statuses[-1:] != [versions[-1].properties.get("status")]

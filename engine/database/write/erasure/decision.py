@@ -7,9 +7,9 @@ import numpy as np
 from engine.database.write.decide.decision import Decision, DecisionView, create_version
 from engine.database.write.decide.dependents import follow_sources
 from engine.database.write.decide.fact_lifetime import shorten_fact
+from engine.database.write.decide.items import check_reason
 from engine.database.write.decide.reopened_facts import reopen_facts
 from engine.database.write.decide.sentence_removals import remove_statements
-from engine.database.write.decide.validation import Validator
 from engine.database.write.erasure.plan import ErasurePlan, ReducedItem
 from engine.database.write.erasure.planner import plan_erasure
 from engine.database.write.erasure.selection import select_items
@@ -31,51 +31,44 @@ from memql.catalog.catalog import STREAM_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 
 
-def decide_erasure(
-    view: DecisionView, data: StoredItems, command: EraseItem, request: CommandRequest
-) -> Decision | Refusal:
+def decide_erasure(view: DecisionView, data: StoredItems, command: EraseItem, request: CommandRequest) -> Decision:
     """Decide a command on the committed data. That the items existed remains known, so that provenance can show the
-    erasure. Without events, there was nothing left to erase."""
-    validator, principal = Validator(view.catalog, view.limits), request.principal
-    if command.reason is not None:
-        validator.check_text(command.reason, "reason")
-    try:
-        validator.raise_problems()
-        plan = plan_erasure(data, command, principal, view.limits.erased_items)
-        events = list(_create_events(view, data, plan, command.reason or ""))
-        removed, memories, kept = remove_statements(view, events, request.removals, principal)
-        events += removed
-        events += follow_sources(view, events, memories, principal, kept) if memories else ()
-    except RefusedError as error:
-        return error.refusal
-    if principal.id == RETENTION_ID and (refusal := _check_ended(data, command, view.recorded_at)):
-        return refusal
-    if not plan.erased and (refusal := _check_selection(data, command, principal)):
-        return refusal
+    erasure. Without events, there was nothing left to erase. Raise `RefusedError` if it is refused."""
+    principal = request.principal
+    check_reason(view, command.reason)
+    plan = plan_erasure(data, command, principal, view.limits.erased_items)
+    events = list(_create_events(view, data, plan, command.reason or ""))
+    removed, memories, kept = remove_statements(view, events, request.removals, principal)
+    events += removed
+    events += follow_sources(view, events, memories, principal, kept) if memories else ()
+    if principal.id == RETENTION_ID:
+        _check_ended(data, command, view.recorded_at)
+    if not plan.erased:
+        _check_selection(data, command, principal)
     return Decision((*events, *create_tombstones(data, command, plan, request.withheld)), plan.list_ids(principal))
 
 
-def _check_ended(data: StoredItems, command: EraseItem, now: int) -> Refusal | None:
+def _check_ended(data: StoredItems, command: EraseItem, now: int) -> None:
     """Refuse the erasure of a retention rule if an item has come back since the rule found it."""
     for item in filter(None, map(data.index.item, command.ids)):
         if not (item.retired or item.erased or (item.kind in STREAM_KINDS and item.valid_to <= now)):
-            return conflict("NOT_FORGOTTEN", f"`{item.id}` was just brought back", "ids", "apply the rule again")
-    return None
+            message = f"`{item.id}` was just brought back"
+            raise RefusedError(conflict("NOT_FORGOTTEN", message, "ids", "apply the rule again"))
 
 
-def _check_selection(data: StoredItems, command: EraseItem, principal: Principal) -> Refusal | None:
+def _check_selection(data: StoredItems, command: EraseItem, principal: Principal) -> None:
     """Refuse an erasure by author or owner that has erased nothing, now or before: success would say that their data is
     gone, although the name may be mistyped or the data out of reach."""
     place, name = ("author", command.author) if command.author else ("owner", command.owner)
     selection = select_items(data, command, principal)
     if not name or len(selection.roots) or len(selection.erased_before):
-        return None
+        return
     if len(selection.not_permitted):
         message = f"you may erase none of the {len(selection.not_permitted):,} items of the {place} `{name[:80]}`"
-        return forbidden("NOT_YOURS", message, place, "ask a curator or an administrator to erase them")
+        raise RefusedError(forbidden("NOT_YOURS", message, place, "ask a curator or an administrator to erase them"))
     message = f"nothing was erased: no item that you can see has the {place} `{name[:80]}`"
     hint = "check the spelling and the tenant; if they were erased before, nothing is left to do"
-    return Refusal(Reason.NOT_FOUND, (Problem("NOTHING_SELECTED", message, place, hint),))
+    raise RefusedError(Refusal(Reason.NOT_FOUND, (Problem("NOTHING_SELECTED", message, place, hint),)))
 
 
 def _create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, reason: str) -> Iterator[Event]:

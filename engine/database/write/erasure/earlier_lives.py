@@ -59,7 +59,7 @@ class EarlierLives:
     def _find_moved_documents(self, stream: ItemState) -> list[ItemState]:
         """Return the removed documents whose last file was the first one of this. A sync takes a file for a new one
         if an earlier sync has missed it."""
-        file = _identify_file(stream) and _identify_file(self._data.versions(stream.root)[0])
+        file = _identify_file(stream) and _identify_file(self._data.index.read_versions(stream.root)[0])
         return list(self._removed_documents[file]) if file else []
 
     @cached_property

@@ -285,7 +285,7 @@ class _Planner:
         them."""
         erased_roots: list[int] = []
         for root in sorted(self._entities.keys() - self._reduced.keys() - self._erased.keys()):
-            versions = self._data.versions(root)
+            versions = self._data.index.read_versions(root)
             if self._principal.is_end_user and not self._may_erase(versions[-1]):
                 self._reduced[root] = None  # It took nothing from what an end user wrote, and others read it.
                 continue

@@ -58,7 +58,7 @@ class RemainingNames:
         first."""
         roots = remaining_roots(np.concatenate(self._data.current_relations([entity])), self._is_erased)
         for root in roots[~self._data.are_of_kind(roots, "Entity")][::-1].tolist():
-            for version in self._data.versions(root):
+            for version in self._data.index.read_versions(root):
                 yield from _texts_of(version)
 
     def _is_linked_by_somebody(self, entity: int) -> bool:

@@ -53,10 +53,6 @@ class StoredItems:
         versions = self._newest_versions(np.fromiter(roots, np.int64))
         return {state.root: state for state in self.index.items(versions.tolist()).values()}
 
-    def versions(self, root: int) -> list[ItemState]:
-        """Return all versions of an item, oldest first."""
-        return [state for _, state in sorted(self.index.items(self.index.versions(root)).items())]
-
     def are_of_kind(self, roots: Numbers, kind: str) -> Mask:
         return isin_codes(self.columns.column("kind")[roots], [self.columns.codes.get(kind, -1)])
 
