@@ -7,7 +7,7 @@ instead of 0.5 µs), and an import or a rebuild creates one for every item.
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from types import MappingProxyType
-from typing import ClassVar, TypeAlias
+from typing import ClassVar, TypeAlias, get_args
 
 from memql.catalog.catalog import COMMON_PROPERTIES, Catalog, Kind, Property, RelationKind
 from memql.catalog.indexes import IndexDefinition, IndexType
@@ -310,15 +310,7 @@ Event: TypeAlias = (
     | TenantConfigured
 )  # fmt: skip
 
-EVENTS: Mapping[str, type[Event]] = {
-    event.tag: event
-    for event in (
-        ItemRecorded, VectorRecorded, ItemRetired, ItemErased, VersionsErased,
-        RelationRecorded, RelationRetired, RelationsErased,
-        KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet, StateFolded,
-        IndexDeclared, IndexDropped, TenantConfigured, StatementExecuted, RecordUndone, LossAccepted,
-    )
-}  # fmt: skip
+EVENTS: Mapping[str, type[Event]] = {event.tag: event for event in get_args(Event)}
 
 REPLACED_BY_STATEMENT = "a later statement replaces it"
 """The reason of a fact's end that consolidation checks again whenever the later memory is reworded."""

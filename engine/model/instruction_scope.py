@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import TypeAlias
 
+from engine.model.documents import read_metadata
 from engine.model.state import ItemState
 from memql.types.values import Value
 
@@ -16,15 +17,14 @@ RequestedScope: TypeAlias = Mapping[str, Sequence[Value]]
 def read_scope(item: ItemState) -> dict[str, Value]:
     """Return those entries of an item's metadata; none if it is general. A project's rules hold whichever coding agent
     was told them."""
-    metadata = item.properties.get("metadata")
-    scope = {key: metadata[key] for key in SCOPE_KEYS if metadata.get(key)} if isinstance(metadata, dict) else {}
+    metadata = read_metadata(item)
+    scope = {key: metadata[key] for key in SCOPE_KEYS if metadata.get(key)}
     return {key: value for key, value in scope.items() if key != "agent" or "project" not in scope}
 
 
 def is_in_scope(item: ItemState, requested: RequestedScope) -> bool:
     """Return False if an item belongs to another project or agent than a request names."""
-    metadata = item.properties.get("metadata")
-    values = ((metadata.get(key), allowed) for key, allowed in requested.items() if isinstance(metadata, dict))
+    values = ((read_metadata(item).get(key), allowed) for key, allowed in requested.items())
     return all(
         value is None or value in allowed or (isinstance(value, list) and any(each in allowed for each in value))
         for value, allowed in values

@@ -135,8 +135,6 @@ def _encode_structure(event: Event) -> dict[str, Any]:
         fields = {"t": event.tag} | {
             name: getattr(event, name) for name in event.__slots__ if name not in _FRAME_FIELDS
         }
-        if fields.get("valid_to") == FOREVER:
-            del fields["valid_to"]
         if isinstance(event, TenantConfigured):
             return {name: value for name, value in fields.items() if value != _ADDED_SETTINGS.get(name)}
         return fields

@@ -3,6 +3,7 @@ exported, restored and erased with the owner's other items."""
 
 from datetime import UTC, datetime, timedelta, tzinfo
 
+from engine.model.documents import read_metadata
 from engine.model.local_time import local_time, utc_offset
 from engine.model.state import ItemState
 from memql.types.temporal.zones import load_zone, zone_names
@@ -14,8 +15,7 @@ TIME_ZONE_KEY = "memql:time-zone"
 
 def read_zone(entity: ItemState | None) -> tzinfo | None:
     """Return the zone that the entity holds; None if it was forgotten, or holds none."""
-    metadata = entity.properties.get("metadata") if entity and not entity.retired else None
-    name = metadata.get("time_zone") if isinstance(metadata, dict) else None
+    name = read_metadata(entity).get("time_zone") if entity and not entity.retired else None
     return load_zone(name) if isinstance(name, str) and name in zone_names() else None
 
 

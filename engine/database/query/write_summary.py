@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import islice, zip_longest
 from typing import Any
 
 from engine.database.read.read_view import ReadView
@@ -61,13 +62,8 @@ def preview_changes(view: ReadView, events: Sequence[Event]) -> tuple[Change, ..
     for event in events:
         if action := _action_of(event):
             by_action.setdefault(action, []).append(event)
-    longest = max(map(len, by_action.values()), default=0)
-    selected_events = [
-        events_of_action[index]
-        for index in range(longest)
-        for events_of_action in by_action.values()
-        if index < len(events_of_action)
-    ][:MAX_PREVIEWED_CHANGES]
+    in_turn = (event for turn in zip_longest(*by_action.values()) for event in turn if event)
+    selected_events = islice(in_turn, MAX_PREVIEWED_CHANGES)
     order = {id(event): position for position, event in enumerate(events)}
     return describe_changes(view, sorted(selected_events, key=lambda event: order[id(event)]), events)
 

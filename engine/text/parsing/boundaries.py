@@ -11,6 +11,7 @@ from itertools import pairwise
 from engine.text.english import read_words
 from engine.text.facts import scope
 from engine.text.parsing.tree import SUBJECTS, Sentence, Token
+from engine.text.parsing.vocabulary import TALK_VERBS, TASTE_VERBS
 
 REASONS = read_words("words.boundaries.reasons")
 _LINKS = read_words("words.boundaries.links")
@@ -23,7 +24,6 @@ _NO_OBJECTS = ("punct", "advmod", *SUBJECTS)
 _MAX_REPORT_WORDS = 6
 _COMMENTS = read_words("words.boundaries.comments")
 _PRONOUNS = read_words("words.boundaries.pronouns")
-_TALK_VERBS, _TASTE_VERBS = read_words("verbs.classes.talk"), read_words("verbs.classes.taste")
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,7 +182,7 @@ class Boundaries:
         is_linked = not _LINKS.isdisjoint(links)
         is_addressed = (first.dep, first.pos) == ("npadvmod", "PROPN") and self._skip(start + 1) == len(self._tokens)
         is_comment = first.lower in _COMMENTS or (first.tag, first.dep) == ("VBG", "advcl") or "so" in links
-        is_second_taste = is_linked and first.lower in _TASTE_VERBS and verb.tag == "VBP"
+        is_second_taste = is_linked and first.lower in TASTE_VERBS and verb.tag == "VBP"
         if is_second_taste or (link.text == "," and (is_addressed or is_comment or self._is_question(first))):
             return True
         verbs = [each for each in self._tokens[start:] if each.is_verb and link.index <= each.first <= start]
@@ -201,7 +201,7 @@ class Boundaries:
 def _lacks_its_clause(verb: Token, end: int) -> bool:
     """Return whether a verb is about the clause before it: "…, Tom says"."""
     objects = [each for each in verb.children if verb.index < each.index < end and each.dep not in _NO_OBJECTS]
-    return verb.pos == "VERB" and all(verb.lemma in _TALK_VERBS and each.lower in ("me", "us") for each in objects)
+    return verb.pos == "VERB" and all(verb.lemma in TALK_VERBS and each.lower in ("me", "us") for each in objects)
 
 
 def _is_tag(words: Sequence[Token]) -> bool:

@@ -187,10 +187,10 @@ def _microseconds(local: datetime, zone: tzinfo) -> int:
     return (local.replace(tzinfo=zone) - _EPOCH) // _MICROSECOND
 
 
-def find_time_spans(text: str, moment: int | None, years: Sequence[int] = ()) -> list[TimeSpan]:
+def find_time_spans(text: str, moment: int | None) -> list[TimeSpan]:
     """Return the time spans that a text names, like `find_time_expressions`. `moment` is in microseconds since 1970."""
     said_at = None if moment is None else to_datetime(moment)
-    return [expression.time_span for expression in find_time_expressions(text, said_at, years)]
+    return [expression.time_span for expression in find_time_expressions(text, said_at)]
 
 
 def to_datetime(moment: int) -> datetime:

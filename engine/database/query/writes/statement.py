@@ -209,10 +209,7 @@ def write_draft(
     receipt = write(build_command(statement, draft))
     costs, operator = statement.costs, statement.write_operator
     read_seconds = (costs.get(id(operator)) or costs.get(id(operator.source), (0, 0.0)))[1]
-    statement.costs[id(statement.write_operator)] = (
-        draft.rows.size,
-        read_seconds + statement.clock.monotonic() - started_at,
-    )
+    costs[id(operator)] = draft.rows.size, read_seconds + statement.clock.monotonic() - started_at
     return locate_at_verb(receipt, draft) if isinstance(receipt, Refusal) else receipt
 
 

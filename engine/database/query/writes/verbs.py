@@ -77,6 +77,9 @@ class _DraftBuilder:
         variables = set(step.used_variables).union(*map(visitor.free_variables, step.expressions()))
         return {variable for variable in variables if variable in self._rows.columns}
 
+    def _add_command(self, name: str, body: dict[str, Any], step: WriteStep) -> str:
+        return self._draft.add_command(parse_step(name, body, step.span), step.span)
+
     # New items and relations
 
     def _remember(self, step: WriteStep) -> None:
@@ -116,7 +119,7 @@ class _DraftBuilder:
                 weight = values.pop("weight", None)
                 body = {"source": source, "kind": step.kind, "target": target, **common}
                 body |= {"properties": without_nulls(values), **({} if weight is None else {"weight": weight})}
-                self._link_references[key] = self._draft.add_command(parse_step("Relate", body, step.span), step.span)
+                self._link_references[key] = self._add_command("Relate", body, step)
             references.append(self._link_references[key])
         self._draft.references[step.subject] = references
 
@@ -142,9 +145,7 @@ class _DraftBuilder:
             if special_field in values and (value := values.pop(special_field)) is not None:
                 body[special_field] = value
             body["set"] = values
-            self._draft.add_command(
-                parse_step("ReviseRelation" if is_relation else "ReviseItem", body, step.span), step.span
-            )
+            self._add_command("ReviseRelation" if is_relation else "ReviseItem", body, step)
 
     def _supersede(self, step: WriteStep) -> None:
         assert step.replacement is not None
@@ -158,9 +159,7 @@ class _DraftBuilder:
                 raise query_error("Q213", "two items would supersede the same item", step.span, hint)
             if old not in replacement_by_item:
                 replacement_by_item[old] = new
-                self._draft.add_command(
-                    parse_step("SupersedeItem", {"id": old, "by": new, **common}, step.span), step.span
-                )
+                self._add_command("SupersedeItem", {"id": old, "by": new, **common}, step)
 
     def _forget(self, step: WriteStep) -> None:
         retired_ids: set[str] = set()
@@ -169,8 +168,7 @@ class _DraftBuilder:
                 continue
             retired_ids.add(subject)
             is_relation = subject.startswith("rel_") or step.subject.type.name == "relation"
-            command = "RetireRelation" if is_relation else "RetireItem"
-            self._draft.add_command(parse_step(command, {"id": subject, **common}, step.span), step.span)
+            self._add_command("RetireRelation" if is_relation else "RetireItem", {"id": subject, **common}, step)
 
     # Values of the rows
 

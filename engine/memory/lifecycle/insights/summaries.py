@@ -15,6 +15,7 @@ from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.lifecycle.insights.insight import DerivedInsight
 from engine.memory.lifecycle.insights.reconciliation import InsightChange, Reconciler
 from engine.memory.reads.doubts import read_doubts
+from engine.model.documents import read_metadata
 from engine.model.state import ItemState
 from memql.text.cleaning import clean_text
 
@@ -83,9 +84,7 @@ def plan_summaries(reconciler: Reconciler, written: Mapping[str, DerivedInsight]
 
 def _is_kept(reconciler: Reconciler, summary: ItemState, entity: EntityFacts) -> bool:
     """Return whether a summary is that of these facts, or a person's."""
-    metadata = summary.properties.get("metadata")
-    is_current = isinstance(metadata, dict) and metadata.get("facts_digest") == entity.digest
-    return is_current or not reconciler.has_derived_text(summary)
+    return read_metadata(summary).get("facts_digest") == entity.digest or not reconciler.has_derived_text(summary)
 
 
 def _read_entities(view: ReadView, key: GroupKey) -> list[EntityFacts]:

@@ -18,6 +18,7 @@ from engine.memory.lifecycle.insights.compression.transcript import Transcript
 from engine.memory.lifecycle.insights.insight import Category, DerivedInsight
 from engine.memory.llm.insight_writer import InsightWriter
 from engine.memory.llm.usage import UsageBudget
+from engine.model.documents import read_metadata
 from engine.model.state import ItemState
 from memql.errors import Refusal
 
@@ -96,5 +97,4 @@ COMPRESSIONS = (
 
 
 def is_up_to_date(insight: ItemState, episode: Episode | None) -> bool:
-    metadata = insight.properties.get("metadata")
-    return episode is not None and isinstance(metadata, dict) and metadata.get("messages_digest") == episode.digest
+    return episode is not None and read_metadata(insight).get("messages_digest") == episode.digest
