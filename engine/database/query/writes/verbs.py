@@ -8,23 +8,15 @@ from collections.abc import Sequence
 from typing import Any
 
 from engine.database.query.batch import Batch, concat_batches
-from engine.database.query.draft import (
-    Draft,
-    create_item_command,
-    find_ids,
-    new_item_fields,
-    parse_step,
-    query_error,
-    without_nulls,
-)
-from engine.database.query.execution import QueryExecution, limit_refusal
+from engine.database.query.draft import Draft, create_item_command, find_ids, new_item_fields, parse_step, without_nulls
+from engine.database.query.errors import limit_error, query_error
+from engine.database.query.execution import QueryExecution
 from engine.database.query.parameters import to_microseconds
 from engine.database.query.plan_runner import run_operator
 from engine.model.commands import (
     MeetEntity,
     NameEntity,
 )
-from engine.runtime.refusals import RefusedError
 from memql import ir
 from memql.functions.function import describe_value
 from memql.ir import Expression, Variable, visitor
@@ -45,9 +37,7 @@ def build_draft(execution: QueryExecution, operator: operators.Write) -> Draft:
         max_rows = execution.view.limits.curated_rows
         if size > max_rows:
             message = f"the statement would write for more than {max_rows:,} rows"
-            raise RefusedError(
-                limit_refusal("curated_rows", message, "select fewer rows, or write in several statements")
-            )
+            raise limit_error("curated_rows", message, "select fewer rows, or write in several statements")
     rows = concat_batches(row_batches) if row_batches else Batch(0, {})
     draft = Draft(rows, position=execution.view.scope.position)
     if draft.rows.size:
@@ -86,6 +76,9 @@ class _DraftBuilder:
         """Return the variables of the rows that the step changes or reads."""
         variables = set(step.used_variables).union(*map(visitor.free_variables, step.expressions()))
         return {variable for variable in variables if variable in self._rows.columns}
+
+    def _add_command(self, name: str, body: dict[str, Any], step: WriteStep) -> str:
+        return self._draft.add_command(parse_step(name, body, step.span), step.span)
 
     # New items and relations
 
@@ -126,7 +119,7 @@ class _DraftBuilder:
                 weight = values.pop("weight", None)
                 body = {"source": source, "kind": step.kind, "target": target, **common}
                 body |= {"properties": without_nulls(values), **({} if weight is None else {"weight": weight})}
-                self._link_references[key] = self._draft.add_command(parse_step("Relate", body, step.span), step.span)
+                self._link_references[key] = self._add_command("Relate", body, step)
             references.append(self._link_references[key])
         self._draft.references[step.subject] = references
 
@@ -152,9 +145,7 @@ class _DraftBuilder:
             if special_field in values and (value := values.pop(special_field)) is not None:
                 body[special_field] = value
             body["set"] = values
-            self._draft.add_command(
-                parse_step("ReviseRelation" if is_relation else "ReviseItem", body, step.span), step.span
-            )
+            self._add_command("ReviseRelation" if is_relation else "ReviseItem", body, step)
 
     def _supersede(self, step: WriteStep) -> None:
         assert step.replacement is not None
@@ -168,9 +159,7 @@ class _DraftBuilder:
                 raise query_error("Q213", "two items would supersede the same item", step.span, hint)
             if old not in replacement_by_item:
                 replacement_by_item[old] = new
-                self._draft.add_command(
-                    parse_step("SupersedeItem", {"id": old, "by": new, **common}, step.span), step.span
-                )
+                self._add_command("SupersedeItem", {"id": old, "by": new, **common}, step)
 
     def _forget(self, step: WriteStep) -> None:
         retired_ids: set[str] = set()
@@ -179,8 +168,7 @@ class _DraftBuilder:
                 continue
             retired_ids.add(subject)
             is_relation = subject.startswith("rel_") or step.subject.type.name == "relation"
-            command = "RetireRelation" if is_relation else "RetireItem"
-            self._draft.add_command(parse_step(command, {"id": subject, **common}, step.span), step.span)
+            self._add_command("RetireRelation" if is_relation else "RetireItem", {"id": subject, **common}, step)
 
     # Values of the rows
 
