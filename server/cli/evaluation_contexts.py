@@ -12,7 +12,7 @@ from server.cli.expected_hits import describe_expected_line, name_item, parse_it
 from server.cli.options import ExitCode, exit_with_problems
 
 if TYPE_CHECKING:
-    from engine.memory.llm.answer_judge import Verdict
+    from engine.memory.llm.answer_writer import Verdict
     from engine.memory.llm.language_model import LanguageModel
     from server.cli.connection import Client
     from server.config.settings import Settings
@@ -104,8 +104,7 @@ def create_model(settings: "Settings", questions: Sequence[Question]) -> "Langua
 def add_answers(model: "LanguageModel", trials: Sequence[Trial]) -> list[str]:
     """Let the model answer and judge the trials. Stop at its first failure and return the problems, so that the calls
     that were paid for still count."""
-    from engine.memory.llm.answer_judge import judge_answer
-    from engine.memory.llm.answer_writer import write_answer
+    from engine.memory.llm.answer_writer import judge_answer, write_answer
     from memql.errors import Refusal
 
     with closing(model), show_progress("answering") as on_progress:

@@ -9,7 +9,7 @@ from engine.database.read.hidden_sentences import read_memory_versions
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
-from engine.memory.lifecycle.stream_events import read_backwards, read_forwards
+from engine.memory.lifecycle.stream_events import read_earlier_events
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
@@ -142,13 +142,13 @@ def read_surroundings(view: ReadView, event: ItemState) -> Surroundings:
 def _read_conversation(view: ReadView, event: ItemState) -> _Conversation:
     """Return what was said before an event, from the opening and from the turns since the last annotated message."""
     turns: list[tuple[ItemState, Annotation | None]] = []
-    for turn in islice(_select_turns(read_backwards(view, event)), _MAX_TURNS_WITHOUT_ANNOTATION):
+    for turn in islice(_select_turns(read_earlier_events(view, event, backwards=True)), _MAX_TURNS_WITHOUT_ANNOTATION):
         turns.append((turn, annotation := read_stored_annotation(view, turn)))
         if annotation:
             break
     # If none of these turns tells, a role play with which the conversation began may have ended long ago.
     is_known = any(annotation for _, annotation in turns)
-    if opening := next(filter(is_from_person, _select_turns(read_forwards(view, event))), None):
+    if opening := next(filter(is_from_person, _select_turns(read_earlier_events(view, event, backwards=False))), None):
         turns.append((opening, read_stored_annotation(view, opening) if is_known else None))
     conversation = _Conversation(Surroundings())
     for turn, annotation in reversed(turns):

@@ -3,11 +3,9 @@
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 
-import orjson
-
 from engine.memory.llm.excerpts import find_sentence
-from engine.memory.llm.fact_reply import Reply, create_schema
-from engine.memory.llm.language_model import LanguageModel, Prompt
+from engine.memory.llm.fact_reply import create_schema
+from engine.memory.llm.language_model import LanguageModel, Reply, write_prompt
 from engine.memory.llm.usage import UsageBudget
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
@@ -87,7 +85,7 @@ def judge_pairs(model: LanguageModel, pairs: Sequence[Pair], budget: UsageBudget
     """Return the verdict on each pair of one owner and domain; None unless it got exactly one."""
     data = {"pairs": [{"number": number, **asdict(pair)} for number, pair in enumerate(pairs, 1)]}
     schema = create_schema(_PairsReply, {"verdict": _PAIR_VERDICTS})
-    reply = model.complete(Prompt(_PAIR_INSTRUCTIONS, orjson.dumps(data).decode(), _PairsReply, schema), budget)
+    reply = model.complete(write_prompt(_PAIR_INSTRUCTIONS, data, _PairsReply, schema), budget)
     if isinstance(reply, Failure):
         return reply
     valid = {each for each in reply.verdicts if each.verdict in _PAIR_VERDICTS}
@@ -102,7 +100,7 @@ def judge_hits(
     lead to one that stays."""
     data = {"question": question, "hits": [{"number": number, **asdict(hit)} for number, hit in enumerate(hits, 1)]}
     schema = create_schema(_HitsReply, {"verdict": _HIT_VERDICTS})
-    reply = model.complete(Prompt(_HIT_INSTRUCTIONS, orjson.dumps(data).decode(), _HitsReply, schema), budget)
+    reply = model.complete(write_prompt(_HIT_INSTRUCTIONS, data, _HitsReply, schema), budget)
     if isinstance(reply, Failure):
         return reply
     numbered = dict(enumerate(hits, 1))

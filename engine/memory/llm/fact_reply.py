@@ -4,19 +4,12 @@ from collections.abc import Iterable, Mapping
 from datetime import date
 from typing import Any, Literal
 
-from pydantic import BaseModel, ConfigDict
-
+from engine.memory.llm.language_model import Reply
 from engine.text.annotation import Attribution
 from engine.text.labels.labels import Subject
 
 SOURCES = {"own": None, "material": Attribution.MATERIAL, "fiction": Attribution.FICTION}
 TOPICS = {each.name.lower(): each for each in Subject}
-
-
-class Reply(BaseModel):
-    """Part of a reply. Its quotation is first, so that the model writes the rest with it in view."""
-
-    model_config = ConfigDict(extra="forbid", frozen=True)
 
 
 class PassageReply(Reply):

@@ -16,7 +16,7 @@ from typing import Any, Generic, Literal, NamedTuple, TypeVar
 
 import orjson
 import structlog
-from pydantic import BaseModel, ValidationError
+from pydantic import BaseModel, ConfigDict, ValidationError
 
 from engine.memory.llm.usage import DailyBudget, UsageBudget
 from engine.openai_api.client import ApiClient, ApiOptions
@@ -29,7 +29,7 @@ from memql.text.cleaning import clean_json, clean_text
 
 log = structlog.get_logger(__name__)
 
-Reply = TypeVar("Reply", bound=BaseModel)
+R = TypeVar("R", bound=BaseModel)
 
 BYTES_PER_TOKEN = 3
 """For a conservative estimate of the input: English has 4 to 5 bytes a token, Chinese 3."""
@@ -71,16 +71,27 @@ class LanguageModelOptions(ApiOptions):
     tokens_per_day: int
 
 
+class Reply(BaseModel):
+    """A reply, or a part of one. A quotation comes first in it, so that the model writes the rest with that in view."""
+
+    model_config = ConfigDict(extra="forbid", frozen=True)
+
+
 @dataclass(frozen=True, slots=True)
-class Prompt(Generic[Reply]):
+class Prompt(Generic[R]):
     """What a call asks for: a reply of the type `reply`, which `schema` describes as a JSON schema. `data` is JSON.
     `can_be_split`: the caller can ask for it in parts, so it is not sent again after a timeout."""
 
     instructions: str
     data: str
-    reply: type[Reply]
+    reply: type[R]
     schema: Mapping[str, Any]
     can_be_split: bool = False
+
+
+def write_prompt(instructions: str, data: object, reply: type[R], schema: Mapping[str, Any] | None = None) -> Prompt[R]:
+    """Return the prompt for some data. The schema is by default that of the reply's type."""
+    return Prompt(instructions, orjson.dumps(data).decode(), reply, schema or reply.model_json_schema())
 
 
 class _Dialect(NamedTuple):
@@ -148,7 +159,14 @@ class LanguageModel:
         """Abandon all requests, and refuse further ones."""
         self._client.close()
 
-    def complete(self, prompt: Prompt[Reply], budget: UsageBudget) -> Reply | Failure:
+    def create_budget(self, parent: UsageBudget | None = None) -> UsageBudget:
+        """Return the budget of one segment. It also counts in `parent`, or else in that of the day."""
+        options = self.options
+        return UsageBudget(
+            "segment", options.calls_per_segment, options.tokens_per_segment, parent or self.daily_budget
+        )
+
+    def complete(self, prompt: Prompt[R], budget: UsageBudget) -> R | Failure:
         """Return the reply to a prompt. A failure is the fault of the text if the API answers a probe meanwhile."""
         prompt = replace(prompt, instructions=clean_text(prompt.instructions).text, data=clean_json(prompt.data))
         dialect = self._dialect
@@ -174,7 +192,7 @@ class LanguageModel:
         probe = Prompt("Reply with the shortest valid JSON.", "{}", BaseModel, schema)
         return isinstance(self._send(probe, self._dialect, self.daily_budget, is_probe=True), _Completion)
 
-    def _find_dialect(self, prompt: Prompt[Reply], budget: UsageBudget) -> _Dialect | Failure:
+    def _find_dialect(self, prompt: Prompt[R], budget: UsageBudget) -> _Dialect | Failure:
         """Return the dialect in which the server accepts a short text, or the failure if it accepts none."""
         # Servers such as vLLM reject a call if its input plus the limit of its output exceed their context. A probe
         # that is smaller than any real call could pass, and all texts would be skipped as the cause.
@@ -192,7 +210,7 @@ class LanguageModel:
 
     # One call
 
-    def _call(self, prompt: Prompt[Reply], dialect: _Dialect, budget: UsageBudget) -> Reply | Failure:
+    def _call(self, prompt: Prompt[R], dialect: _Dialect, budget: UsageBudget) -> R | Failure:
         with tracing.trace_model("chat", self.name, is_remote=True):
             completion = self._send(prompt, dialect, budget)
         if isinstance(completion, Failure):
@@ -220,7 +238,7 @@ class LanguageModel:
                 self._calls_in_flight -= 1
 
     def _send(
-        self, prompt: Prompt[Reply], dialect: _Dialect, budget: UsageBudget, *, is_probe: bool = False
+        self, prompt: Prompt[R], dialect: _Dialect, budget: UsageBudget, *, is_probe: bool = False
     ) -> _Completion | Failure:
         instructions = prompt.instructions
         parameters: dict[str, Any] = {dialect.limit_name: self.options.output_tokens}
@@ -303,7 +321,7 @@ def parse_completion(body: bytes, estimate: ModelUsage, names: ApiNames = _NAMES
     return _Completion(text, "content_filter" if is_refused else str(choice.get("finish_reason")), usage)
 
 
-def _parse_reply(completion: _Completion, reply: type[Reply]) -> Reply | Failure:
+def _parse_reply(completion: _Completion, reply: type[R]) -> R | Failure:
     """Return the reply in a text. Some models write their thoughts before it, or put it into a code block."""
     if completion.finish_reason == "content_filter":
         return _FLAGGED

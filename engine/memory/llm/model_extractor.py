@@ -67,8 +67,7 @@ class ModelFactExtractor:
 
     def create_budget(self) -> UsageBudget:
         """Return the budget of one segment. It counts in that of the run and of the day."""
-        options = self.model.options
-        return UsageBudget("segment", options.calls_per_segment, options.tokens_per_segment, self._budget)
+        return self.model.create_budget(self._budget)
 
     def reads_all(self, background: Background) -> bool:
         """Return whether every message is sent whole. Only the model can tell what instructions or kinds ask for."""

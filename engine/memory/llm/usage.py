@@ -6,9 +6,8 @@ import threading
 from engine.openai_api.failure import Failure
 from engine.runtime.clock import Clock
 from engine.text.fact_extractor import ModelUsage
+from engine.text.time_expressions import DAY
 from memql.errors import Problem, Reason
-
-_DAY = 86_400_000_000
 
 
 class UsageBudget:
@@ -93,11 +92,11 @@ class DailyBudget(UsageBudget):
     @property
     def used_share(self) -> float:
         """The share of today's calls or tokens that is used, whichever is larger."""
-        is_today = self._day == self._clock.now() // _DAY
+        is_today = self._day == self._clock.now() // DAY
         return max(self.usage.calls / self._max_calls, self.tokens / self._max_tokens) if is_today else 0.0
 
     def reserve(self, tokens: int, *, is_probe: bool = False) -> Failure | None:
-        day = self._clock.now() // _DAY
+        day = self._clock.now() // DAY
         with self._lock:
             if day != self._day:
                 self._day, self.usage = day, ModelUsage()

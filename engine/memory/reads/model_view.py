@@ -10,7 +10,7 @@ from dataclasses import replace
 import numpy as np
 
 from engine.database.projections.columns.shared_access import unite
-from engine.database.projections.columns.visibility import Numbers, isin_codes
+from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.hidden_sentences import find_lost_sentences
 from engine.database.read.read_view import ReadView
 from engine.model.pleas import read_erased_ids
@@ -26,11 +26,14 @@ from memql.catalog.catalog import ANSWER_KIND
 def withhold_hidden(view: ReadView) -> ReadView:
     """Return the view without the messages that are forgotten, partly hidden or kept out of memory, and without the
     versions of other items that may repeat them. The rest of a partly hidden message is in its memory."""
-    scope = view.scope
-    if not len(hidden := _HiddenVersions(view).find()):
+    return withhold_versions(view, _HiddenVersions(view).find())
+
+
+def withhold_versions(view: ReadView, versions: Numbers) -> ReadView:
+    if not len(versions):
         return view
-    shared = replace(scope.shared, withheld=unite(scope.shared.withheld, hidden))
-    return replace(view, scope=replace(scope, shared=shared))
+    shared = replace(view.scope.shared, withheld=unite(view.scope.shared.withheld, versions))
+    return replace(view, scope=replace(view.scope, shared=shared))
 
 
 class _HiddenVersions:
@@ -116,8 +119,7 @@ class _HiddenVersions:
         return current
 
     def _select(self, roots: Numbers, *kinds: str) -> Numbers:
-        codes = [self._columns.codes.get(kind, -1) for kind in kinds]
-        return roots[isin_codes(self._column("kind")[roots], codes)]
+        return roots[self._columns.are_of_kinds(roots, kinds)]
 
     def _follow(self, roots: Numbers, end: str, kind: str | None = None) -> Numbers:
         """Return the other ends of the relations, also retired ones, that have one of the roots as their `end`."""

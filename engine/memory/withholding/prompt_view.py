@@ -12,12 +12,13 @@ from itertools import takewhile
 import numpy as np
 
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, unite
-from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.screening_cache import Screening, Verdict
 from engine.database.read.tracked_items import read_sentence_links
 from engine.memory.context.messages import MessageReader
 from engine.memory.reads.fiction import may_have_fiction, tell_fiction
+from engine.memory.reads.model_view import withhold_versions
 from engine.memory.withholding.screener import ALL, Screener
 from engine.model.documents import is_section
 from engine.model.state import ItemState
@@ -45,7 +46,7 @@ def withhold_fiction(view: ReadView, own_streams: Iterable[int] = ()) -> ReadVie
         return view
     versions = view.scope.list_versions(view.scope.accessible_mask)
     is_foreign = ~np.isin(view.scope.columns.column("stream")[versions], list(own_streams))
-    return _hide(view, versions[tell_fiction(view, versions) & is_foreign])
+    return withhold_versions(view, versions[tell_fiction(view, versions) & is_foreign])
 
 
 def withhold_labels(view: ReadView, *, keeps_rest: bool = True) -> ReadView:
@@ -56,7 +57,7 @@ def withhold_labels(view: ReadView, *, keeps_rest: bool = True) -> ReadView:
     withheld = WithheldVersions(view, names, screening := _find_screening(view))
     hidden = withheld.find(keeps_rest=keeps_rest)
     return replace(
-        _hide(view, hidden), redact=partial(_redact, screening, withheld.further_spans),
+        withhold_versions(view, hidden), redact=partial(_redact, screening, withheld.further_spans),
         redaction_state=hash((names, repr(withheld.further_spans))), has_unscreened=not withheld.is_complete,
     )  # fmt: skip
 
@@ -197,18 +198,12 @@ class WithheldVersions:
         """Return the rows of the relations, also retired ones, that have one of the roots as their `end`."""
         view = self._view
         column, rows = view.adjacency.column, view.adjacency.rows_at(roots)
-        codes = [view.scope.columns.codes.get(kind, -1) for kind in kinds]
-        rows = rows[np.isin(column(end)[rows], roots) & isin_codes(column("kind")[rows], codes)]
+        rows = rows[np.isin(column(end)[rows], roots) & view.adjacency.are_of_kinds(rows, kinds)]
         known: Numbers = rows[column("born")[rows] <= view.position]
         return known
 
     def _has_kind(self, versions: Numbers, *kinds: str) -> Mask:
-        return isin_codes(self._column("kind")[versions], [self._view.scope.columns.codes.get(it, -1) for it in kinds])
-
-
-def _hide(view: ReadView, versions: Numbers) -> ReadView:
-    shared = replace(view.scope.shared, withheld=unite(view.scope.shared.withheld, versions))
-    return replace(view, scope=replace(view.scope, shared=shared)) if len(versions) else view
+        return self._view.scope.columns.are_of_kinds(versions, kinds)
 
 
 def _redact(screening: Screening, further: Mapping[int, Sequence[Span]], item: ItemState) -> ItemState:

@@ -15,7 +15,7 @@ from engine.memory.lifecycle.facts.meant_facts import find_annotations, is_meant
 from engine.memory.lifecycle.facts.model_input import Segment, prepare_segments
 from engine.memory.lifecycle.ignored_sentences import find_ignored, locate_spans
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
-from engine.memory.lifecycle.stream_events import read_backwards
+from engine.memory.lifecycle.stream_events import read_earlier_events
 from engine.memory.llm.findings import ModelExtraction, ModelFact
 from engine.memory.llm.model_annotation import create_annotation
 from engine.memory.llm.model_extractor import ModelFactExtractor
@@ -161,7 +161,7 @@ def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> It
 
 def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:
     """Return the last events before `event` in its stream, in their order, without those of the transcript only."""
-    recent_events = islice(read_backwards(view, event), _MAX_PRECEDING_EVENTS)
+    recent_events = islice(read_earlier_events(view, event, backwards=True), _MAX_PRECEDING_EVENTS)
     return list(islice(filterfalse(is_transcript_only, recent_events), CONTEXT_EVENTS))[::-1]
 
 

@@ -149,7 +149,7 @@ class InsightUpdater:
                 *(partial(self._write_episode, key, *each) for each in Compressor(reconciler).find_quotations()),
             ]
         progress = Progress(remaining_count=len(calls))
-        budget = writer.create_budget()
+        budget = writer.model.create_budget()
         for call in calls:
             if should_stop():
                 break

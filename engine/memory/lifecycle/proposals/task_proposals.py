@@ -2,27 +2,20 @@
 
 from collections.abc import Iterator
 
-import structlog
-
-from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
+from engine.memory.lifecycle.batch import Batch, StepContext
+from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.model.commands import AddTask, Propose
 from engine.model.documents import (
     is_section,
 )
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
-from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.text.annotated_text import AnnotatedText
 from engine.text.commitments import find_commitments
 from engine.text.event_text import clean_content
 from engine.text.time_expressions import to_datetime
-from memql.errors import Reason, Refusal
-
-log = structlog.get_logger(__name__)
 
 WORK_CATEGORY = "commitment"
-_REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", *GONE_SOURCE_CODES)
-"""Refusals of a proposal that was made before, perhaps rejected since, or whose event was erased meanwhile."""
 
 
 def propose_tasks(context: StepContext, batch: Batch) -> None:
@@ -30,12 +23,7 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
     key, so that none is proposed twice."""
     for pending in batch.pending:
         for command in _plan_proposals(pending.event, batch.messages[pending.event.id], context.tenant.clock.now()):
-            result = context.tenant.write_sync(command, WORKER)
-            if not isinstance(result, Refusal) or result.problems[0].code in _REPEATED_CODES:
-                continue
-            if result.is_temporary or result.reason is Reason.UNAVAILABLE:
-                raise RefusedError(result)
-            log.warning("task not proposed", id=pending.event.id, problem=describe_for_log(result))
+            write_proposal(context, command)
 
 
 def _plan_proposals(event: ItemState, message: AnnotatedText, now: int) -> Iterator[Propose]:
