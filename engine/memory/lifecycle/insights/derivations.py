@@ -7,8 +7,7 @@ give the same insights. It leaves out what isn't certain, since a wrong insight 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from engine.memory.lifecycle.insights.changes import find_changes
-from engine.memory.lifecycle.insights.contradictions import find_contradictions
+from engine.memory.lifecycle.insights.fact_insights import find_changes, find_contradictions
 from engine.memory.lifecycle.insights.group_data import GroupData
 from engine.memory.lifecycle.insights.insight import Category, DerivedInsight
 from engine.memory.lifecycle.insights.patterns import find_patterns
