@@ -148,7 +148,7 @@ def read_group(view: ReadView, key: GroupKey) -> MemoryGroup:
     themes = view.scope.columns.column("root")[group_versions(view, key, "Insight")].tolist()
     known_themes = {int(communities[root]) for root in themes if root in communities}
     vectors, participants = _read_vectors(view, versions), _find_participants(view, memories)
-    return MemoryGroup(key.owner, key.domain, memories, vectors, participants, known_themes)
+    return MemoryGroup(memories, vectors, participants, known_themes)
 
 
 def _find_day(memory: ItemState) -> int:

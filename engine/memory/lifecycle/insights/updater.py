@@ -24,13 +24,12 @@ from engine.memory.lifecycle.insights.insight import DerivedInsight
 from engine.memory.lifecycle.insights.reconciliation import InsightChange, Reconciler
 from engine.memory.lifecycle.insights.summaries import EntityFacts, find_missing_summaries, plan_summaries
 from engine.memory.lifecycle.insights.theme_insights import (
-    describe_theme,
     find_communities_of_insights,
-    find_ended_communities,
+    find_untitled_themes,
+    plan_themes,
+    plan_title,
 )
-from engine.memory.lifecycle.insights.theme_titles import find_untitled_themes, keep_written_title, plan_title
 from engine.memory.lifecycle.insights.thread_summaries import find_unsummarized_threads, read_thread
-from engine.memory.lifecycle.themes.theme import Theme, analyze_group
 from engine.memory.llm.insight_writer import InsightWriter
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.llm.usage import UsageBudget
@@ -82,7 +81,8 @@ class InsightUpdater:
         """Return what an update of the group would change. Write nothing."""
         with self._read_view() as view:
             group = GroupData(view, key, self._actor_of)
-            return [*self._plan_themes(group).changes, *self._derive(group)]
+            _, theme_changes = plan_themes(group)
+            return [*theme_changes, *self._derive(group)]
 
     def update(self, key: GroupKey) -> list[InsightChange]:
         """Update all insights of a group, and the community and rank of each of its memories. Return the changes. Raise
@@ -92,13 +92,14 @@ class InsightUpdater:
         """
         with self._read_view() as view:
             group = GroupData(view, key, self._actor_of)
-            plan, derived_changes = self._plan_themes(group), list(self._derive(group))
-            communities = _state_changes(view, "community", plan.communities)
-            ranks = _state_changes(view, "rank", plan.ranks)
+            analysis, changes = plan_themes(group)
+            changes += self._derive(group)
+            communities = _state_changes(view, "community", analysis.communities)
+            ranks = _state_changes(view, "rank", analysis.ranks)
         self._fold("community", communities)
-        changes = [change for change in (*plan.changes, *derived_changes) if self._write(change)]
+        changes = [change for change in changes if self._write(change)]
         with self.tenant.read_view(WORKER) as view:
-            insights = _state_changes(view, "community", find_communities_of_insights(view, key, plan.themes))
+            insights = _state_changes(view, "community", find_communities_of_insights(view, key, analysis.themes))
         self._fold("community", insights)
         self._fold("rank", ranks)
         return changes
@@ -218,23 +219,8 @@ class InsightUpdater:
         reconciler = Reconciler(group.view, group.key, self._actor_of)
         for derivation in DERIVATIONS:
             if not (is_quick and derivation.reads_all_memories):
-                yield from reconciler.plan_changes(
-                    derivation.category, derivation.derive(group), derivation.end_reason
-                )  # fmt: skip
+                yield from reconciler.plan_changes(derivation.category, derivation.derive(group), derivation.end_reason)
         yield from plan_summaries(reconciler, {})
-
-    def _plan_themes(self, group: GroupData) -> "_ThemePlan":
-        view, limits = group.view, self.tenant.limits
-        reserved = find_ended_communities(view, group.key)
-        analysis = analyze_group(group.memories, limits.theme_memories, limits.theme_evidence, reserved)
-        reconciler = Reconciler(view, group.key, self._actor_of)
-        stored, derived = reconciler.read_stored("theme"), (describe_theme(view, theme) for theme in analysis.themes)
-        insights = (keep_written_title(insight, stored.get(insight.key)) for insight in derived)
-        changes = list(reconciler.plan_changes("theme", insights, "too few memories support it"))
-        ids = [memory.id for memory in group.memories.memories]
-        communities = dict(zip(ids, analysis.communities.tolist(), strict=True))
-        ranks = dict(zip(ids, analysis.ranks.round(3).tolist(), strict=True))
-        return _ThemePlan(analysis.themes, communities, ranks, changes)
 
     def _actor_of(self, position: int) -> str:
         record = self.tenant.record(position)
@@ -256,16 +242,6 @@ class InsightUpdater:
         max_updates = self.tenant.limits.state_per_command
         for start in range(0, len(updates), max_updates):
             unwrap(self.tenant.write_sync(FoldState(items=tuple(updates[start : start + max_updates])), WORKER))
-
-
-@dataclass(frozen=True, slots=True)
-class _ThemePlan:
-    """What an update of the themes of a group writes. Communities and ranks are by the ids of memories."""
-
-    themes: Sequence[Theme]
-    communities: Mapping[str, int]
-    ranks: Mapping[str, float]
-    changes: list[InsightChange]
 
 
 def _state_changes(view: ReadView, name: str, values: Mapping[str, float]) -> dict[str, float]:

@@ -13,7 +13,7 @@ from typing import Literal
 import numpy as np
 
 from engine.memory.lifecycle.themes.communities import find_communities, rank_nodes
-from engine.memory.lifecycle.themes.memory_graph import MemoryGraph, Numbers, Vectors, Weights, build_graph
+from engine.memory.lifecycle.themes.memory_graph import MemoryGraph, Numbers, Vectors, build_graph
 from engine.memory.lifecycle.themes.theme_text import (
     Quote,
     Vocabulary,
@@ -74,8 +74,6 @@ class MemoryGroup:
     communities that have a theme.
     """
 
-    owner: str
-    domain: str
     memories: Sequence[GroupMemory]
     vectors: Vectors
     participants: Sequence[str] = ()
@@ -117,11 +115,11 @@ class Theme:
 
 @dataclass(frozen=True, slots=True)
 class GroupAnalysis:
-    """The themes of a group, and the community (0: none) and rank of each of its memories."""
+    """The themes of a group, and the community (0: none) and rank of each of its memories, by their ids."""
 
     themes: Sequence[Theme]
-    communities: Numbers
-    ranks: Weights
+    communities: Mapping[str, int]
+    ranks: Mapping[str, float]
 
 
 def analyze_group(
@@ -146,7 +144,8 @@ def analyze_group(
         for number, size in zip(numbers.tolist(), sizes.tolist(), strict=True)
         if number and size >= min_memories and (theme := describer.describe(number))
     ]
-    return GroupAnalysis(themes, communities, rank_nodes(graph))
+    ids, ranks = [memory.id for memory in group.memories], rank_nodes(graph).round(3).tolist()
+    return GroupAnalysis(themes, dict(zip(ids, communities.tolist(), strict=True)), dict(zip(ids, ranks, strict=True)))
 
 
 class _ThemeDescriber:
