@@ -13,8 +13,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.embedding.contract import Embedder
 from engine.memory.lifecycle.batch import WORKER
-from engine.memory.lifecycle.insights.compression.compressor import Compressor
-from engine.memory.lifecycle.insights.compression.episode_insights import Compression
+from engine.memory.lifecycle.insights.compression.compressor import Compression, Compressor
 from engine.memory.lifecycle.insights.compression.episodes import Episode
 from engine.memory.lifecycle.insights.compression.transcript import Transcript
 from engine.memory.lifecycle.insights.derivations import DERIVATIONS
@@ -22,14 +21,19 @@ from engine.memory.lifecycle.insights.group_data import GroupData
 from engine.memory.lifecycle.insights.groups import GroupKey, find_groups
 from engine.memory.lifecycle.insights.insight import DerivedInsight
 from engine.memory.lifecycle.insights.reconciliation import InsightChange, Reconciler
-from engine.memory.lifecycle.insights.summaries import EntityFacts, find_missing_summaries, plan_summaries
+from engine.memory.lifecycle.insights.summaries import (
+    EntityFacts,
+    find_missing_summaries,
+    find_unsummarized_threads,
+    plan_summaries,
+    read_thread,
+)
 from engine.memory.lifecycle.insights.theme_insights import (
     find_communities_of_insights,
     find_untitled_themes,
     plan_themes,
     plan_title,
 )
-from engine.memory.lifecycle.insights.thread_summaries import find_unsummarized_threads, read_thread
 from engine.memory.llm.insight_writer import InsightWriter
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.llm.usage import UsageBudget
