@@ -9,9 +9,9 @@ from dataclasses import dataclass
 
 from engine.memory.lifecycle.insights.fact_insights import find_changes, find_contradictions
 from engine.memory.lifecycle.insights.group_data import GroupData
-from engine.memory.lifecycle.insights.insight import Category, DerivedInsight
 from engine.memory.lifecycle.insights.patterns import find_patterns
 from engine.memory.lifecycle.insights.questions import find_open_questions
+from engine.memory.lifecycle.insights.reconciliation import Category, DerivedInsight
 
 
 @dataclass(frozen=True, slots=True)

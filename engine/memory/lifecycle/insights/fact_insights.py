@@ -11,7 +11,7 @@ Who says something else about himself within a day corrects himself.
 from collections.abc import Iterator, Mapping
 
 from engine.memory.lifecycle.insights.group_data import GroupData
-from engine.memory.lifecycle.insights.insight import DerivedInsight
+from engine.memory.lifecycle.insights.reconciliation import DerivedInsight
 from engine.memory.lifecycle.insights.replaced_facts import ReplacedFact, ToldFact
 from engine.text.english import read_words
 from engine.text.facts.changes import tells_of_change

@@ -5,7 +5,7 @@ from functools import cached_property
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, read_group
-from engine.memory.lifecycle.insights.insight import ActorLookup
+from engine.memory.lifecycle.insights.reconciliation import ActorLookup
 from engine.memory.lifecycle.insights.replaced_facts import ReplacedFact, read_replaced_facts
 from engine.memory.lifecycle.themes.theme import MemoryGroup
 

@@ -12,7 +12,7 @@ from datetime import date
 
 from engine.memory.lifecycle.insights.group_data import GroupData
 from engine.memory.lifecycle.insights.groups import group_versions
-from engine.memory.lifecycle.insights.insight import SUCCESSOR_MARK, DerivedInsight
+from engine.memory.lifecycle.insights.reconciliation import SUCCESSOR_MARK, DerivedInsight
 from engine.memory.lifecycle.themes.theme import MemoryGroup, count_months
 
 _MIN_DAYS, _MIN_SHARE = 5, 0.75

@@ -11,7 +11,7 @@ import numpy as np
 
 from engine.memory.lifecycle.insights.group_data import GroupData
 from engine.memory.lifecycle.insights.groups import group_versions
-from engine.memory.lifecycle.insights.insight import DerivedInsight
+from engine.memory.lifecycle.insights.reconciliation import DerivedInsight
 from engine.memory.lifecycle.insights.replaced_facts import quote_event
 from engine.memory.lifecycle.themes.theme_text import informative_words
 from engine.model.local_time import local_time

@@ -4,14 +4,13 @@ The external key of a derived insight has its category and its key. Each change 
 quotes and its evidence change together. What a person corrected or forgot stays that way.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from itertools import count
 from typing import Any, Literal
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
-from engine.memory.lifecycle.insights.insight import SUCCESSOR_MARK, ActorLookup, Category, DerivedInsight
 from engine.memory.reads.overrides import is_forgotten
 from engine.model.commands import (
     CONSOLIDATION_ID,
@@ -30,11 +29,39 @@ from engine.model.label_changes import is_label_change
 from engine.model.state import ItemState, RelationState
 from memql.types.values import instant
 
+Category = Literal[
+    "theme", "pattern", "change", "contradiction", "question", "summary", "conversation", "procedure", "thread"
+]
+SUCCESSOR_MARK = "~"
+"""Separates the external key of an insight from a number, if an earlier one with the same key has ended."""
+ActorLookup = Callable[[int], str]
+"""Returns who wrote the record at a position."""
 METHOD = "extractive"
 STATEMENT = "updateInsights"
 """The command that the audit log shows."""
 _MIN_CONFIDENCE_CHANGE, _MIN_WEIGHT_CHANGE = 0.05, 0.1
 """Changes below these are not written: they don't matter to a reader."""
+
+
+@dataclass(frozen=True, slots=True)
+class DerivedInsight:
+    """An insight that follows from the data of one owner and domain.
+
+    `key` names it among the insights of its category, and stays the same as data is added. `sources` are the ids of
+    items whose words its text repeats: it is erased with any of them. `evidence` has memories with their weights, from
+    0 to 1; for a summary, facts. `about` is the id of the entity that it describes. `valid_from` is in
+    microseconds; None means from when it is written.
+    """
+
+    key: str
+    text: str
+    confidence: float
+    sources: Sequence[str]
+    evidence: Mapping[str, float]
+    tags: Sequence[str] = ()
+    properties: Mapping[str, Any] = field(default_factory=dict)
+    about: str | None = None
+    valid_from: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,11 +91,10 @@ class Reconciler:
     ) -> Iterator[InsightChange]:
         """Yield the changes after which the stored insights of a category are equal to `insights`. Those that no longer
         follow are retired for `end_reason`, unless their keys are in `kept`."""
-        stored = self._read_items(category)
-        current = {_read_key(item): item for item in stored}
+        stored = self.list_stored(category)
+        current = dict(stored)
         # An undo can bring an insight back beside its successor. The one that was written last stays.
-        current_roots = {item.root for item in current.values()}
-        duplicates = [item for item in stored if item.root not in current_roots]
+        duplicates = [item for key, item in stored if item is not current[key]]
         for insight in insights:
             if item := current.pop(insight.key, None):
                 if steps := list(self._plan_revision(item, insight)):
@@ -90,7 +116,13 @@ class Reconciler:
 
     def list_stored(self, category: Category) -> list[tuple[str, ItemState]]:
         """Return the stored insights of a category with their keys, in the order of writing."""
-        return [(_read_key(item), item) for item in self._read_items(category)]
+        items = self.view.items(group_versions(self.view, self.key, "Insight").tolist())
+        prefix, keys = f"{category}:", (str(item.properties.get("external_key")) for item in items)
+        return [
+            (key.removeprefix(prefix).partition(SUCCESSOR_MARK)[0], item)
+            for key, item in zip(keys, items, strict=True)
+            if key.startswith(prefix)
+        ]
 
     def read_stored(self, category: Category) -> dict[str, ItemState]:
         """Return the stored insights of a category by their keys."""
@@ -100,10 +132,6 @@ class Reconciler:
         """Return whether an insight with this key would be created: there is none but `replaced`, and no person has
         forgotten it."""
         return self._find_free_key(f"{category}:{key}", replaced) is not None
-
-    def _read_items(self, category: Category) -> list[ItemState]:
-        items = self.view.items(group_versions(self.view, self.key, "Insight").tolist())
-        return [item for item in items if str(item.properties.get("external_key")).startswith(f"{category}:")]
 
     def _find_free_key(self, external_key: str, replaced: ItemState | None) -> str | None:
         return find_free_key(self.view, item_scope("Insight", self.key.owner), external_key, replaced)
@@ -130,7 +158,7 @@ class Reconciler:
             properties={"method": METHOD, **insight.properties},
             links=tuple(links), valid_from=valid_from,
         )  # fmt: skip
-        yield from (_support(memory, "@0", weight) for memory, weight in insight.evidence.items())
+        yield from _update_evidence("@0", insight.evidence, ())
 
     def _plan_revision(self, item: ItemState, insight: DerivedInsight) -> Iterator[Command]:
         """Yield what changes a stored insight. If somebody else wrote its last version, only the evidence changes."""
@@ -185,14 +213,6 @@ def plan_retirement(category: Category, item: ItemState, reason: str) -> Insight
     )  # fmt: skip
 
 
-def _read_key(insight: ItemState) -> str:
-    return str(insight.properties.get("external_key")).partition(":")[2].partition(SUCCESSOR_MARK)[0]
-
-
-def _support(memory: str, insight: str, weight: float) -> Relate:
-    return Relate(source=memory, kind="SUPPORTS", target=insight, weight=weight)
-
-
 def _changed_properties(item: ItemState, insight: DerivedInsight) -> dict[str, Any]:
     new_values = {"text": insight.text, "tags": list(insight.tags) or None, **insight.properties}
     changes = {name: value for name, value in new_values.items() if item.properties.get(name) != value}
@@ -213,4 +233,4 @@ def _update_evidence(
             yield ReviseRelation(id=relation.id, weight=evidence[memory])
     for memory, weight in evidence.items():
         if memory not in supporting_memories:
-            yield _support(memory, insight, weight)
+            yield Relate(source=memory, kind="SUPPORTS", target=insight, weight=weight)

@@ -12,16 +12,39 @@ import numpy as np
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions, remove_temporary
-from engine.memory.lifecycle.insights.insight import ActorLookup, DerivedInsight, Quote
+from engine.memory.lifecycle.insights.reconciliation import ActorLookup, DerivedInsight
 from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.key_scopes import item_scope
-from engine.model.local_time import utc_offset
+from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.text.event_text import clean_content
 from engine.text.speaker_labels import label_speaker
 from engine.text.time_expressions import DAY
 from memql.text.cleaning import clean_text
 from memql.types.values import FOREVER
+
+
+@dataclass(frozen=True, slots=True)
+class Quote:
+    """What somebody said, and when, in microseconds. `source` is the id of the item with these words. `memory` is that
+    of the memory that quotes it, or None."""
+
+    source: str
+    author: str
+    time: int
+    sentence: str
+    memory: str | None = None
+    utc_offset: int = 0
+
+    @property
+    def day(self) -> str:
+        """The speaker's day in words: "14 June 2026"."""
+        moment = to_local(self.time, self.utc_offset)
+        return f"{moment.day} {moment:%B %Y}"
+
+    def __str__(self) -> str:
+        speaker = f"{self.author}, " if self.author else ""
+        return f"{speaker}{self.day}: “{self.sentence}”"
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,8 +17,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import read_sentence_links, read_tags, read_tracked_items, select_sources
 from engine.database.write.decide.dependents import SUMMARY_METHOD
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
-from engine.memory.lifecycle.insights.insight import DerivedInsight
-from engine.memory.lifecycle.insights.reconciliation import STATEMENT, InsightChange, Reconciler
+from engine.memory.lifecycle.insights.reconciliation import STATEMENT, DerivedInsight, InsightChange, Reconciler
 from engine.memory.reads.doubts import read_doubts
 from engine.memory.reads.overrides import find_overrides
 from engine.model.commands import Curate, ReviseItem

@@ -11,8 +11,7 @@ import numpy as np
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.group_data import GroupData
 from engine.memory.lifecycle.insights.groups import GroupKey
-from engine.memory.lifecycle.insights.insight import DerivedInsight
-from engine.memory.lifecycle.insights.reconciliation import InsightChange, Reconciler
+from engine.memory.lifecycle.insights.reconciliation import DerivedInsight, InsightChange, Reconciler
 from engine.memory.lifecycle.themes.theme import GroupAnalysis, Theme, analyze_group
 from engine.memory.reads.overrides import is_forgotten
 from engine.model.commands import ReviseItem

@@ -19,8 +19,7 @@ from engine.memory.lifecycle.insights.compression.transcript import Transcript
 from engine.memory.lifecycle.insights.derivations import DERIVATIONS
 from engine.memory.lifecycle.insights.group_data import GroupData
 from engine.memory.lifecycle.insights.groups import GroupKey, find_groups
-from engine.memory.lifecycle.insights.insight import DerivedInsight
-from engine.memory.lifecycle.insights.reconciliation import InsightChange, Reconciler
+from engine.memory.lifecycle.insights.reconciliation import DerivedInsight, InsightChange, Reconciler
 from engine.memory.lifecycle.insights.summaries import (
     EntityFacts,
     find_missing_summaries,

@@ -8,8 +8,7 @@ from dataclasses import dataclass
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import SentenceLink, read_sentence_links
 from engine.memory.lifecycle.insights.groups import GroupKey
-from engine.memory.lifecycle.insights.insight import SUCCESSOR_MARK
-from engine.memory.lifecycle.insights.reconciliation import find_free_key
+from engine.memory.lifecycle.insights.reconciliation import SUCCESSOR_MARK, find_free_key
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem, read_origin
 from engine.memory.lifecycle.tracking.kept_values import find_expired_report, inherit_values
 from engine.memory.lifecycle.tracking.predecessors import (

@@ -15,8 +15,14 @@ from engine.memory.lifecycle.insights.compression.chosen_sentences import choose
 from engine.memory.lifecycle.insights.compression.episodes import Episode, find_episodes
 from engine.memory.lifecycle.insights.compression.log_lines import Salience, choose_log_lines
 from engine.memory.lifecycle.insights.compression.transcript import Transcript
-from engine.memory.lifecycle.insights.insight import Category, DerivedInsight
-from engine.memory.lifecycle.insights.reconciliation import METHOD, InsightChange, Reconciler, plan_retirement
+from engine.memory.lifecycle.insights.reconciliation import (
+    METHOD,
+    Category,
+    DerivedInsight,
+    InsightChange,
+    Reconciler,
+    plan_retirement,
+)
 from engine.memory.llm.insight_writer import InsightWriter
 from engine.memory.llm.usage import UsageBudget
 from engine.model.documents import read_metadata
