@@ -26,24 +26,16 @@ _WEEKDAYS = ("Mondays", "Tuesdays", "Wednesdays", "Thursdays", "Fridays", "Satur
 _ENDINGS = {1: "st", 2: "nd", 3: "rd", 21: "st", 22: "nd", 23: "rd", 31: "st"}
 
 
-@dataclass(frozen=True, slots=True)
-class _Calendar:
-    """A period of up to `length` days, of which `name_of` names the part that a day belongs to. Days are counted from
-    1970."""
-
-    length: int
-    name_of: Callable[[int], str]
-
-
 def _name_day_of_month(day: int) -> str:
     number = date.fromordinal(date(1970, 1, 1).toordinal() + day).day
     return f"the {number}{_ENDINGS.get(number, 'th')} of the month"
 
 
-_CALENDARS = (
-    _Calendar(7, lambda day: _WEEKDAYS[(day + 3) % 7]),  # 1 January 1970 was a Thursday.
-    _Calendar(31, _name_day_of_month),
-)
+_CALENDARS: Mapping[int, Callable[[int], str]] = {
+    7: lambda day: _WEEKDAYS[(day + 3) % 7],  # 1 January 1970 was a Thursday.
+    31: _name_day_of_month,
+}
+"""By the most days that a period has, the name of a day within it. Days are counted from 1970."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,15 +86,15 @@ def detect_patterns(group: MemoryGroup, known_keys: Collection[str] = ()) -> lis
             days[word][memory.day].append(index)
     subjects = {word: by_day for word, by_day in days.items() if len(by_day) >= _MIN_DAYS}
     active_days = {memory.day for memory, words in zip(group.memories, group.words, strict=True) if words}
-    test_count = len(subjects) * sum(calendar.length for calendar in _CALENDARS)
+    test_count = len(subjects) * sum(_CALENDARS.keys())
     candidates: list[tuple[bool, float, Pattern]] = []
-    for calendar in _CALENDARS:
-        names = {day: calendar.name_of(day) for day in active_days}
+    for length, name_of in _CALENDARS.items():
+        names = {day: name_of(day) for day in active_days}
         active_counts = Counter(names.values())
         for word, by_day in subjects.items():
             ((time, count),) = Counter(names[day] for day in sorted(by_day)).most_common(1)
             fitting_days = [day for day in sorted(by_day) if names[day] == time]
-            has_ended = max(active_days) - fitting_days[-1] > _MAX_MISSED * calendar.length
+            has_ended = max(active_days) - fitting_days[-1] > _MAX_MISSED * length
             if count < _MIN_DAYS or count < _MIN_SHARE * len(by_day) or has_ended:
                 continue
             memories = [index for day in fitting_days for index in by_day[day]]

@@ -6,7 +6,7 @@ Memories are numbered from 0. The graph is undirected, and the same input gives 
 
 import zlib
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import combinations
 from typing import TypeAlias
@@ -58,7 +58,7 @@ def sum_by_number(numbers: Numbers, values: Weights, count: int) -> Weights:
 
 def build_graph(vectors: Vectors, words: Sequence[Sequence[str]], entities: Sequence[Sequence[int]]) -> MemoryGraph:
     """Return the graph of memories with these unit vectors (zeros: none), words and mentioned entities."""
-    parts = [_neighbour_edges(_combine_features(vectors, hash_words(words))), _mention_edges(entities)]
+    parts = [*_neighbour_edges(_combine_features(vectors, hash_words(words))), _mention_edges(entities)]
     sources, targets, weights = (np.concatenate(part) for part in zip(*parts, strict=True))
     edges, positions = np.unique(sources * len(words) + targets, return_inverse=True)
     return MemoryGraph(
@@ -79,10 +79,9 @@ def _combine_features(vectors: Vectors, word_vectors: Vectors) -> Vectors:
     return np.concatenate(parts, axis=1, dtype=np.float32)
 
 
-def _neighbour_edges(rows: Vectors) -> tuple[Numbers, Numbers, Weights]:
-    """Return edges from each node to those with the most similar vectors. An edge counts once for each end to which the
-    other is among the nearest: a memory that is near to everything is no bridge."""
-    parts: list[tuple[Numbers, Numbers, Weights]] = []
+def _neighbour_edges(rows: Vectors) -> Iterator[tuple[Numbers, Numbers, Weights]]:
+    """Yield blocks of edges from each node to those with the most similar vectors. An edge counts once for each end to
+    which the other is among the nearest: a memory that is near to everything is no bridge."""
     limit = min(_NEIGHBOURS, len(rows) - 1)
     for start in range(0, len(rows) if limit > 0 else 0, _ROWS_PER_BLOCK):
         steps = (rows[start : start + _ROWS_PER_BLOCK] @ rows.T * _COSINE_STEPS).round().astype(np.int64)
@@ -95,11 +94,7 @@ def _neighbour_edges(rows: Vectors) -> tuple[Numbers, Numbers, Weights]:
         is_similar = cosines > _MIN_SIMILARITY
         row, column = np.nonzero(is_similar)
         one, other = start + row, nearest[row, column]
-        parts.append((np.minimum(one, other), np.maximum(one, other), cosines[row, column] / 2))
-    if not parts:
-        return np.empty(0, np.int64), np.empty(0, np.int64), np.empty(0)
-    sources, targets, weights = (np.concatenate(part) for part in zip(*parts, strict=True))
-    return sources, targets, weights
+        yield np.minimum(one, other), np.maximum(one, other), cosines[row, column] / 2
 
 
 def _mention_edges(entities: Sequence[Sequence[int]]) -> tuple[Numbers, Numbers, Weights]:
