@@ -50,7 +50,7 @@ from engine.database.write.erasure.stored_items import StoredItems
 from engine.environment import Environment
 from engine.memory.context.messages import label_sentences
 from engine.memory.lifecycle.batch import WORKER
-from engine.memory.lifecycle.retention.unfinished_runs import UnfinishedRuns
+from engine.memory.lifecycle.retention.run import UnfinishedRuns
 from engine.memory.lifecycle.workers.lifecycle_workers import LifecycleWorkers
 from engine.memory.reads.model_view import withhold_hidden
 from engine.memory.withholding.prompt_view import withhold_labels

@@ -37,7 +37,7 @@ def test_rule_forgets_what_its_query_returned_at_the_start(memql_db, query, coun
 
 @pytest.mark.slow
 def test_run_of_several_rules_records_and_requests_selects_once(tmp_path, monkeypatch):
-    monkeypatch.setattr("engine.memory.lifecycle.retention.unfinished_runs.REQUEST_SECONDS", 0)
+    monkeypatch.setattr("engine.memory.lifecycle.retention.run.REQUEST_SECONDS", 0)
     with ClockedServer(tmp_path, retention_items=2, query_rows=4) as server:
         db, ids = server.db, sorted(remember_ten(server.db))
         db.remember("It has sources in two records.", sources=[ids[0], ids[4]])
@@ -50,7 +50,7 @@ def test_run_of_several_rules_records_and_requests_selects_once(tmp_path, monkey
 
 
 def test_item_that_changes_during_a_run_waits_for_the_next(tmp_path, monkeypatch):
-    monkeypatch.setattr("engine.memory.lifecycle.retention.unfinished_runs.REQUEST_SECONDS", 0)
+    monkeypatch.setattr("engine.memory.lifecycle.retention.run.REQUEST_SECONDS", 0)
     with ClockedServer(tmp_path) as server:
         db, rescued = server.db, min(remember_ten(server.db))
         db.add_retention_rule("low", db.preview_retention(query="MATCH (m:Memory) WHERE m.importance < 1 RETURN m"))

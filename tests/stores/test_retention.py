@@ -11,9 +11,8 @@ from engine.database.query.queries import run
 from engine.database.read.read_options import ReadOptions
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.memory.lifecycle.retention.preview import preview_rule
 from engine.memory.lifecycle.retention.rules import read_rules
-from engine.memory.lifecycle.retention.run import RetentionRun
+from engine.memory.lifecycle.retention.run import RetentionRun, preview_rule
 from engine.model.commands import AddItem, EventInput, Principal, RecordEvents, Remember, ReviseItem, Undo
 from engine.model.events import ItemRetired
 from engine.model.record_format import Receipt

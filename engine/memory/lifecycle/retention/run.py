@@ -1,21 +1,32 @@
-"""One run of retention rules: select the items of all rules, forget them, then erase what is due.
+"""Run retention rules: select the items of all rules, forget them, then erase what is due.
 
-A dry run takes the same steps. It decides each command as if those before it had been written, so an item counts once,
-also if two rules select it, or if its sources are in two records.
+A dry run takes the same steps, and so does the preview of a rule that is not added yet. It decides each command as if
+those before it had been written, so an item counts once, also if two rules select it, or if its sources are in two
+records. A run may take more than one request.
 """
 
-from collections.abc import Iterator, Sequence
+import threading
+from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass
+
+from cachetools import TTLCache
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.tenant_interface import TenantInterface
-from engine.memory.lifecycle.retention.erasure import find_due_items
-from engine.memory.lifecycle.retention.rules import RetentionRule
-from engine.memory.lifecycle.retention.selection import RuleSelection, select_current_items
-from engine.model.commands import Curate, EraseItem, RetireItem
+from engine.memory.lifecycle.retention.rules import RetentionRule, rule_principal
+from engine.memory.lifecycle.retention.selection import RuleSelection, find_due_items, select_current_items
+from engine.model.commands import AddItem, Curate, EraseItem, Principal, RetireItem
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.runtime.refusals import RefusedError, unwrap
+from memql.catalog.catalog import RULE_KIND
 from memql.errors import Reason, Refusal
+
+REQUEST_SECONDS = 5.0
+"""Time after which a request takes no further step."""
+_RESUME_SECONDS, _MAX_RUNS = 60.0, 8
+"""How long a run waits for the next request, and how many wait. Each holds the numbers of its items."""
+_COUNT_SECONDS = 2.0
+"""Time for counting derived items. The console asks for a preview while somebody types."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,3 +124,53 @@ class RetentionRun:
             # A record erases at most `limits.erased_items`, and the same command continues with the rest.
             while erased_ids := unwrap(tenant.write_sync(command, rule.principal)).ids:
                 yield RetentionStep(rule, erased=erased_ids)
+
+
+class UnfinishedRuns:
+    """Lets a repeated request continue its run. A new run would select again, and forget more than was previewed."""
+
+    def __init__(self, tenant: TenantInterface) -> None:
+        self._tenant, self._lock = tenant, threading.Lock()
+        self._runs: TTLCache[Hashable, Iterator[RetentionStep]] = TTLCache(
+            _MAX_RUNS, _RESUME_SECONDS, tenant.clock.monotonic
+        )
+
+    def advance(self, caller: str, rules: Sequence[RetentionRule], *, is_dry: bool) -> tuple[list[RetentionStep], bool]:
+        """Continue the caller's run of these rules, or start one. Return the steps taken, and whether it is done."""
+        key, clock = (caller, is_dry, *rules), self._tenant.clock
+        with self._lock:
+            run = self._runs.pop(key, None) or RetentionRun(self._tenant, is_dry=is_dry).apply(rules)
+        deadline, steps = clock.monotonic() + REQUEST_SECONDS, []
+        for step in run:
+            steps.append(step)
+            if clock.monotonic() >= deadline:
+                with self._lock:
+                    self._runs[key] = run
+                return steps, False
+        return steps, True
+
+
+@dataclass(frozen=True, slots=True)
+class RulePreview:
+    """`roots` are the items that the rule returns, and `derived_count` is the number of those that go with them. It is
+    None if counting takes too long, and for all but administrators: it reveals which items have a hidden source."""
+
+    roots: Sequence[int]
+    is_count_exact: bool
+    derived_count: int | None
+
+
+def preview_rule(tenant: TenantInterface, query: str, principal: Principal, *, all_owners: bool) -> RulePreview:
+    """Return what the rule would forget now if the principal added it. Raise `RefusedError` if the principal could not
+    add it, or if applying it fails."""
+    properties = {"query": query, "all_owners": all_owners}
+    unwrap(tenant.preview(AddItem(kind=RULE_KIND, properties=properties), principal))
+    rule = RetentionRule("", "preview", query, rule_principal(principal.id, all_owners=all_owners))
+    selection = select_current_items(tenant, rule)
+    roots = tenant.columns.column("root")[selection.versions].tolist()
+    total, deadline = 0, tenant.clock.monotonic() + _COUNT_SECONDS
+    for step in RetentionRun(tenant, is_dry=True).forget(rule, selection):
+        if not principal.admin or (total and tenant.clock.monotonic() > deadline):
+            return RulePreview(roots, not selection.limit, None)
+        total += len(step.forgotten)
+    return RulePreview(roots, not selection.limit, max(0, total - len(roots)) if principal.admin else None)

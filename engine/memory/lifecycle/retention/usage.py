@@ -15,8 +15,13 @@ import structlog
 from engine.database.read.search_counts import SearchCount
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER
-from engine.memory.lifecycle.retention.learning import find_unlearned_answers, plan_learning, plan_search_counts
-from engine.memory.lifecycle.retention.retrieval_links import pair_hits, plan_links
+from engine.memory.lifecycle.retention.learning import (
+    find_unlearned_answers,
+    pair_hits,
+    plan_learning,
+    plan_links,
+    plan_search_counts,
+)
 from engine.model.commands import Principal
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record

@@ -5,7 +5,7 @@ from typing import Annotated, Any
 import strawberry
 
 from engine.database.read.read_options import ReadOptions
-from engine.memory.lifecycle.retention.preview import preview_rule
+from engine.memory.lifecycle.retention.run import preview_rule
 from engine.memory.lifecycle.retention.templates import TEMPLATES, find_template
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
