@@ -10,7 +10,7 @@ from engine.database.journal.journal import JOURNAL_READ_ERRORS
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
 from engine.database.projections.columns.visibility import Columns
 from engine.memory.lifecycle.batch import WORKER
-from engine.memory.lifecycle.reading.backlog import BackfillEstimator, count_waiting, list_unread
+from engine.memory.lifecycle.reading_backlog import BackfillEstimator, count_waiting, list_unread
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant_source import TENANT_NAME

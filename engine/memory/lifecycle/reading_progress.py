@@ -7,6 +7,7 @@
 
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Mapping, Sequence, Set
+from itertools import groupby
 
 import numpy as np
 
@@ -42,6 +43,17 @@ def group_by_owner(columns: Columns, ranges: Ranges) -> Mapping[str, Ranges]:
     for stream, owner in zip(ranges, columns.column("owner")[list(ranges)].tolist(), strict=True):
         groups[columns.names[owner]][stream] = ranges[stream]
     return dict(groups)
+
+
+def split_segments(columns: Columns, events: Iterable[int]) -> list[list[int]]:
+    """Divide the ascending dense ids of events into segments, in the order of their first events.
+
+    A segment is what a language model reads at once, for the worker and for a backfill alike: a series of one owner's
+    events in one stream, with none of that owner's other events between them. Each is written before the owner's next
+    one is read, so a call sees the same findings whenever it is made.
+    """
+    owners, streams = columns.column("owner"), columns.column("stream")
+    return sorted(list(segment) for _, segment in groupby(sorted(events, key=owners.item), key=streams.item))
 
 
 def find_lock_keys(columns: Columns, items: Iterable[int]) -> Set[Hashable]:

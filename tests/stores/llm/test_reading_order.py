@@ -228,7 +228,7 @@ def test_backfill_continues_where_its_calls_ran_out(world):
 @pytest.mark.parametrize("sampled_events", [1_024, 2])
 def test_estimate_is_near_the_cost_and_ends_with_the_backfill(world, monkeypatch, sampled_events):
     world.limits = world.limits.model_copy(update={"consolidation_events": 1})
-    monkeypatch.setattr("engine.memory.lifecycle.reading.backlog._SAMPLED_EVENTS", sampled_events)
+    monkeypatch.setattr("engine.memory.lifecycle.reading_backlog._SAMPLED_EVENTS", sampled_events)
     world.move(MOVES)
     world.use_model()
     estimate, position = world.worker.estimate_unread(), world.tenant.position

@@ -15,9 +15,8 @@ import numpy as np
 from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, Batch
-from engine.memory.lifecycle.reading.segments import ContextPool, split_segments
-from engine.memory.lifecycle.reading_progress import find_lock_keys
-from engine.memory.lifecycle.revision.derivation import derive_again, plan_events
+from engine.memory.lifecycle.reading_progress import find_lock_keys, split_segments
+from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again, plan_events
 from engine.memory.lifecycle.runs import write_run
 from engine.memory.lifecycle.tracking.steps import track_again
 from engine.model.commands import RememberFact

@@ -5,11 +5,13 @@ choose, and in whether facts are extracted. Each step can be repeated after a cr
 """
 
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 
 from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.annotation_step import annotate_events, lacks_annotation
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_state
 from engine.memory.lifecycle.doubts.reply_verdicts import write_with_verdicts
@@ -29,11 +31,33 @@ from engine.memory.lifecycle.proposals.proposal_writer import write_planned
 from engine.memory.lifecycle.proposals.work_proposals import propose_work
 from engine.memory.lifecycle.reading_progress import plan_read, read_state
 from engine.memory.lifecycle.runs import count_results, read_annotated_through
+from engine.memory.lifecycle.state import ConsolidationState
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import Command, StateInput
 from engine.model.state import ItemState
 from engine.runtime.turns import finish
+from engine.text.fact_extractor import FactExtractor
 from memql.compiler import Store
+
+
+class ContextPool:
+    """Lends each thread a context of its own, since their states aren't thread-safe. A state has the names of all
+    entities, so no more are created than are in use at once."""
+
+    def __init__(self, tenant: TenantInterface, extractor: FactExtractor) -> None:
+        self._tenant, self._extractor = tenant, extractor
+        self._idle: list[StepContext] = []
+
+    @contextmanager
+    def borrow(self) -> Iterator[StepContext]:
+        try:
+            context = self._idle.pop()
+        except IndexError:
+            context = StepContext(self._tenant, self._tenant.embedder, self._extractor, ConsolidationState())
+        try:
+            yield context
+        finally:
+            self._idle.append(context)
 
 
 def derive_again(context: StepContext, dense_ids: Sequence[int], *, counts_events: bool = False) -> Batch:

@@ -17,14 +17,13 @@ from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
 from engine.memory.lifecycle.doubts.arbitration import Arbitration
-from engine.memory.lifecycle.reading.backlog import (
+from engine.memory.lifecycle.reading_backlog import (
     BackfillEstimator,
     UnreadEstimate,
     WaitingEvents,
     count_waiting,
     list_unread,
 )
-from engine.memory.lifecycle.reading.segments import ContextPool, split_segments
 from engine.memory.lifecycle.reading_progress import (
     Ranges,
     find_lock_keys,
@@ -32,8 +31,9 @@ from engine.memory.lifecycle.reading_progress import (
     group_by_owner,
     list_events,
     read_state,
+    split_segments,
 )
-from engine.memory.lifecycle.revision.derivation import derive_again
+from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again
 from engine.memory.lifecycle.state import ConsolidationState
 from engine.memory.lifecycle.workers.retrying_worker import BUG_PROBLEM, RetryingWorker
 from engine.memory.llm.fact_reading import STALL_CODES

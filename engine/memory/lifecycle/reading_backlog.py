@@ -11,8 +11,12 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.visibility import Numbers, Scope
 from engine.database.read.tracked_items import list_own_versions
 from engine.memory.lifecycle.facts.fact_background import INSTRUCTIONS, MAX_INSTRUCTION_CHARACTERS
-from engine.memory.lifecycle.reading.segments import split_segments
-from engine.memory.lifecycle.reading_progress import find_unread_ranges, find_waiting_ranges, list_events
+from engine.memory.lifecycle.reading_progress import (
+    find_unread_ranges,
+    find_waiting_ranges,
+    list_events,
+    split_segments,
+)
 from engine.memory.llm.background import MAX_KNOWN_FACTS, Background
 from engine.memory.llm.fact_prompt import create_prompt
 from engine.memory.llm.model_extractor import ModelFactExtractor
