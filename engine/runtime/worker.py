@@ -1,4 +1,4 @@
-"""The background workers of a tenant: how their threads start and stop, and how they report their progress."""
+"""The background workers of a tenant: how their threads start, retry and stop, and how they report their progress."""
 
 import threading
 from abc import ABC, abstractmethod
@@ -7,10 +7,13 @@ from enum import StrEnum
 
 import structlog
 
+from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
+
 log = structlog.get_logger(__name__)
 
 MAX_BACKOFF = 300.0
 """Seconds between the attempts of a worker whose model has long been unavailable."""
+BUG_PROBLEM = "an internal error, which is in the log"
 
 
 def increase_backoff(seconds: float, minimum: float = 1.0, maximum: float = MAX_BACKOFF) -> float:
@@ -82,3 +85,45 @@ class Worker(ABC):
     @abstractmethod
     def _run(self) -> None:
         """Work until `_is_closing`. This is the thread."""
+
+
+class RetryingWorker(Worker):
+    """A worker that calls a model. Whenever it is woken, it takes turns until nothing is left. It logs a failure as
+    `failure_message`, and ignores news until its retry."""
+
+    def __init__(self, thread_name: str, failure_message: str) -> None:
+        super().__init__(thread_name)
+        self._failure_message = failure_message
+        self._problem = ""
+        """Why the last turn failed, if it did."""
+
+    @abstractmethod
+    def _take_turn(self) -> bool:
+        """Do some work, and return whether there may be more. Raise `RefusedError` if it can't be done now."""
+
+    def _seconds_to_wait(self) -> float | None:
+        """Return the seconds until work is due without any news, or None if there is no such work."""
+        return None
+
+    def _run(self) -> None:
+        backoff = 0.0
+        while True:
+            with self._condition:
+                if backoff:
+                    self._sleep(backoff)
+                else:
+                    self._condition.wait_for(lambda: self._is_closing or self._has_news, self._seconds_to_wait())
+                if self._is_closing:
+                    return
+                self._has_news = False
+            try:
+                has_more = True
+                while has_more:
+                    has_more = self._take_turn()
+                    backoff, self._problem = 0.0, ""
+            except RefusedError as error:
+                backoff, self._problem = increase_backoff(backoff), error.refusal.problems[0].message
+                log.warning(self._failure_message, problem=describe_for_log(error.refusal), seconds=backoff)
+            except Exception as error:  # A bug: the same work is tried again after a while.
+                log.error(self._failure_message, **describe_bug(error))
+                backoff, self._problem = MAX_BACKOFF, BUG_PROBLEM

@@ -20,7 +20,6 @@ from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_tempora
 from engine.memory.lifecycle.pipeline import write_memories
 from engine.memory.lifecycle.revision.derivation import plan_missing_facts
 from engine.memory.lifecycle.state import ConsolidationState
-from engine.memory.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.model.commands import FoldState, Link, Remember, StateInput
 from engine.model.events import ItemRecorded
 from engine.model.key_scopes import item_scope
@@ -30,7 +29,7 @@ from engine.model.state import ItemState
 from engine.openai_api.attachment_reader import AttachmentReader
 from engine.openai_api.failure import Failure
 from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
-from engine.runtime.worker import WorkerPhase, WorkerStatus
+from engine.runtime.worker import RetryingWorker, WorkerPhase, WorkerStatus
 from engine.text import event_attachments
 from engine.text.annotated_text import AnnotatedText
 from engine.text.event_attachments import READABLE_TAGS, READING_PREFIX, TRANSCRIPTION, UNREAD
@@ -199,12 +198,8 @@ class AttachmentWorker(RetryingWorker):
 
 def _is_source(event: ItemState, memory: ItemState) -> bool:
     """Return whether the key of a memory may name this event. Clients can write any key and tag."""
-    return (event.kind, event.stream, event.owner, event.domain) == (
-        "Event",
-        memory.stream,
-        memory.owner,
-        memory.domain,
-    )
+    is_in_same_place = (event.stream, event.owner, event.domain) == (memory.stream, memory.owner, memory.domain)
+    return event.kind == "Event" and is_in_same_place
 
 
 def _has_erased_reading(view: ReadView, memory: ItemState) -> bool:

@@ -35,13 +35,12 @@ from engine.memory.lifecycle.reading_progress import (
 )
 from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again
 from engine.memory.lifecycle.state import ConsolidationState
-from engine.memory.lifecycle.workers.retrying_worker import BUG_PROBLEM, RetryingWorker
 from engine.memory.llm.fact_reading import STALL_CODES
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Record
 from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
-from engine.runtime.worker import MAX_BACKOFF, WorkerPhase, WorkerStatus, increase_backoff
+from engine.runtime.worker import BUG_PROBLEM, MAX_BACKOFF, RetryingWorker, WorkerPhase, WorkerStatus, increase_backoff
 from memql.errors import Problem, Refusal
 
 log = structlog.get_logger(__name__)

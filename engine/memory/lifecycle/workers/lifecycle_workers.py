@@ -36,17 +36,10 @@ class LifecycleWorkers:
         self.usage = UsageWorker(tenant) if consolidate else None
         self._attachments = [AttachmentWorker(tenant, reader) for reader in readers if consolidate]
         self.facts = FactWorker(tenant) if consolidate and tenant.extractor.is_slow else None
-        others = (InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant)) if consolidate else ()
-        workers = (
-            self.consolidation,
-            self._vectors,
-            self._rereading,
-            self.usage,
-            *self._attachments,
-            *others,
-            self.facts,
-        )
-        self._workers: list[_LifecycleWorker] = [worker for worker in workers if worker]
+        workers: list[_LifecycleWorker | None] = [self.consolidation, self._vectors, self._rereading, self.usage]
+        if consolidate:
+            workers += [*self._attachments, InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant), self.facts]
+        self._workers = [worker for worker in workers if worker]
 
     def pause(self) -> None:
         """Let no worker start until `resume`: another process does their work."""

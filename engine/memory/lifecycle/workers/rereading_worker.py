@@ -15,11 +15,10 @@ from engine.memory.lifecycle.revision.derivation import revise_events
 from engine.memory.lifecycle.runs import ANNOTATED_STATE, VERSIONS_WITH_READER, read_annotated_through
 from engine.memory.lifecycle.state import ConsolidationState
 from engine.memory.lifecycle.tracking.steps import track_again
-from engine.memory.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.model.commands import StateInput, Values
 from engine.model.record_format import Record
 from engine.runtime.refusals import unwrap
-from engine.runtime.worker import WorkerPhase, WorkerStatus
+from engine.runtime.worker import RetryingWorker, WorkerPhase, WorkerStatus
 from engine.text.annotation import ANNOTATION_PROPERTY, Reader
 from memql.catalog.catalog import RUN_KIND
 

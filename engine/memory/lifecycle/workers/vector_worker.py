@@ -64,7 +64,6 @@ class VectorWorker(Worker):
         """The position up to which all versions have vectors."""
         self.remaining_count = 0
         """Items whose vectors are still missing, without plain nodes: searches show this number to all users."""
-        self._has_new_nodes = False
         self._problem = ""
 
     def notify(self, records: Sequence[Record]) -> None:
@@ -72,8 +71,6 @@ class VectorWorker(Worker):
         if PLAIN_KIND in self._tenant.columns.codes:
             items = (event for record in records for event in record.events if isinstance(event, ItemRecorded))
             if any(item.kind == PLAIN_KIND and item.vector is None for item in items):
-                with self._condition:
-                    self._has_new_nodes = True
                 self.wake()
 
     def status(self) -> WorkerStatus | None:
@@ -88,6 +85,7 @@ class VectorWorker(Worker):
     def _run(self) -> None:
         backoff = 0.0
         while not self._is_closing:
+            self._has_news = False  # The next batch sees all that was committed until now.
             start = time.perf_counter()
             try:
                 if not self._embed_batch() and self._finish():
@@ -106,10 +104,9 @@ class VectorWorker(Worker):
     def _finish(self) -> bool:
         """Return whether the thread ends, in which case `wake` starts another."""
         with self._condition:
-            has_new_nodes, self._has_new_nodes = self._has_new_nodes, False
-            if not has_new_nodes:
+            if not self._has_news:
                 self._thread = None
-            return not has_new_nodes
+            return not self._has_news
 
     def _embed_batch(self) -> bool:
         """Record the vectors of the next items. Return whether any were missing."""
