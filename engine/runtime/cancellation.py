@@ -9,7 +9,7 @@ import asyncio
 import contextvars
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from typing import Self, TypeVar
 
 from memql.errors import Refusal, unavailable
@@ -66,11 +66,8 @@ class Cancellation:
         with self._lock:
             self._callbacks.append(callback)
         try:
-            if self._parent is None:
+            with self._parent.on_cancel(callback) if self._parent else nullcontext():
                 yield
-            else:
-                with self._parent.on_cancel(callback):
-                    yield
         finally:
             with self._lock:
                 self._callbacks.remove(callback)

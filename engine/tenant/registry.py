@@ -5,7 +5,7 @@ The process must hold the directory's lock (`DirectoryLock`).
 
 import shutil
 import threading
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
@@ -83,10 +83,6 @@ class TenantRegistry:
 
     def names(self) -> list[str]:
         return self.source.names()
-
-    def cluster_status(self) -> Mapping[str, object] | None:
-        """Return the state of this process in its cluster, for operators; None without a cluster."""
-        return self.source.status()
 
     def exists(self, name: str) -> bool:
         return self.source.check_exists(name) is None

@@ -66,9 +66,8 @@ from engine.runtime.key_locks import KeyLocks
 from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import WorkerStatus
 from engine.tenant.readiness import Readiness
-from engine.tenant.statement_removal import add_removals, may_remove_sentences
+from engine.tenant.removals import add_removals, add_withheld_echoes, may_remove_sentences
 from engine.tenant.tenant_source import OpenedLog
-from engine.tenant.withheld_echoes import add_withheld_echoes
 from memql.catalog.catalog import Catalog
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable
@@ -265,8 +264,7 @@ class Tenant:
         """Return the requests of one principal with the sentences that tell what they forget."""
         if not any(map(may_remove_sentences, requests)):
             return requests
-        principal, options = requests[0].principal, ANY_TIME
-        return self.read_sync(lambda view: list(add_removals(view, requests)), principal, options)
+        return self.read_sync(lambda view: list(add_removals(view, requests)), requests[0].principal, ANY_TIME)
 
     def _mask(self, command: Command) -> Command:
         return mask_command(command) if self._masks_secrets else command
@@ -470,7 +468,7 @@ class Tenant:
             self.property_text_index, self.catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
-            self.analysis_file, label_sentences, self.embedder, self.reader, self.missing_vector_count,
+            self.analysis_file, label_sentences, self.embedder, self.reader, self._lifecycle.missing_vector_count,
             self.clock.now(),
         )  # fmt: skip
 
@@ -510,11 +508,6 @@ class Tenant:
         """Return the progress of each store, of embedding and reading older texts while these last, and of
         consolidation and the models that are on."""
         return [*(worker.status() for worker in self._workers.values()), *self._lifecycle.statuses()]
-
-    @property
-    def missing_vector_count(self) -> int:
-        """Items that have no vector of the present embedding model yet."""
-        return self._lifecycle.missing_vector_count
 
     def _is_small(self) -> bool:
         return max(self.journal.position, self.columns.count) <= self.limits.small_tenant_items

@@ -77,7 +77,7 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
             if isinstance(tenant, Tenant):
                 tenant_reports[name] = _tenant_report(tenant)
                 reasons += [f"tenant `{name}`: {reason}" for reason in _tenant_problems(tenant)]
-    cluster = tenants.registry.cluster_status()
+    cluster = tenants.registry.source.status()
     if cluster and not cluster["has_lease"]:
         reasons.append("this node has no lease in etcd")
     elif cluster and not cluster["has_joined"]:

@@ -189,7 +189,7 @@ class MetricsEndpoint:
     def _collect_cluster(self) -> "Iterator[Metric]":
         from prometheus_client.core import GaugeMetricFamily
 
-        status: Any = self._tenants.registry.cluster_status()
+        status: Any = self._tenants.registry.source.status()
         if status is None:
             return
         for name, description, value in (

@@ -63,6 +63,7 @@ class LifecycleWorkers:
 
     @property
     def missing_vector_count(self) -> int:
+        """Items that have no vector of the present embedding model yet."""
         return self._vectors.remaining_count if self._vectors else 0
 
     def statuses(self) -> Iterator[WorkerStatus]:

@@ -1,11 +1,18 @@
-"""Complete the requests that forget or erase something by hand with the sentences that tell it."""
+"""Complete the requests that forget or erase something by hand with what else tells it.
+
+These are the sentences that state it, and for an erasure the items that are withheld for repeating its words:
+afterwards, nothing could tell them.
+"""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
+from engine.database.tenant_interface import TenantInterface
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.forgetting.item_sentences import ItemSentences
+from engine.memory.withholding.prompt_view import find_withheld_echoes
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
     CONSOLIDATION_ID,
@@ -15,12 +22,14 @@ from engine.model.commands import (
     CommandRequest,
     Curate,
     EraseItem,
+    Principal,
     RememberFact,
     RetireItem,
     SentenceRemoval,
 )
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
+from engine.runtime.refusals import RefusedError
 from engine.text.corrections import remove_sentences
 from memql.errors import Refusal
 from memql.types.values import to_json
@@ -101,3 +110,22 @@ def _list_steps(command: Command) -> Sequence[Command]:
     if isinstance(command, EraseItem):  # Erasing hides all that forgetting would.
         return [RetireItem(id=id_) for id_ in (command.id, *command.ids) if id_]
     return command.steps if isinstance(command, Curate) else (command,)
+
+
+def add_withheld_echoes(tenant: TenantInterface, request: CommandRequest) -> CommandRequest:
+    """Return the request with its `withheld` items. Raise `RefusedError` if they can't be read now."""
+    command = request.command
+    if not (isinstance(command, EraseItem) and tenant.catalog.settings.withheld_labels):
+        return request
+    try:
+        erased = [each.item for each in tenant.plan_erasure(command, request.principal).erased]
+    except RefusedError:  # The committer refuses it too, unless it repeats a request that has succeeded.
+        return request
+    roots, echoes = {item.root for item in erased}, set[int]()
+    for owner in {item.owner for item in erased if item.kind in ("Memory", "Fact")} - {command.owner or ""}:
+        principal, own = Principal(CONSOLIDATION_ID, frozenset([owner]), receives_grants=False), None
+        while own is None:  # One read screens a limited amount of text.
+            with tenant.read_view(principal, ANY_TIME) as view:
+                own = find_withheld_echoes(view, roots)
+        echoes |= own
+    return replace(request, withheld=sorted(echoes - roots))
