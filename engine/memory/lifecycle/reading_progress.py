@@ -48,9 +48,9 @@ def group_by_owner(columns: Columns, ranges: Ranges) -> Mapping[str, Ranges]:
 def split_segments(columns: Columns, events: Iterable[int]) -> list[list[int]]:
     """Divide the ascending dense ids of events into segments, in the order of their first events.
 
-    A segment is what a language model reads at once, for the worker and for a backfill alike: a series of one owner's
-    events in one stream, with none of that owner's other events between them. Each is written before the owner's next
-    one is read, so a call sees the same findings whenever it is made.
+    A segment is a series of one owner's events in one stream, with none of that owner's other events between them. The
+    worker and a backfill alike write each before they read the owner's next one, so a call of the language model sees
+    the same findings whenever it is made.
     """
     owners, streams = columns.column("owner"), columns.column("stream")
     return sorted(list(segment) for _, segment in groupby(sorted(events, key=owners.item), key=streams.item))
