@@ -7,6 +7,7 @@
 
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Mapping, Sequence, Set
+from itertools import groupby
 
 import numpy as np
 
@@ -42,6 +43,17 @@ def group_by_owner(columns: Columns, ranges: Ranges) -> Mapping[str, Ranges]:
     for stream, owner in zip(ranges, columns.column("owner")[list(ranges)].tolist(), strict=True):
         groups[columns.names[owner]][stream] = ranges[stream]
     return dict(groups)
+
+
+def split_segments(columns: Columns, events: Iterable[int]) -> list[list[int]]:
+    """Divide the ascending dense ids of events into segments, in the order of their first events.
+
+    A segment is a series of one owner's events in one stream, with none of that owner's other events between them. The
+    worker and a backfill alike write each before they read the owner's next one, so a call of the language model sees
+    the same findings whenever it is made.
+    """
+    owners, streams = columns.column("owner"), columns.column("stream")
+    return sorted(list(segment) for _, segment in groupby(sorted(events, key=owners.item), key=streams.item))
 
 
 def find_lock_keys(columns: Columns, items: Iterable[int]) -> Set[Hashable]:
