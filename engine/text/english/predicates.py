@@ -134,6 +134,21 @@ PHRASES = (
     PredicatePhrases("switches_to", ("switch to", "switch over to", "migrate to")),
 )  # fmt: skip
 
+_RowsByWords: TypeAlias = dict[tuple[frozenset[str], ...], list[PredicatePhrases]]
+
+
+def _index_phrases() -> dict[str, _RowsByWords]:
+    index: dict[str, _RowsByWords] = {}
+    pairs = [(phrase.split(), row) for row in PHRASES for phrase in row.phrases]
+    for (verb, *rest), row in sorted(pairs, key=lambda pair: -len(pair[0])):
+        index.setdefault(verb, {}).setdefault(tuple(frozenset(word.split("|")) for word in rest), []).append(row)
+    return index
+
+
+PHRASES_BY_VERB = _index_phrases()
+"""The rows by their verb and the words after it, each with its alternatives. The longest phrase is first."""
+ANY_NAME = "~"
+
 GOAL = compile_lazily(
     r"(?:in order )?to ((?!be\b|me\b|my\b)[a-z]+(?:[ -][^\s,]+){1,12}),? "
     r"(?:just |simply |you (?:need|have) to |you must )?",

@@ -17,7 +17,7 @@ from typing import TypeAlias
 
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_words
-from engine.text.english.predicates import PHRASES, PredicatePhrases
+from engine.text.english.predicates import ANY_NAME, PHRASES_BY_VERB, PredicatePhrases
 from engine.text.english.sincerity import AMUSED
 from engine.text.facts.antecedents import NOBODY, Antecedents
 from engine.text.facts.changes import adjust_changes, find_endings
@@ -73,31 +73,7 @@ def find_antecedents(speech: Speech) -> Antecedents:
 
 MAX_SENTENCE_WORDS = 150
 """Words of a sentence that is read. A longer one is a list or a table rather than speech."""
-
-_Pattern: TypeAlias = tuple[tuple[frozenset[str], ...], list[PredicatePhrases]]
-"""The words after a verb, each with its alternatives, and what they express."""
-
-
-_ANY_NAME = frozenset("~")
-"""The pattern of any name in a phrase."""
-
-
-def _index_phrases() -> dict[str, list[_Pattern]]:
-    """Return the patterns of each verb, the longest first."""
-    rows: dict[str, list[PredicatePhrases]] = {}
-    for row in PHRASES:
-        for phrase in row.phrases:
-            rows.setdefault(phrase, []).append(row)
-    patterns: dict[str, list[_Pattern]] = {}
-    for phrase in sorted(rows, key=lambda phrase: -len(phrase.split())):
-        verb, *rest = phrase.split()
-        patterns.setdefault(verb, []).append((tuple(frozenset(word.split("|")) for word in rest), rows[phrase]))
-    return patterns
-
-
-_PATTERNS = _index_phrases()
-_VERBS = VerbReader(tuple(_PATTERNS))
-
+_VERBS = VerbReader(PHRASES_BY_VERB)
 _AMUSED_CERTAINTY = 0.7
 """The part of the confidence that remains beside laughter."""
 _CERTAINTY = {1: 0.9, 2: 0.7, 3: 0.8}
@@ -235,7 +211,7 @@ class _TextReader:
         for group in (read_perfect(group, words, times) for group in _VERBS.read(words)):
             if group.is_simple and group.is_third_person != (subject.person == 3 and subject.conjunct is None):
                 continue
-            for rest, rows in _PATTERNS[group.verb]:
+            for rest, rows in PHRASES_BY_VERB[group.verb].items():
                 start = _match_words(words, group.end, rest)
                 if start is None:
                     continue
@@ -317,7 +293,7 @@ def _remove_times(words: Sequence[Word], times: Sequence[TimeExpression]) -> lis
 def _match_words(words: Sequence[Word], index: int, patterns: Sequence[frozenset[str]]) -> int | None:
     """Return the index after the words that a phrase needs, or None if they don't follow."""
     for pattern in patterns:
-        if pattern == _ANY_NAME:
+        if ANY_NAME in pattern:
             name = read_name(words, index)
             if name is None:
                 return None

@@ -4,7 +4,7 @@ This isn't a grammar of English. It reads the simple clauses in which people tel
 """
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
@@ -113,9 +113,9 @@ class VerbGroup:
 class VerbReader:
     """Reads verb groups with the given verbs, in their basic forms."""
 
-    def __init__(self, verbs: Sequence[str]) -> None:
+    def __init__(self, verbs: Iterable[str]) -> None:
         self._inflections: dict[str, list[tuple[str, Inflection]]] = {}
-        for verb in dict.fromkeys(verbs):
+        for verb in verbs:
             for word, inflection in inflect(verb):
                 self._inflections.setdefault(word, []).append((verb, inflection))
 

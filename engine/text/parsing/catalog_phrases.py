@@ -5,14 +5,13 @@ from dataclasses import dataclass
 from itertools import groupby
 
 from engine.text.english import read_words
-from engine.text.english.predicates import PHRASES, PredicatePhrases
+from engine.text.english.predicates import ANY_NAME, PHRASES_BY_VERB, PredicatePhrases
 from engine.text.facts.scope import DROPPED_ADVERBS, KEPT_ADVERBS, LIMITING_ADVERBS
 from engine.text.facts.vocabulary import is_employer, is_job, is_place, is_possession, is_street, is_trait
 from engine.text.parse_tree import Sentence, Token, join_tokens
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.referents import Referents
 
-_ANY_NAME = "~"
 _ADVERBS = (DROPPED_ADVERBS | KEPT_ADVERBS | {"back", "over", "remotely"}) - LIMITING_ADVERBS
 _NONE = read_words("words.catalog_phrases.none")
 _PAIRS = read_words("words.catalog_phrases.pairs")
@@ -28,18 +27,6 @@ class PhraseMatch:
     first: int
 
 
-def _index_phrases() -> dict[str, dict[tuple[frozenset[str], ...], list[PredicatePhrases]]]:
-    """Return the rows by their verb and the words after it, the longest first."""
-    index: dict[str, dict[tuple[frozenset[str], ...], list[PredicatePhrases]]] = {}
-    pairs = [(phrase.split(), row) for row in PHRASES for phrase in row.phrases]
-    for (verb, *rest), row in sorted(pairs, key=lambda pair: -len(pair[0])):
-        index.setdefault(verb, {}).setdefault(tuple(frozenset(word.split("|")) for word in rest), []).append(row)
-    return index
-
-
-_PATTERNS = _index_phrases()
-
-
 def match_phrases(
     sentence: Sentence, clause: Clause, complements: Sequence[Token], referents: Referents
 ) -> list[PhraseMatch]:
@@ -52,7 +39,7 @@ def match_phrases(
         verb = "want"
     elif clause.verb.lower == "got" and clause.aspect == "present":
         verb = "have"
-    for pattern, rows in _PATTERNS.get(verb, {}).items():
+    for pattern, rows in PHRASES_BY_VERB.get(verb, {}).items():
         count = _match_words(words, pattern, referents)
         if count is None:
             continue
@@ -75,7 +62,7 @@ def _match_words(words: Sequence[Token], pattern: Sequence[frozenset[str]], refe
             count += 1
         if count == len(words):
             return None
-        if _ANY_NAME in alternatives and (name := referents.find_name(words[count])):
+        if ANY_NAME in alternatives and (name := referents.find_name(words[count])):
             count += name.last - words[count].index + 1
         elif words[count].lower in alternatives:
             count += 1
