@@ -17,7 +17,8 @@ import numpy as np
 
 from bench.harness.measure import print_line, report_ratio
 from bench.locomo import create_embedder, read_conversations
-from engine.embedding.minilm import MiniLM, Vectors
+from engine.embedding.calibration import Vectors
+from engine.embedding.minilm import MiniLM
 from memql.errors import Refusal
 
 MAX_RATIO = 0.5

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from engine.embedding import minilm
-from engine.embedding.minilm import Precision, Tokenize, Vectors
+from engine.embedding.calibration import Vectors
+from engine.embedding.minilm import Precision, Tokenize
 from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY
 from engine.embedding.minilm_onnx import Adapter
 from engine.runtime.cache_files import read_cache_file, write_cache_file

@@ -8,10 +8,7 @@ from collections.abc import Sequence
 from contextlib import AbstractContextManager
 from typing import Protocol
 
-import numpy as np
-from numpy.typing import NDArray
-
-from engine.embedding.calibration import Calibration
+from engine.embedding.calibration import Calibration, Vectors
 from engine.runtime import tracing
 from memql.errors import Refusal
 
@@ -54,12 +51,12 @@ class Embedder(Protocol):
         """Return the number of tokens of each text; an estimate if the tokenizer isn't available."""
         ...
 
-    def embed(self, texts: Sequence[str]) -> NDArray[np.float32] | Refusal:
+    def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
         """Return unit vectors for the texts, in order, with the shape (texts, width), or why that isn't possible.
         The reason of the refusal is `INVALID` if one of the texts is the cause, so that others may succeed."""
         ...
 
-    def embed_queries(self, texts: Sequence[str]) -> NDArray[np.float32] | Refusal:
+    def embed_queries(self, texts: Sequence[str]) -> Vectors | Refusal:
         """Return vectors like `embed`, for texts that are searched for."""
         ...
 

@@ -27,7 +27,7 @@ import orjson
 from numpy.typing import NDArray
 
 from engine.embedding import minilm_onnx
-from engine.embedding.calibration import Calibration
+from engine.embedding.calibration import Calibration, Vectors
 from engine.embedding.calibration_texts import CALIBRATION_TEXTS
 from engine.embedding.contract import trace_embedding
 from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY, WEIGHTS, PublishedModel
@@ -36,9 +36,8 @@ from engine.text.passages import PASSAGE_TOKENS, estimate_tokens
 from memql.errors import Problem, Reason, Refusal, unavailable
 
 if TYPE_CHECKING:
-    from onnxruntime import InferenceSession, SessionOptions
+    from onnxruntime import InferenceSession
 
-Vectors = NDArray[np.float32]
 Tokenize = Callable[[str], list[int]]
 Precision = Literal["auto", "int8", "float32"]
 
@@ -85,12 +84,8 @@ class MiniLM:
         self._precision: Precision = precision
         self._lock = threading.Lock()
         self._loaded: _LoadedModel | None = None
-        self._problem: Refusal | None = None
-
-    @classmethod
-    def open(cls, directory: Path, threads: int = 0, published: PublishedModel = ENGLISH) -> "MiniLM | Refusal":
-        """Return the model after checking only that the files exist and have the right size."""
-        return check_files(directory, published) or cls(directory, threads, published)
+        self.problem: Refusal | None = None
+        """Why the model could not be loaded, or None."""
 
     @property
     def has_weights(self) -> bool:
@@ -101,12 +96,7 @@ class MiniLM:
     @property
     def state(self) -> Literal["loading", "ready", "failed"]:
         """Whether the model can be used. It is `loading` also before its first use, since callers wait then too."""
-        return "ready" if self._loaded else "failed" if self._problem else "loading"
-
-    @property
-    def problem(self) -> Refusal | None:
-        """Why the model could not be loaded, or None."""
-        return self._problem
+        return "ready" if self._loaded else "failed" if self.problem else "loading"
 
     @property
     def precision(self) -> Precision | None:
@@ -122,8 +112,9 @@ class MiniLM:
 
     def count_tokens(self, texts: Sequence[str]) -> Sequence[int]:
         loaded = self._load()
-        # If the model can't be loaded, `embed` says why.
-        return estimate_tokens(texts) if isinstance(loaded, Refusal) else loaded.count_tokens(texts)
+        if isinstance(loaded, Refusal):
+            return estimate_tokens(texts)  # `embed` says why.
+        return [len(ids) - 2 for ids in loaded.tokenize(texts)]
 
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
         with trace_embedding(self.model, len(texts)):
@@ -143,11 +134,12 @@ class MiniLM:
             if self._loaded:
                 return self._loaded
             # A missing model may be installed while this runs; a damaged one stays damaged until the next start.
-            if not self._problem or self._problem.problems[0].code == "EMBEDDER_MISSING":
-                result = _load_model(self.directory, self._threads, self.published, self._precision)
-                self._problem = result if isinstance(result, Refusal) else None
-                self._loaded = None if isinstance(result, Refusal) else result
-            return self._loaded or self._problem or _missing_refusal(self.directory, self.published)
+            if self.problem and self.problem.problems[0].code != "EMBEDDER_MISSING":
+                return self.problem
+            result = _load_model(self.directory, self._threads, self.published, self._precision)
+            self.problem = result if isinstance(result, Refusal) else None
+            self._loaded = None if isinstance(result, Refusal) else result
+            return result
 
 
 class _LoadedModel:
@@ -158,9 +150,6 @@ class _LoadedModel:
         self._threads = threads
         self._session = session
         self._tokenize_text = tokenize
-
-    def count_tokens(self, texts: Sequence[str]) -> list[int]:
-        return [len(ids) - 2 for ids in self.tokenize(texts)]
 
     def tokenize(self, texts: Sequence[str]) -> list[list[int]]:
         """Return the tokens of each text, with one that marks its start and one that marks its end."""
@@ -276,7 +265,12 @@ def _create_session(graph: minilm_onnx.Graph, folder: Path) -> "InferenceSession
     os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
     import onnxruntime
 
-    options = _options(folder)
+    options = onnxruntime.SessionOptions()
+    options.intra_op_num_threads = options.inter_op_num_threads = 1
+    options.add_session_config_entry("session.model_external_initializers_file_folder_path", str(folder))
+    # An arena would keep its peak size, and memory patterns don't repeat, since batches differ in shape.
+    options.enable_cpu_mem_arena = options.enable_mem_pattern = False
+    options.log_severity_level = 4
     if matrices := [onnxruntime.OrtValue.ortvalue_from_numpy(matrix) for matrix in graph.matrices.values()]:
         options.add_external_initializers(list(graph.matrices), matrices)  # the session copies them
     return onnxruntime.InferenceSession(graph.serialized, options, providers=["CPUExecutionProvider"])
@@ -291,18 +285,6 @@ def load_tokenizer(vocabulary: Path) -> Tokenize:
     # From version 1.0 of the package, only a compiled tokenizer encodes.
     encoder = tokenizer.compile() if hasattr(tokenizer, "compile") else tokenizer
     return lambda text: encoder.encode(_truncate(text)).ids
-
-
-def _options(folder: Path) -> "SessionOptions":
-    import onnxruntime
-
-    options = onnxruntime.SessionOptions()
-    options.intra_op_num_threads = options.inter_op_num_threads = 1
-    options.add_session_config_entry("session.model_external_initializers_file_folder_path", str(folder))
-    # An arena would keep its peak size, and memory patterns don't repeat, since batches differ in shape.
-    options.enable_cpu_mem_arena = options.enable_mem_pattern = False
-    options.log_severity_level = 4
-    return options
 
 
 def _self_test(loaded: _LoadedModel, published: PublishedModel) -> Refusal | None:
@@ -335,7 +317,9 @@ def check_files(directory: Path, published: PublishedModel = ENGLISH) -> Refusal
         try:
             size = (directory / name).stat().st_size
         except OSError:
-            return _missing_refusal(directory, published)
+            hint = f"run `memql {published.install_command}`"
+            problem = Problem("EMBEDDER_MISSING", "no embedder is installed", str(directory), hint)
+            return Refusal(Reason.UNAVAILABLE, (problem,))
         if size != file.size:
             return _damaged_refusal(f"{directory / name} has {size:,} bytes instead of {file.size:,}", published)
     return None
@@ -375,11 +359,6 @@ def _find_version(package: str) -> str:
         return metadata.version(package)
     except metadata.PackageNotFoundError:
         return "(not installed)"
-
-
-def _missing_refusal(directory: Path, published: PublishedModel) -> Refusal:
-    hint = f"run `memql {published.install_command}`"
-    return Refusal(Reason.UNAVAILABLE, (Problem("EMBEDDER_MISSING", "no embedder is installed", str(directory), hint),))
 
 
 def _available_processors() -> int:

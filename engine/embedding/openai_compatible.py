@@ -16,9 +16,8 @@ from hashlib import sha256
 import numpy as np
 import orjson
 import structlog
-from numpy.typing import NDArray
 
-from engine.embedding.calibration import REFERENCE, Calibration, measure_calibration
+from engine.embedding.calibration import REFERENCE, Calibration, Vectors, measure_calibration
 from engine.embedding.contract import trace_embedding
 from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
@@ -28,8 +27,6 @@ from memql.errors import Problem, Reason, Refusal
 from memql.text.cleaning import clean_text
 
 log = structlog.get_logger(__name__)
-
-Vectors = NDArray[np.float32]
 
 CHARACTERS_PER_TOKEN = 3
 """For a conservative estimate: English has 4 to 5, other languages fewer."""

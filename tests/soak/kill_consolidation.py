@@ -28,7 +28,7 @@ from engine.database.journal.recovery import verify_journal
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.embedding.contract import Embedder
-from engine.embedding.minilm import MiniLM
+from engine.embedding.minilm import MiniLM, check_files
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import Command, Principal
@@ -39,7 +39,6 @@ from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.parsing.parser import Parser
-from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.parser_model import load_parser
 from tests.harness.servers.forked_process import shared_fork_server
@@ -51,8 +50,8 @@ TIMEOUT_SECONDS = 120
 
 
 def open_embedder() -> Embedder:
-    model = MiniLM.open(user_data_path("memql", appauthor=False) / "models" / "all-minilm-l6-v2")
-    return HashEmbedder() if isinstance(model, Refusal) else model
+    directory = user_data_path("memql", appauthor=False) / "models" / "all-minilm-l6-v2"
+    return HashEmbedder() if check_files(directory) else MiniLM(directory)
 
 
 def open_tenant(

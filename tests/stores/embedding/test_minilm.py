@@ -16,7 +16,7 @@ from numpy.typing import NDArray
 
 from engine.embedding import minilm
 from engine.embedding.calibration_texts import CALIBRATION_TEXTS
-from engine.embedding.minilm import MiniLM, Precision, has_fast_integer_products
+from engine.embedding.minilm import MiniLM, Precision, check_files, has_fast_integer_products
 from engine.embedding.minilm_models import ENGLISH, VOCABULARY, WEIGHTS
 from memql.errors import Refusal
 from tests.harness.minilm_model import MODEL, needs_model
@@ -215,8 +215,8 @@ def test_concurrent_threads_load_the_model_once() -> None:
 
 
 def test_missing_model_is_reported_with_the_install_command(tmp_path: Path) -> None:
-    """Both when it is opened and when it is used."""
-    assert error_code(MiniLM.open(tmp_path)) == "EMBEDDER_MISSING"
+    """Both when its files are checked and when it is used."""
+    assert error_code(check_files(tmp_path)) == "EMBEDDER_MISSING"
     refusal = MiniLM(tmp_path).embed(["tea"])
     assert error_code(refusal) == "EMBEDDER_MISSING"
     assert str(refusal).startswith(f"EMBEDDER_MISSING at {tmp_path}: ")
@@ -244,19 +244,19 @@ def test_flipped_bit_is_detected(model_copy: Path, name: str) -> None:
         byte = file.read(1)
         file.seek(-100, 2)
         file.write(bytes([byte[0] ^ 1]))
-    model = MiniLM.open(model_copy)
-    assert isinstance(model, MiniLM)
+    assert check_files(model_copy) is None
+    model = MiniLM(model_copy)
     assert error_code(model.warm()) == "EMBEDDER_DAMAGED"
     assert error_code(model.embed(["tea"])) == "EMBEDDER_DAMAGED"
     assert name in str(model.problem)
 
 
 @needs_model
-def test_truncated_file_is_detected_when_the_model_is_opened(model_copy: Path) -> None:
+def test_truncated_file_is_detected_when_the_files_are_checked(model_copy: Path) -> None:
     """By its size, before anything is loaded."""
     with (model_copy / WEIGHTS).open("r+b") as file:
         file.truncate(1_000)
-    assert error_code(MiniLM.open(model_copy)) == "EMBEDDER_DAMAGED"
+    assert error_code(check_files(model_copy)) == "EMBEDDER_DAMAGED"
 
 
 @needs_model

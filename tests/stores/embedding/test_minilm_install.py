@@ -105,9 +105,8 @@ def test_model_is_installed_from_a_folder(tmp_path: Path, target: Path, folder: 
     assert install(target, lambda *step: steps.append(step), source) is None
     assert file_names(target) == set(ENGLISH.files)
     assert (f"copying {WEIGHTS}", ENGLISH.files[WEIGHTS].size, ENGLISH.files[WEIGHTS].size) in steps
-    model = MiniLM.open(target)
-    assert isinstance(model, MiniLM)
-    assert model.warm() is None
+    assert check_installation(target) is None
+    assert MiniLM(target).warm() is None
 
     steps.clear()
     assert install(target, lambda *step: steps.append(step), source) is None
