@@ -19,10 +19,10 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import IO, Any, TypeAlias
+from typing import Any, TypeAlias
 
 from engine.embedding.minilm import MiniLM, check_digest, check_files, check_installation
-from engine.embedding.minilm_models import ENGLISH, MODELS, VOCABULARY, WEIGHTS, PublishedModel
+from engine.embedding.minilm_models import ENGLISH, MODELS, VOCABULARY, WEIGHTS, PublishedFile, PublishedModel
 from engine.runtime.durable_files import sync_directory, sync_handle
 from memql.errors import Refusal, unavailable
 
@@ -43,7 +43,8 @@ def install(
         with _installation_lock(directory, on_progress):
             if not check_installation(directory, model):
                 return None
-            if other := _find_other_model(directory, model):
+            # The files of all models have the same names.
+            if other := next((each for each in MODELS if each is not model and not check_files(directory, each)), None):
                 hint = f"each model needs a folder of its own: change `{model.directory_setting}`"
                 return unavailable("EMBEDDER_NOT_WRITTEN", f"{directory} holds {other.name}", hint)
             work = directory / WORK
@@ -55,11 +56,6 @@ def install(
                 shutil.rmtree(work, ignore_errors=True)
     except OSError as error:
         return _write_refusal(model, directory, error)
-
-
-def _find_other_model(directory: Path, model: PublishedModel) -> PublishedModel | None:
-    """Return the model that an installation would overwrite, since the files of all have the same names."""
-    return next((other for other in MODELS if other is not model and not check_files(directory, other)), None)
 
 
 def _install_from(
@@ -159,10 +155,9 @@ def _copy_folder(model: PublishedModel, source: Path, work: Path, on_progress: P
     folder = next((folder for folder in _model_folders(source) if not check_files(folder, model)), None)
     if folder is None:
         return _wrong_source(model, source, f"holds no {model.title}")
-    for name in model.files:
-        with (folder / name).open("rb") as file:
-            if refusal := _copy_file(model, file, name, work, on_progress, source):
-                return refusal
+    for name, published in model.files.items():
+        if not _copy_file(folder / name, work / name, published, on_progress):
+            return _wrong_source(model, source, f"has another {name} than the published one")
     return None
 
 
@@ -172,21 +167,19 @@ def _model_folders(source: Path) -> Iterator[Path]:
         yield from sorted(source.glob(pattern)) if pattern else [source]
 
 
-def _copy_file(
-    model: PublishedModel, file: IO[bytes], name: str, work: Path, on_progress: ProgressCallback, source: Path
-) -> Refusal | None:
-    published, digest, size = model.files[name], hashlib.sha256(), 0
-    with (work / name).open("wb") as target:
+def _copy_file(source: Path, copy: Path, published: PublishedFile, on_progress: ProgressCallback) -> bool:
+    """Copy a file, and return whether it is the published one."""
+    digest, size = hashlib.sha256(), 0
+    with source.open("rb") as file, copy.open("wb") as target:
         # Reading one byte more than published is enough to detect a wrong file.
         while size <= published.size and (chunk := file.read(CHUNK)):
             size += len(chunk)
             digest.update(chunk)
             target.write(chunk)
-            on_progress(f"copying {name}", size, published.size)
+            on_progress(f"copying {copy.name}", size, published.size)
         target.flush()
         sync_handle(target.fileno())
-    is_published = size == published.size and digest.hexdigest() == published.sha256
-    return None if is_published else _wrong_source(model, source, f"has another {name} than the published one")
+    return size == published.size and digest.hexdigest() == published.sha256
 
 
 def _wrong_source(model: PublishedModel, source: Path, problem: str) -> Refusal:

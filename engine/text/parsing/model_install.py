@@ -19,7 +19,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TypeAlias
 
-from engine.runtime.durable_files import sync_directory, sync_handle
+from engine.runtime.durable_files import sync_directory, sync_file
 from engine.text.parsing.model_files import FILES, PACKAGE, TESTED_VERSION, has_model, identify_version
 from engine.text.parsing.parser import Parser
 from memql.errors import Refusal, unavailable
@@ -162,10 +162,8 @@ def _install_folder(source: Path, directory: Path, on_step: Callable[[str], None
     copy = directory / _WORK / "model"
     for name in FILES:
         (copy / name).parent.mkdir(parents=True, exist_ok=True)
-        with (source / name).open("rb") as original, (copy / name).open("wb") as file:
-            shutil.copyfileobj(original, file)
-            file.flush()
-            sync_handle(file.fileno())
+        (copy / name).write_bytes((source / name).read_bytes())
+        sync_file(copy / name)
     on_step("testing the model")
     parsed = Parser(copy).parse(["The model works."])
     if isinstance(parsed, Refusal):
