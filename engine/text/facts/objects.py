@@ -9,7 +9,7 @@ from engine.text.english.predicates import ObjectKind
 from engine.text.english.times import IRREGULAR_PASTS, PAST_PARTICIPLES
 from engine.text.facts.clauses import Word
 from engine.text.facts.fact import Mention, quote_words
-from engine.text.facts.vocabulary import is_employer, is_job, is_place, is_possession, is_street, is_trait
+from engine.text.facts.vocabulary import STREETS, is_employer, is_job, is_place, is_possession, is_trait
 
 MAX_WORDS = 12
 """Words of an object. A longer one is rather a story than a value."""
@@ -82,8 +82,7 @@ def _tells_action(words: Sequence[Word], following: Sequence[Word]) -> bool:
     if len(following) > 1 and following[0].lower == "to" and _is_verb(following[1]):
         return True
     first, second = words[0].lower, words[1].lower if len(words) > 1 else ""
-    is_participle = first in IRREGULAR_PASTS | PAST_PARTICIPLES or (first.endswith("ed") and len(first) > 4)
-    return is_participle or second in POSSESSIVES | _DETERMINERS
+    return first in PAST_PARTICIPLES or _is_past(first) or second in POSSESSIVES | _DETERMINERS
 
 
 def _is_verb(word: Word) -> bool:
@@ -142,7 +141,7 @@ def _is_of_kind(phrase: Sequence[Word], kind: ObjectKind) -> bool:
             if kind == "employer":  # "Siemens" or "hospital in Leeds", but not "home on Fridays"
                 return any(word.is_capitalized for word in core) or is_employer(text.lower(), head)
             is_name = any(word.is_capitalized or word.text[0].isdigit() or word.text[0] in '"“' for word in phrase)
-            return is_name and (kind == "name" or (is_street(head) if kind == "street" else is_place(text)))
+            return is_name and (kind == "name" or (head in STREETS if kind == "street" else is_place(text)))
         case "job":
             return is_job(" ".join(word.lower for word in phrase), head)
         case "trait":

@@ -8,7 +8,7 @@ from engine.text.english.predicates import GOAL, ROLE_PREDICATES, RULE
 from engine.text.facts.clauses import Word
 from engine.text.facts.fact import Fact, Mention, quote_words
 from engine.text.facts.subjects import read_name, read_relative
-from engine.text.facts.vocabulary import ATTRIBUTES, INSTRUCTIONS, NUMBER_WORDS
+from engine.text.facts.vocabulary import ATTRIBUTES, BIRTHDAYS, INSTRUCTIONS, NUMBER_WORDS
 from memql.catalog.predicates import PREDICATES
 
 _BE = frozenset(["is", "'s", "are", "was"])
@@ -23,7 +23,6 @@ _SUBJECTS = read_words("words.statements.subjects")
 _AFTER_AGE = read_words("words.statements.after_age")
 _AFTER_VALUE = frozenset(["", ".", "!", ",", ";", ")", "(", "-", "–", "—", "…", "\n", ":"])
 """What may follow a number that stands alone, unlike "90%" and "6'2"."""
-_BIRTHDAYS = frozenset(["birthday", "birth date", "date of birth"])
 
 
 def read_statements(text: str, words: Sequence[Word], author: str) -> Iterator[Fact]:
@@ -80,7 +79,7 @@ def _read_attribute(text: str, words: Sequence[Word], subject: Mention) -> Itera
         yield Fact(subject, PREDICATES["favorite"], value, qualifier=" ".join(rest))
     elif topic == "name":
         yield Fact(subject, PREDICATES["named"], value)
-    elif topic in _BIRTHDAYS:
+    elif topic in BIRTHDAYS:
         yield Fact(subject, PREDICATES["birthday"], value)
     elif topic in ATTRIBUTES:
         yield Fact(subject, PREDICATES["attribute"], value, qualifier=topic)

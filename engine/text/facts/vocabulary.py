@@ -9,13 +9,18 @@ from engine.text.english.names import COMPOUND_EMPLOYERS, JOB_ENDINGS, OCCUPATIO
 from engine.text.english.predicates import ROLE_PREDICATES
 
 ATTRIBUTES = read_words("words.people.attributes")
+BIRTHDAYS = frozenset(["birthday", "birth date", "date of birth"])
 NUMBER_WORDS = read_words("words.people.number_words")
 
 TRAITS = read_words("words.people.traits")
 OCCUPATIONS = read_words("words.people.occupations")
+_JOBS = read_words("words.people.jobs")
+_EMPLOYERS = read_words("words.people.employers")
 _PRAISE = read_words("words.people.praise")
 POSSESSIONS = read_words("words.people.possessions")
 FAMILIAR_THINGS = read_words("words.people.familiar_things")
+STREETS = read_words("words.people.streets")
+"""What people live on, and not from."""
 
 
 def is_trait(phrase: str, head: str) -> bool:
@@ -25,29 +30,15 @@ def is_trait(phrase: str, head: str) -> bool:
     return phrase in TRAITS or (is_occupation and not is_opinion and phrase.count(" ") < 3)
 
 
-_JOBS = read_words("words.people.jobs")
-
-
 def is_job(phrase: str, head: str) -> bool:
     """Return whether somebody can work as this, unlike "as a team" and "as fast as possible"."""
     return is_trait(phrase, head) or head in _JOBS or (head.endswith(JOB_ENDINGS) and len(head) > 4)
-
-
-_EMPLOYERS = read_words("words.people.employers")
 
 
 def is_employer(phrase: str, head: str) -> bool:
     """Return whether people can be employed there, unlike at home, at night and at the kitchen table."""
     singulars = {head, head.removesuffix("s"), f"{head.removesuffix('ies')}y"}
     return not singulars.isdisjoint(_EMPLOYERS) or COMPOUND_EMPLOYERS.search(phrase) is not None
-
-
-_STREETS = read_words("words.people.streets")
-
-
-def is_street(head: str) -> bool:
-    """Return whether people live on it, and not from it."""
-    return head in _STREETS
 
 
 def is_possession(head: str) -> bool:

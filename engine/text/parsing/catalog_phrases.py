@@ -7,7 +7,7 @@ from itertools import groupby
 from engine.text.english import read_words
 from engine.text.english.predicates import ANY_NAME, PHRASES_BY_VERB, PredicatePhrases
 from engine.text.facts.scope import DROPPED_ADVERBS, KEPT_ADVERBS, LIMITING_ADVERBS
-from engine.text.facts.vocabulary import is_employer, is_job, is_place, is_possession, is_street, is_trait
+from engine.text.facts.vocabulary import STREETS, is_employer, is_job, is_place, is_possession, is_trait
 from engine.text.parse_tree import Sentence, Token, join_tokens
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.referents import Referents
@@ -15,6 +15,8 @@ from engine.text.parsing.referents import Referents
 _ADVERBS = (DROPPED_ADVERBS | KEPT_ADVERBS | {"back", "over", "remotely"}) - LIMITING_ADVERBS
 _NONE = read_words("words.catalog_phrases.none")
 _PAIRS = read_words("words.catalog_phrases.pairs")
+_ORDINARY_PLACES = read_words("words.catalog_phrases.ordinary_places")
+_CIRCUMSTANCES = ("prep", "agent", "npadvmod", "advcl")
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,14 +84,11 @@ def _find_head(sentence: Sentence, tokens: Sequence[Token]) -> Token:
 def _fits(row: PredicatePhrases, head: Token | None, rest: Sequence[Token], referents: Referents) -> bool:
     """Return whether a phrase can have this object."""
     kind = row.object_kind
-    is_object = head is not None and head.dep not in ("prep", "agent", "advmod", "npadvmod", "advcl", "prt")
     if kind in ("none", "end"):
-        return (
-            not is_object
-            and (head is None or head.dep != "prt")
-            and (kind == "none" or head is None or head.dep != "advmod")
-        )
-    if head is None or not is_object or row.particle not in ("", *(token.lower for token in rest)):
+        return head is None or head.dep in _CIRCUMSTANCES or (kind == "none" and head.dep == "advmod")
+    if head is None or head.dep in (*_CIRCUMSTANCES, "advmod", "prt"):
+        return False
+    if row.particle not in ("", *(token.lower for token in rest)):
         return False
     phrase = join_tokens([token for token in rest if token.index <= head.index and token.dep != "det"]).lower()
     name, entity = referents.find_name(head), referents.resolve(head)
@@ -105,13 +104,10 @@ def _fits(row: PredicatePhrases, head: Token | None, rest: Sequence[Token], refe
                 entity.category == "person" or (entity.category, head.entity_type) == ("thing", "PERSON")
             )
         case "employer":
-            return (
-                (name is not None and not head.child("poss"))
-                or is_employer(phrase, head.lower)
-                or _is_uncapitalized_name(head, rest)
-            )
+            is_name = name is not None and not head.child("poss")
+            return is_name or is_employer(phrase, head.lower) or _is_uncapitalized_name(head, rest)
         case "street":
-            return is_street(head.lower)
+            return head.lower in STREETS
         case "job":
             return is_job(phrase, head.lower)
         case "trait":
@@ -133,9 +129,6 @@ def _is_uncapitalized_name(head: Token, tokens: Sequence[Token]) -> bool:
         head.pos == "PROPN" or head.entity_type in ("GPE", "ORG", "PERSON", "LANGUAGE", "NORP") or not head.is_common
     )
     return is_bare and is_written_small and is_proper and head.lower not in _ORDINARY_PLACES and head.text.isalpha()
-
-
-_ORDINARY_PLACES = read_words("words.catalog_phrases.ordinary_places")
 
 
 def split_list(clause: Clause, match: PhraseMatch, tokens: Sequence[Token]) -> Iterator[tuple[Token, Sequence[Token]]]:

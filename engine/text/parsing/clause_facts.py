@@ -82,9 +82,9 @@ class ClauseReader:
         if not matches or self._subject.category not in ("person", "animal", "group", "agent"):
             return list(self._read_open())
         tenses = [(match, tense) for match in matches if (tense := self._find_tense(match))]
-        return (
-            [fact for each in tenses for fact in self._read_match(*each)] if tenses else [*self._read_open(matches[0])]
-        )
+        if not tenses:
+            return list(self._read_open(matches[0]))
+        return [fact for each in tenses for fact in self._read_match(*each)]
 
     def _dates_verb(self, token: Token) -> bool:
         """Return whether a time is that of the clause, and not of another one in it."""
@@ -97,13 +97,10 @@ class ClauseReader:
 
     def _is_misdated(self) -> bool:
         """Return whether something that has happened has two dates, or one that is still to come."""
-        tokens = [
-            each
-            for each in self._tokens
-            if each.head == self._clause.verb.index and each.lower not in ("for", "to", "from")
-        ]
-        spans = {time.time_span for time in map(self._wording.find_time, tokens) if time and time.relation == "during"}
-        return len(spans) > 1 or any(span.start > self._wording.moment.timestamp() * 1e6 + DAY for span in spans)
+        children = (each for each in self._tokens if each.head == self._clause.verb.index)
+        times = (self._wording.find_time(each) for each in children if each.lower not in ("for", "to", "from"))
+        spans = {time.time_span for time in times if time and time.relation == "during"}
+        return len(spans) > 1 or any(span.start > self._wording.now + DAY for span in spans)
 
     def _is_arranged(self) -> bool:
         """Return whether a verb in the present is about the future: "I'm flying to Oslo on Friday"."""
@@ -111,13 +108,14 @@ class ClauseReader:
         if not is_present or self._time is None or self._time.relation != "during":
             return False
         is_plan_verb = self._clause.verb.lemma in _PLAN_VERBS
-        return not is_plan_verb and self._time.time_span.start > self._wording.moment.timestamp() * 1e6
+        return not is_plan_verb and self._time.time_span.start > self._wording.now
 
     def _is_passing(self, predicate: Predicate) -> bool:
         """Return whether a state holds only for some days: "I'm working at the harbour today"."""
         time = self._time
-        is_short = time is not None and time.time_span.end - time.time_span.start < MIN_LASTING
-        return predicate.category in STATE_CATEGORIES and is_short and time is not None and time.relation == "during"
+        if time is None or time.relation != "during":
+            return False
+        return predicate.category in STATE_CATEGORIES and time.time_span.end - time.time_span.start < MIN_LASTING
 
     def _lasts(self) -> bool:
         """Return whether a perfect says what is still so."""
@@ -178,14 +176,11 @@ class ClauseReader:
         subject = self._clause.subject
         if "partner" not in endings or subject is None or (conjunct := subject.child("conj")) is None:
             return endings
-        others = [
-            each
-            for each in map(self._referents.resolve, (subject, conjunct))
-            if each is None or each.text != self._subject.text
-        ]
-        if others and others[0] and self._referents.is_named(others[0]):
-            return tuple(f"partner {others[0].text}" if ending == "partner" else ending for ending in endings)
-        return endings if others and others[0] and others[0].text.partition("'s ")[2] in PARTNER_ROLES else ()
+        people = map(self._referents.resolve, (subject, conjunct))
+        other = next((each for each in people if each is None or each.text != self._subject.text), None)
+        if other and self._referents.is_named(other):
+            return tuple(f"partner {other.text}" if ending == "partner" else ending for ending in endings)
+        return endings if other and other.text.partition("'s ")[2] in PARTNER_ROLES else ()
 
     def _is_figurative(self, match: PhraseMatch) -> bool:
         """Return whether a phrase means something else by what follows it: "I left Dana in charge"."""
@@ -209,12 +204,9 @@ class ClauseReader:
             return False
         if clause.verb.lemma in TASTE_VERBS:  # "I love the colours" is about a picture at hand.
             article, name = head.child("det"), self._referents.find_name(head)
-            is_at_hand = (
-                article is not None
-                and article.lower in ("the", "this", "these")
-                and not (name and name.first == article.index + 1)
-            )
-            return not is_at_hand or head.lower in FAMILIAR_THINGS
+            if article is None or article.lower not in ("the", "this", "these"):
+                return True
+            return (name is not None and name.first == article.index + 1) or head.lower in FAMILIAR_THINGS
         return not (row.name in ("eats", "drinks") and clause.aspect == "progressive")
 
     def _read_object(self, match: PhraseMatch, head: Token, tokens: Sequence[Token]) -> tuple[Mention, Mention | None]:
@@ -230,14 +222,12 @@ class ClauseReader:
             is_name = not head.child("det", "poss", "amod") and not self._wording.find_time(head)
             entity = Mention(self._wording.write(phrase).title(), head.start, head.end, "thing") if is_name else None
         if entity and row.object_kind in _NAMED_KINDS:
-            category = (
-                "organization"
-                if row.name == "leaves" and head.entity_type != "GPE"
-                else _CATEGORIES.get(row.object_kind)
-            )
-            entity = replace(
-                entity, category="person" if row.predicate.category == "relationship" else category or entity.category
-            )
+            category = _CATEGORIES.get(row.object_kind, entity.category)
+            if row.predicate.category == "relationship":
+                category = "person"
+            elif row.name == "leaves" and head.entity_type != "GPE":
+                category = "organization"
+            entity = replace(entity, category=category)
             return entity, entity if row.object_kind != "language" and row.name != "named" else None
         return self._quote(phrase or [head], keeps_times=row.name in ("born_in", "birthday")), entity
 
@@ -250,17 +240,10 @@ class ClauseReader:
         if narrows([token.lower for token in self._find_rest(tokens, (thing or head).end)]):
             return ()
         if is_action:
-            verb = (
-                head.lemma
-                if head.is_verb
-                else min((v for v in SOLITARY_VERBS if head.lower.startswith(v[:-1])), default="")
-            )
-            # "I stopped drinking" isn't about tea.
-            return (
-                (f"{third_person(verb)} {text}".strip(),)
-                if verb and (text or verb in SOLITARY_VERBS - {"drink"})
-                else ()
-            )
+            guesses = (verb for verb in SOLITARY_VERBS if head.lower.startswith(verb[:-1]))
+            verb = head.lemma if head.is_verb else min(guesses, default="")
+            is_clear = text or verb in SOLITARY_VERBS - {"drink"}  # "I stopped drinking" isn't about tea.
+            return (f"{third_person(verb)} {text}".strip(),) if verb and is_clear else ()
         predicates = ["works_at"] if self._referents.find_name(head) else ["drinks", "eats", "plays"]
         return tuple(f"{predicate} {text}" for predicate in predicates if text)
 
@@ -316,11 +299,8 @@ class ClauseReader:
             purpose = [each for each in rest[1:] if thing and each.index <= thing.index and is_specific(thing, rest)]
         value = self._quote(phrase) if phrase else None
         state = match.row.name if match else self._name_predicate(is_past=False)
-        endings = (
-            (f"{state} {value.text if value else ''}".strip(),)
-            if clause.aspect == "used to" and (value or not self._words)
-            else ()
-        )
+        has_ended = clause.aspect == "used to" and (value or not self._words)
+        endings = (f"{state} {value.text if value else ''}".strip(),) if has_ended else ()
         fact = self._create(predicate, value, "past" if is_past else "present", endings)
         if purpose:
             fact = replace(
@@ -390,15 +370,10 @@ class ClauseReader:
             each.lower in ("in", ",", "not") or self._referents.find_name(each) for each in rest
         )
         adverbs = [token for token in clause.middle if token.lower in LIMITING_ADVERBS]
-        limits = [
-            *(rest if narrows([token.lower for token in rest], is_negated=is_negated) and not is_place else ()),
-            *adverbs,
-        ]
-        measure = (
-            None
-            if is_negated or predicate.is_functional
-            else find_measure(clause, [each for each in tokens if each in self._words])
-        )
+        is_narrowed = narrows([token.lower for token in rest], is_negated=is_negated) and not is_place
+        limits = rest + adverbs if is_narrowed else adverbs
+        is_measurable = not (is_negated or predicate.is_functional)
+        measure = find_measure(clause, [each for each in tokens if each in self._words]) if is_measurable else None
         if limits and (measure or is_negated or predicate.name in OPPOSITES):
             # With its circumstances in the object, an exception doesn't contradict the rule.
             words = f"{value.text if value else ''} {self._wording.write(limits, subject=self._subject.text)}"

@@ -199,33 +199,25 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     is_subject = head.dep == "nsubj" or (
         head.dep == "nsubjpass" and guess == "person" and governor.lemma not in HUMAN_VERBS
     )
-    is_full_name = (
-        len(run) == 2 and not run[1].is_common and before not in ("the", "a", "in", "at") and head.dep != "compound"
-    )
-    if strip_title(join_tokens(run)) != join_tokens(run) or (
-        is_subject and governor.lemma in HUMAN_VERBS and len(run) <= 2
-    ):
+    is_human = is_subject and governor.lemma in HUMAN_VERBS and len(run) <= 2
+    if is_human or strip_title(join_tokens(run)) != join_tokens(run):
         return "person"  # The model takes many first names for those of firms or towns.
-    is_supported = {
-        "person": is_full_name
-        or _may_be_person(sentence, run, head)
-        or (
-            is_subject
-            and governor.lemma not in ("be", "have")
-            and (not head.is_common or governor.tag not in ("VB", "VBZ"))
+    if guess == "person":
+        is_full_name = len(run) == 2 and not run[1].is_common and before not in ("the", "a", "in", "at")
+        is_acting = governor.lemma not in ("be", "have") and (not head.is_common or governor.tag not in ("VB", "VBZ"))
+        is_supported = (
+            (is_full_name and head.dep != "compound")
+            or (is_subject and (is_acting or after == "and"))
+            or verb.lemma in _BEFORE_PERSON
+            or _may_be_person(sentence, run, head)
         )
-        or verb.lemma in _BEFORE_PERSON
-        or (after == "and" and is_subject),
-        "place": not is_subject
-        and (
-            governor.lower in _BEFORE_PLACE
-            or verb.lemma in _TRAVEL_VERBS
-            or (verb.lemma == "be" and verb is not governor)
-            or _is_destination(sentence, governor)
-        ),
-        "organization": before in _BEFORE_ORGANIZATION,
-    }
-    return guess if is_supported.get(guess) else "thing"
+    elif guess == "place":
+        is_travel = verb.lemma in _TRAVEL_VERBS or (verb.lemma == "be" and verb is not governor)
+        is_place = is_travel or governor.lower in _BEFORE_PLACE or _is_destination(sentence, governor)
+        is_supported = is_place and not is_subject
+    else:
+        is_supported = guess == "organization" and before in _BEFORE_ORGANIZATION
+    return guess if is_supported else "thing"
 
 
 def _has_given_name(sentence: Sentence, run: Sequence[Token], guess: str) -> bool:

@@ -167,7 +167,5 @@ def find_measure(clause: Clause, words: Sequence[Token]) -> str | None:
         token for token in words if token not in amounts and token.pos in ("NOUN", "PROPN", "ADJ", "VERB", "SYM", "X")
     )
     lemmas = [token.lemma for token in nouns if token.lower != "times"]
-    return (
-        " ".join([lemma for lemma in lemmas if lemma not in ("day", "daily")] or lemmas)[:_MAX_MEASURE_CHARACTERS]
-        or None
-    )
+    measure = " ".join([lemma for lemma in lemmas if lemma not in ("day", "daily")] or lemmas)
+    return measure[:_MAX_MEASURE_CHARACTERS] or None

@@ -50,7 +50,7 @@ class Referents:
 
     def __init__(self, sentence: Sentence, speaker: str, antecedents: Antecedents, known_names: frozenset[str]) -> None:
         self._sentence, self._speaker = sentence, speaker
-        self._names = [*find_names(sentence)]
+        self._names = find_names(sentence)
         self._names += [
             Name(token.text, "thing", token.index, token.index)
             for token in sentence.tokens
@@ -167,11 +167,8 @@ class Referents:
                 names = self._find_names_after(token, is_plural=role != token.lower) or self._find_name_before(token)
                 category = "animal" if ROLE_PREDICATES[role] == "pet" else "person"
                 for name in names:
-                    person = replace(
-                        self._mention(name),
-                        category=category,
-                        relation=f"{holder.text}'s {self._describe_role(token, role)}",
-                    )
+                    relation = f"{holder.text}'s {self._describe_role(token, role)}"
+                    person = replace(self._mention(name), category=category, relation=relation)
                     yield Relation(holder, role, person, token)
 
     def _find_holder(self, role: Token) -> Mention | None:

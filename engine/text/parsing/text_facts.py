@@ -171,14 +171,8 @@ def _describe_relation(relation: Relation) -> Fact:
 
 def _repeats_relation(fact: Fact, relations: Sequence[Relation]) -> bool:
     """Return whether a fact says no more than that somebody's sister or dog has this name."""
-    is_naming = fact.predicate.name in ("named", "is") or (fact.predicate.name == "has" and len(relations) == 1)
-    is_about_role = fact.object is not None and (fact.predicate.name != "has" or is_possession(fact.object.text))
-    return (
-        is_naming
-        and is_about_role
-        and any(
-            relation.person.text.lower() in (fact.object.text.lower() if fact.object else "")
-            or (fact.object is not None and fact.object.text.endswith(relation.role))
-            for relation in relations
-        )
-    )
+    if fact.object is None:
+        return False
+    name, text = fact.predicate.name, fact.object.text
+    is_naming = name in ("named", "is") or (name == "has" and len(relations) == 1 and is_possession(text))
+    return is_naming and any(each.person.text.lower() in text.lower() or text.endswith(each.role) for each in relations)

@@ -8,7 +8,7 @@ from engine.text.english import read_words
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import LIMITING_ADVERBS
-from engine.text.facts.vocabulary import ATTRIBUTES, NUMBER_WORDS
+from engine.text.facts.vocabulary import ATTRIBUTES, BIRTHDAYS, NUMBER_WORDS
 from engine.text.parse_tree import Token, join_tokens
 from engine.text.parsing.clause_facts import describe_subject, write_clause
 from engine.text.parsing.clauses import Clause
@@ -19,7 +19,6 @@ from engine.text.time_expressions import DAY
 from memql.catalog.predicates import PREDICATES
 
 _CHANGE_VERBS = read_words("words.value_facts.change_verbs")
-_BIRTHDAYS = frozenset(["birthday", "birth date", "date of birth"])
 _AIMS = read_words("words.value_facts.aims")
 _ADDRESS = re.compile(r"\w[.:/@]\w|\d")
 """The shape of a host, a path or a number."""
@@ -58,10 +57,8 @@ class _ValueReader:
 
     def read_identity(self, author: Mention) -> Fact | None:
         """Read "I'm Ines" and "I'm 34"."""
-        first, words = (
-            self._tokens[0],
-            [token.lower for token in self._tokens if not self._wording.find_time(token)] or [""],
-        )
+        first = self._tokens[0]
+        words = [token.lower for token in self._tokens if not self._wording.find_time(token)] or [""]
         name = self._referents.find_name(first)
         if name and self._subject.lower == "i" and name.first == first.index and len(words) <= 3:
             is_person = first.entity_type == "PERSON" or name.text.split()[0] in author.text.split()
@@ -73,9 +70,7 @@ class _ValueReader:
         is_age = is_number and words[1:] in ([], ["years", "old"])
         is_age |= words[0] == "a" and words[2:6] == ["-", "year", "-", "old"] and words[1].isdigit()
         times = filter(None, map(self._wording.find_time, self._tokens))
-        if is_age and all(
-            0 <= self._wording.moment.timestamp() * 1e6 - time.time_span.start < _RECENT for time in times
-        ):
+        if is_age and all(0 <= self._wording.now - time.time_span.start < _RECENT for time in times):
             age = words[0] if is_number else words[1]
             return self._create(author, "age", age, text=f"{describe_subject(author)} is {age} years old")
         return None
@@ -99,14 +94,10 @@ class _ValueReader:
             is_name = len(self._tokens) <= 4 and head.pos != "VERB" and all(word[0].isupper() for word in value.split())
             text = f"{describe_subject(author)} is called {value}"
             return self._create(author, "named", value, text=text) if is_name else None
-        if topic in _BIRTHDAYS:
+        if topic in BIRTHDAYS:
             day = join_tokens([token for token in self._tokens if token.lower != "on"])
-            is_date = any(character.isdigit() for character in day)
-            return (
-                self._create(author, "birthday", day, text=text.replace(self._wording.write(self._tokens), day))
-                if is_date
-                else None
-            )
+            text = text.replace(self._wording.write(self._tokens), day)
+            return self._create(author, "birthday", day, text=text) if any(map(str.isdigit, day)) else None
         first, _, rest = topic.partition(" ")
         if first in ("favorite", "favourite", "fave", "fav") and rest and is_specific(head, self._tokens):
             if any(word in rest.split() for word in _VAGUE_TOPICS):
@@ -115,11 +106,9 @@ class _ValueReader:
         if subject.lower in _AIMS and head.pos == "VERB" and is_specific(head, self._tokens):
             return self._create(author, "wants", value.removeprefix("to "), text=text)
         is_value = head.pos != "ADJ" and (is_specific(head, self._tokens) or _ADDRESS.search(value))
-        return (
-            self._create(author, "attribute", value, qualifier=topic, text=text)
-            if topic in ATTRIBUTES and is_value
-            else None
-        )
+        if topic in ATTRIBUTES and is_value:
+            return self._create(author, "attribute", value, qualifier=topic, text=text)
+        return None
 
     def read_value_of_thing(self, thing: Mention) -> Fact | None:
         """Read the date, the amount or the location of a thing. A later one replaces it."""
@@ -143,10 +132,10 @@ class _ValueReader:
         elif any(token.pos in ("NUM", "SYM") for token in start[:2]) and tokens[0].lower not in ("at", "on", "in"):
             qualifier = "amount"
         elif start is not tokens and (self._referents.find_name(start[-1]) or _ADDRESS.search(join_tokens(start))):
-            qualifier = "location" if tokens[0].lower in ("at", "on", "in", "to") else ""
+            if tokens[0].lower not in ("at", "on", "in", "to"):
+                return None
+            qualifier = "location"
         else:
-            qualifier = ""
-        if not qualifier:
             return None
         text = write_clause(self._clause, thing, self._tokens, self._wording)
         return self._create(

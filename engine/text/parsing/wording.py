@@ -30,6 +30,11 @@ class Wording:
     keeps_demonstratives: bool = False
     """An instruction is shown where it was given, so "this repo" stays right."""
 
+    @property
+    def now(self) -> float:
+        """`moment` in microseconds since 1970."""
+        return self.moment.timestamp() * 1e6
+
     def write(self, tokens: Sequence[Token], *, subject: str = "", singular_verb: Token | None = None) -> str:
         """Return tokens as text. Pronouns for `subject` stay pronouns, and `singular_verb` gets the third person."""
         text, named = "", {subject} - {""}
@@ -63,19 +68,13 @@ class Wording:
         is_target = first.lower in ("to", "for", "from", "of") and time.relation == "during" and not is_value
         words = describe_time(time, self.moment, has_preposition=not (is_value or is_target))
         if is_target and first.lower == "for" and " to " in words:
-            is_over = time.time_span.start < self.moment.timestamp() * 1e6 and self.sentence.word_at(
-                first.index + 2
-            ) in ("past", "last")
+            is_over = time.time_span.start < self.now and self.sentence.word_at(first.index + 2) in ("past", "last")
             return describe_time(replace(time, relation="from") if is_over else time, self.moment)
         return f"{first.lower} {words}" if is_target else words
 
     def _write_word(self, token: Token, following: Token | None, *, is_singular: bool, is_they: bool) -> str:
-        if (
-            token.dep == "det"
-            and token.text in ("this", "these", "that")
-            and following
-            and not self.keeps_demonstratives
-        ):
+        is_demonstrative = token.dep == "det" and token.text in ("this", "these", "that")
+        if is_demonstrative and following and not self.keeps_demonstratives:
             return {"these": "some", "that": "the"}.get(token.text, "an" if following.lower[0] in "aeiou" else "a")
         word = token.lower if token.index == 0 and token.pos not in ("PROPN", "NOUN") else token.text
         if not token.is_verb:
@@ -95,9 +94,9 @@ class Wording:
         """Return whether a token is the finite verb of a clause about "I" or "we"."""
         verb = self.sentence.head(token) if token.dep in ("aux", "auxpass") else token
         subject = verb.child("nsubj", "nsubjpass")
-        is_finite = (verb.child("aux", "auxpass") or verb) is token and token.tag != "MD"
-        is_speaker = subject is not None and subject.lower in ("i", "we") and subject.index in self.referents
-        return is_finite and is_speaker and subject is not None and not subject.child("conj")
+        if subject is None or subject.lower not in ("i", "we") or subject.index not in self.referents:
+            return False
+        return (verb.child("aux", "auxpass") or verb) is token and token.tag != "MD" and not subject.child("conj")
 
 
 def third_person(verb: str) -> str:
