@@ -67,8 +67,7 @@ def find_antecedents(speech: Speech) -> Antecedents:
     """Return whom "he" and "she" mean after a text. Those who take part in the conversation are "I" and "you"."""
     reader = _TextReader(speech)
     reader.read()
-    he, she = (None if name in (speech.author, speech.addressee) else name for name in astuple(reader.antecedents))
-    return Antecedents(he, she)
+    return reader.antecedents.without(speech.author, speech.addressee)
 
 
 MAX_SENTENCE_WORDS = 150
@@ -99,8 +98,7 @@ class _TextReader:
         return [
             self._add_sentence(procedure, sentence)
             for sentence in split_sentences(self._text)
-            if self._tells_facts(sentence)
-            and (words := _before_condition(sentence))
+            if (words := _find_stated_words(sentence))
             and (procedure := read_procedure(self._text, words, self._speech.author))
         ]
 
@@ -110,7 +108,7 @@ class _TextReader:
 
     def _read_sentence(self, sentence: Sequence[Word]) -> list[Fact]:
         text, author, start, end = self._text, self._speech.author, sentence[0].start, sentence[-1].end
-        words = _before_condition(sentence) if self._tells_facts(sentence) else ()
+        words = _find_stated_words(sentence)
         if not words:
             self._find_clauses(sentence)  # They say who "he" is in the next sentence.
             return []
@@ -132,9 +130,6 @@ class _TextReader:
         """Return a fact with the place of its sentence, and less certain if the text is amused."""
         confidence = round(fact.confidence * self._certainty, 2)
         return replace(fact, start=sentence[0].start, end=sentence[-1].end, confidence=confidence)
-
-    def _tells_facts(self, sentence: Sequence[Word]) -> bool:
-        return sentence[-1].text != "?" and len(sentence) <= MAX_SENTENCE_WORDS
 
     # Clauses
 
@@ -216,7 +211,7 @@ class _TextReader:
                 if start is None:
                     continue
                 facts = [fact for row in rows for fact in self._create_facts(subject, group, row, words[start - 1 :])]
-                if facts and subject.conjunct:
+                if subject.conjunct:
                     facts += [replace(fact, subject=subject.conjunct) for fact in facts]
                 if facts:
                     return [fact for fact in facts if not is_passing(fact, times)]
@@ -271,8 +266,11 @@ def _ends_clause(words: Sequence[Word], *, allow_circumstance: bool) -> bool:
     return not rest or not rest[0].is_word or (allow_circumstance and rest[0].lower in _CIRCUMSTANCES)
 
 
-def _before_condition(sentence: Sequence[Word]) -> Sequence[Word]:
-    """Return the clauses of a sentence before the one with "if": what is said there, and after it, may not be true."""
+def _find_stated_words(sentence: Sequence[Word]) -> Sequence[Word]:
+    """Return the clauses of a sentence before the one with "if": what is said there, and after it, may not be true.
+    Return nothing for a question, or for a sentence that is too long."""
+    if sentence[-1].text == "?" or len(sentence) > MAX_SENTENCE_WORDS:
+        return ()
     condition = next((index for index, word in enumerate(sentence) if word.lower in _CONDITIONS), None)
     if condition is None:
         return sentence

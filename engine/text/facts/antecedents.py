@@ -4,14 +4,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from engine.text.english import read_words
-from engine.text.english.grammar import PRONOUN_FORMS, Pronoun
+from engine.text.english.grammar import PRONOUN_FORMS
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.clauses import Word
 
-_ROLES: dict[Pronoun, frozenset[str]] = {
-    "he": read_words("words.antecedents.he"),
-    "she": read_words("words.antecedents.she"),
-}
+_HE_ROLES, _SHE_ROLES = read_words("words.antecedents.he"), read_words("words.antecedents.she")
 _BEFORE_PERSON = read_words("words.antecedents.before_person")
 
 
@@ -25,9 +22,9 @@ class Antecedents:
 
     def after_subject(self, name: str, role: str) -> "Antecedents":
         """Return the antecedents after a clause about a person, who may have a role or a title."""
-        if role in _ROLES["he"]:
+        if role in _HE_ROLES:
             return Antecedents(name, None if self.she == name else self.she)
-        if role in _ROLES["she"]:
+        if role in _SHE_ROLES:
             return Antecedents(None if self.he == name else self.he, name)
         return Antecedents(name, name)
 
@@ -36,21 +33,20 @@ class Antecedents:
         that the last person is a man."""
         word, previous = words[index], words[index - 1].lower if index else ""
         if pronoun := PRONOUN_FORMS.get(word.lower):
-            return self._after_pronoun(pronoun)
+            if self.he != self.she:
+                return self
+            return Antecedents(self.he, None) if pronoun == "he" else Antecedents(None, self.she)
         if word.lower in ROLE_PREDICATES:
             return self.after_stranger(word.lower)
         return NOBODY if word.is_capitalized and previous in _BEFORE_PERSON else self
 
-    def _after_pronoun(self, pronoun: Pronoun) -> "Antecedents":
-        if self.he != self.she:
-            return self
-        return Antecedents(self.he, None) if pronoun == "he" else Antecedents(None, self.she)
-
     def after_stranger(self, role: str) -> "Antecedents":
         """Return the antecedents after somebody without a name, such as "a friend"."""
-        return Antecedents(
-            None if role not in _ROLES["she"] else self.he, None if role not in _ROLES["he"] else self.she
-        )
+        return Antecedents(self.he if role in _SHE_ROLES else None, self.she if role in _HE_ROLES else None)
+
+    def without(self, *names: str | None) -> "Antecedents":
+        """Return the antecedents with nobody in place of these people."""
+        return Antecedents(None if self.he in names else self.he, None if self.she in names else self.she)
 
 
 NOBODY = Antecedents()

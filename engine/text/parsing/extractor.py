@@ -2,7 +2,7 @@
 many are read at once."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import astuple, replace
+from dataclasses import replace
 
 from engine.model.documents import (
     is_section,
@@ -110,9 +110,7 @@ class ParserFactExtractor:
         assert earlier, "a person always is somebody"
         reader = self._create_reader(earlier)
         reader.read()
-        return Antecedents(
-            *(None if name in (speech.author, speech.addressee) else name for name in astuple(reader.antecedents))
-        )
+        return reader.antecedents.without(speech.author, speech.addressee)
 
     def _read_completion(self, completion: Completion, speech: Speech) -> Iterator[Fact]:
         """Yield what a completed sentence says with a predicate of the catalog. Its source is the incomplete one."""
