@@ -79,14 +79,12 @@ def _read_sentence(
         clause = _read_clause(sentence[index + 1 :])
         time = _find_time(text, word, clause, times)
         group = _read_verb(clause)
-        if time is None or group is None:
-            continue
-        if _is_time_of_other(clause, time):
+        if time is None or group is None or _is_time_of_other(clause, time):
             continue
         words = _remove_time(clause[group.end - 1 :], time)
         deadline = _deadline(time, moment)
         if deadline is not None and any(each.is_word and each.lower not in _EMPTY_OBJECTS for each in words[1:]):
-            title = _to_title(text, words, group.verb)
+            title = _to_title(words, group.verb)
             yield Commitment(title, deadline, sentence[0].start, sentence[-1].end)
 
 
@@ -149,10 +147,7 @@ def _remove_time(words: Sequence[Word], time: TimeExpression) -> list[Word]:
     return [word for word in words[:end] if not time.start <= word.start < time.end]
 
 
-def _to_title(text: str, words: Sequence[Word], verb: str) -> str:
+def _to_title(words: Sequence[Word], verb: str) -> str:
     """Return the words as a title, beginning with the verb."""
-    parts = [verb.capitalize()]
-    for previous, word in pairwise(words):
-        gap = text[previous.end : word.start]
-        parts.append(word.text if not gap else f" {word.text}")
-    return "".join(parts).strip(" ,-")
+    rest = (f" {word.text}" if previous.end < word.start else word.text for previous, word in pairwise(words))
+    return (verb.capitalize() + "".join(rest)).strip(" ,-")

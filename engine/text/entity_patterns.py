@@ -79,7 +79,23 @@ def sort_mentions(mentions: Iterable[EntityMention]) -> list[EntityMention]:
 
 def can_be_name(word: str) -> bool:
     """Return whether a word with a capital letter may be part of a name, unlike "Monday", "OK" and "NEVER"."""
-    return _create_token(word, 0, starts_sentence=False).can_be_name
+    if word == word.lower():
+        return False
+    if len(word) == 1:
+        return word not in "IA"
+    if word.isupper() and (word in _STATES or _is_emphasized(word)):
+        return False
+    folded = word.casefold()
+    return CONTRACTED.sub("", folded) not in _NEVER_NAMES and _TIMES.isdisjoint(folded.split("-"))
+
+
+def _is_emphasized(word: str) -> bool:
+    """Return whether a word in capitals is no acronym: it is long, has vowels, and begins like an English word."""
+    lower = word.lower()
+    if len(word) <= MAX_ACRONYM_LENGTH or not _LETTERS.fullmatch(word) or not _VOWEL.search(lower):
+        return False
+    has_odd_onset = lower[:2].isascii() and not _VOWEL.search(lower[:2]) and lower[:2] not in _ONSETS
+    return lower not in _ACRONYMS and not has_odd_onset
 
 
 def is_cut_name(text: str, end: int) -> bool:
@@ -145,10 +161,14 @@ class _Token:
     end: int
     starts_sentence: bool
     """Whether a sentence starts with the word."""
-    has_name_shape: bool
-    """Whether it has a capital where only names have one: GitHub, iPhone, NBA."""
     can_be_name: bool
     """Whether it may be part of a name."""
+
+    @property
+    def has_name_shape(self) -> bool:
+        """Whether it has a capital where only names have one: GitHub, iPhone, NBA."""
+        lower = self.word.lower()
+        return self.word[1:] != lower[1:] or (self.word[0] != lower[0] and "." in self.word)
 
     @property
     def is_initial(self) -> bool:
@@ -156,37 +176,12 @@ class _Token:
         return sum(map(str.isalpha, self.word)) < 2
 
 
-def _is_acronym(lower: str) -> bool:
-    """Return whether a word with vowels can only be an acronym: a common one, or no English word begins like it."""
-    return lower in _ACRONYMS or (lower[:2].isascii() and not _VOWEL.search(lower[:2]) and lower[:2] not in _ONSETS)
-
-
-def _create_token(word: str, start: int, starts_sentence: bool) -> _Token:
-    folded, lower = word.casefold(), word.lower()
-    if word == lower:
-        return _Token(word, folded, start, start + len(word), starts_sentence, False, False)
-    has_name_shape = word[1:] != lower[1:] or (word[0] != lower[0] and "." in word)
-    if len(word) == 1:
-        can_be_name = word not in "IA"
-    elif word.isupper() and (
-        word in _STATES
-        or (
-            _LETTERS.fullmatch(word)
-            and len(word) > MAX_ACRONYM_LENGTH
-            and _VOWEL.search(lower)
-            and not _is_acronym(lower)
-        )
-    ):
-        can_be_name = False
-    else:
-        can_be_name = CONTRACTED.sub("", folded) not in _NEVER_NAMES and _TIMES.isdisjoint(folded.split("-"))
-    return _Token(word, folded, start, start + len(word), starts_sentence, has_name_shape, can_be_name)
-
-
 def find_capitalized_names(text: str) -> Iterator[EntityMention]:
     """Yield the names that only their capitals give away, in a text from `find_marked_names`."""
-    for line, offset in _lines(text):
+    offset = 0
+    for line in text.splitlines(keepends=True):
         tokens = _tokens(line, offset)
+        offset += len(line)
         if _has_meaningless_capitals(line, tokens):
             continue
         names_elsewhere = {token.folded for token in tokens if token.can_be_name and not token.starts_sentence}
@@ -199,21 +194,11 @@ def find_capitalized_names(text: str) -> Iterator[EntityMention]:
             # German writes every noun with a capital, and often has two in a row: "meine Tochter Lena".
             if before_names and not (run[0].start in places if len(run) > 1 else run[0].has_name_shape):
                 continue
-            if (
-                len(run) == 1
-                and not run[0].has_name_shape
-                and (capitalizes_nouns or (run[0].starts_sentence and run[0].folded not in names_elsewhere))
-            ):
+            is_doubtful = capitalizes_nouns or (run[0].starts_sentence and run[0].folded not in names_elsewhere)
+            if len(run) == 1 and is_doubtful and not run[0].has_name_shape:
                 continue
             name = " ".join(text[run[0].start : run[-1].end].split())
             yield EntityMention(name, None, run[0].start)
-
-
-def _lines(text: str) -> Iterator[tuple[str, int]]:
-    offset = 0
-    for line in text.splitlines(keepends=True):
-        yield line, offset
-        offset += len(line)
 
 
 def _tokens(line: str, offset: int) -> list[_Token]:
@@ -223,7 +208,8 @@ def _tokens(line: str, offset: int) -> list[_Token]:
         between = line[end : match.start()]
         follows_title = tokens and tokens[-1].folded in _TITLES and between.strip() == "."
         starts_sentence = not tokens or (not follows_title and _ENDS_SENTENCE.search(between) is not None)
-        tokens.append(_create_token(_POSSESSIVE.sub("", match[0]), offset + match.start(), starts_sentence))
+        word, start = _POSSESSIVE.sub("", match[0]), offset + match.start()
+        tokens.append(_Token(word, word.casefold(), start, start + len(word), starts_sentence, can_be_name(word)))
         end = match.end()
     return tokens
 

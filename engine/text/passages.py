@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterator, Sequence
+from itertools import pairwise
 from typing import TypeAlias
 
 Span: TypeAlias = tuple[int, int]
@@ -28,13 +29,14 @@ def split_passages(text: str, max_tokens: int, count_tokens: TokenCounter) -> li
     """Return the passages of a text, in order. Each has at most `max_tokens`; a shorter text is a single passage."""
     if len(text) <= max_tokens:
         return [(0, len(text))]
-    sentences = list(_cut(text, (0, len(text)), _SENTENCE_END))
+    edges = [0, *(match.end() for match in _SENTENCE_END.finditer(text)), len(text)]
+    sentences = [(start, end) for start, end in pairwise(edges) if start < end]
     counts = list(count_tokens([text[start:end] for start, end in sentences]))
     if sum(counts) <= max_tokens:
         return [(0, len(text))]
     for index in reversed([index for index, count in enumerate(counts) if count > max_tokens]):
         # Without spaces, or in scripts with several tokens a character, even a short part can have many tokens.
-        parts = list(_cut(text, sentences[index], _WORD_END, max(1, max_tokens // CHARACTERS_PER_TOKEN)))
+        parts = list(_cut_sentence(text, *sentences[index], max(1, max_tokens // CHARACTERS_PER_TOKEN)))
         sentences[index : index + 1] = parts
         counts[index : index + 1] = count_tokens([text[start:end] for start, end in parts])
     return [
@@ -44,21 +46,14 @@ def split_passages(text: str, max_tokens: int, count_tokens: TokenCounter) -> li
     ]
 
 
-def _cut(text: str, span: Span, separator: re.Pattern[str], max_characters: int = 0) -> Iterator[Span]:
-    """Yield the parts of a span, each with the separator after it. With `max_characters`, a part is as long as that
-    allows, and longer ones are cut anywhere."""
-    start, stop = span
-    if not max_characters:
-        for match in separator.finditer(text, start, stop):
-            yield start, match.end()
-            start = match.end()
-    while stop - start > max_characters > 0:
-        ends = [match.end() for match in separator.finditer(text, start, start + max_characters)]
+def _cut_sentence(text: str, start: int, stop: int, max_characters: int) -> Iterator[Span]:
+    """Yield parts that are as long as `max_characters` allows, cut after words. Longer words are cut anywhere."""
+    while stop - start > max_characters:
+        ends = [match.end() for match in _WORD_END.finditer(text, start, start + max_characters)]
         end = ends[-1] if ends else start + max_characters
         yield start, end
         start = end
-    if start < stop:
-        yield start, stop
+    yield start, stop
 
 
 def _join_sentences(sentences: Sequence[Span], counts: Sequence[int], max_tokens: int) -> Iterator[Span]:

@@ -16,4 +16,4 @@ def question_share(text: str) -> float:
         if mark in "?？؟":
             length += match.end() - start
         start = match.end()
-    return 1.0 if mark and mark in "?？؟" else length / max(len(text), 1)
+    return 1.0 if mark in "?？؟" else length / len(text)

@@ -1,4 +1,4 @@
-"""What questions ask for and take for granted, and the replies that tell nothing."""
+"""What questions ask for, and the replies that tell nothing."""
 
 import re
 
@@ -39,9 +39,6 @@ OFFER = compile_lazily(
     re.IGNORECASE,
 )
 """Questions that offer something, or that nobody expects to be answered."""
-
-# What it takes for granted
-
 
 # Stock replies
 
