@@ -16,7 +16,7 @@ from engine.text.english import read_words
 from engine.text.english.grammar import CONTRACTED
 from engine.text.english.names import OWNED_TITLE
 from engine.text.languages.detection import find_language, read_local_words
-from engine.text.markup import blank_markup
+from engine.text.machine_text import blank_markup
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 
 MAX_NAME_LENGTH = 120

@@ -1,5 +1,5 @@
-"""Find the lines of a text that are logs, code or data, also without a fence around them. They are searched like any
-text, but not read as sentences."""
+"""Find the parts of a text that are no prose: logs, code and data, also without a fence around them, and the headings
+and labels of Markdown. They are searched like any text, but not read as sentences, and capitals mean nothing there."""
 
 import re
 from collections.abc import Iterator
@@ -25,6 +25,20 @@ _MIN_LINES = 3
 _DATA_CHARACTERS = 1_000
 """Length from which one line is data if it has many signs, like minified JSON."""
 _SIGNS = re.compile(r"[{}\[\]\":=;<>/\d]")
+_MARKUP = re.compile(
+    r"```.*?(?:```|\Z)"
+    r"|^[ \t]{0,3}#{1,6}[ \t][^\n]*"
+    # "2. **Track Progress**: …", and a line in bold that stands for a heading
+    r"|^[ \t]{0,12}(?:[-*+•]|\d{1,3}[.)])[ \t]+\*\*[^*\n]{1,80}(?::\*\*|\*\*[ \t]?[:–—-]|\*\*[ \t]*$)"
+    r"|^[ \t]{0,12}\*\*[^*\n]{1,80}(?::\*\*|\*\*:|\*\*[ \t]*$)",
+    re.DOTALL | re.MULTILINE,
+)
+_ANY_CHARACTER = re.compile(r"[^\n]")
+
+
+def blank_markup(text: str) -> str:
+    """Return the text with spaces in place of blocks of code, headings and labels. Nothing else moves."""
+    return _MARKUP.sub(lambda match: _ANY_CHARACTER.sub(" ", match[0]), text)
 
 
 def blank_machine_text(text: str) -> str:

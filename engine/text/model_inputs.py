@@ -12,8 +12,7 @@ from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Attribution
 from engine.text.annotation.annotation import LIKELY, SURELY_MATERIAL
 from engine.text.labels.labels import Act, Ask
-from engine.text.machine_text import blank_machine_text
-from engine.text.markup import blank_markup
+from engine.text.machine_text import blank_machine_text, blank_markup
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import CHARACTERS_PER_TOKEN, PASSAGE_TOKENS, Span
 

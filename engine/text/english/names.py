@@ -18,6 +18,8 @@ NAME_ENDINGS = compile_lazily(r".{1,2}|[eiy]n[ae]|it[ae]|ett[ae]|ell[ae]|i?ann?[
 """Endings that make another first name, often that of a woman: Robert and Roberta, Paul and Pauline."""
 GREETINGS = "hey|hi|hello|dear|thanks|thank you|bye|wow|oh|yeah|yes|no|sure|sorry|congrats|good morning|good night"
 """What comes before the name of somebody who is addressed."""
+BEFORE_PARTNER = frozenset(("with", "to", "from", "by", "about"))
+"""Prepositions after which the parser's guess of a person is mostly right."""
 FORMS_OF_ADDRESS = compile_lazily(r"(?i)\A(?:(?:dr|doctor|mrs?|ms|mx|miss|prof|professor)\.? )+")
 OWNED_TITLE = compile_lazily(
     r"\b(?:re)?(?:read|reading|watch|watched|watching|book|novel|movie|film|musical|song|album|titled)\s+"

@@ -9,24 +9,22 @@ The phrases that express each predicate are in `engine.text.english.predicates`.
 
 from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import astuple, dataclass, replace
+from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cached_property
 from itertools import dropwhile
-from typing import TypeAlias
 
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_words
 from engine.text.english.predicates import ANY_NAME, PHRASES_BY_VERB, PredicatePhrases
 from engine.text.english.sincerity import AMUSED
-from engine.text.facts.antecedents import NOBODY, Antecedents
 from engine.text.facts.changes import adjust_changes, find_endings
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.idioms import is_idiom, is_other_sense
 from engine.text.facts.objects import read_object, split_object
 from engine.text.facts.statements import read_procedure, read_statements
-from engine.text.facts.subjects import Subject, read_name, read_relative
+from engine.text.facts.subjects import NOBODY, Antecedents, Subject, read_name, read_relative
 from engine.text.facts.surroundings import account_for_words
 from engine.text.facts.tenses import add_validity, fact_tense, is_passing, read_perfect, start_tense
 from engine.text.time_expressions import TimeExpression, find_time_expressions

@@ -1,8 +1,8 @@
 """Find facts in events with the parser. The result for an event depends on it and on the few events before it, however
-many are read at once."""
+many are read at once: a short answer such as "Architect" or "Yes" is completed by its question."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from engine.model.documents import (
     is_section,
@@ -12,12 +12,20 @@ from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.runtime.turns import finish
 from engine.text.annotated_text import AnnotatedText
+from engine.text.english.answers import (
+    FRAGMENT,
+    NO_ANSWERS,
+    NO_LASTING_TOPIC,
+    QUESTION_FORMS,
+    YES_OR_NO,
+    YES_OR_NO_QUESTION,
+)
 from engine.text.english.grammar import HE_OR_SHE
 from engine.text.event_text import read_content
 from engine.text.fact_conversion import convert_fact, create_message, create_speech
 from engine.text.fact_extractor import CONTEXT_EVENTS, NO_MESSAGES, ExtractedFact, Extraction, Messages
 from engine.text.facts import Antecedents, Fact, Speech, extract_procedures
-from engine.text.parsing.answers import Completion, complete_answer
+from engine.text.noise_filter import UNINFORMATIVE_WORDS
 from engine.text.parsing.parser import MAX_PARSED_CHARACTERS, Parser
 from engine.text.parsing.text_facts import TextReader
 from engine.text.speakers import find_speaker, is_from_person
@@ -26,6 +34,15 @@ from memql.errors import Problem, Refusal
 
 _NOBODY = "\0"
 """The speaker of a document. No clean text has this character."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Completion:
+    """A whole sentence that says what the characters from `start` to `end` mean."""
+
+    sentence: str
+    start: int
+    end: int
 
 
 class ParserFactExtractor:
@@ -83,7 +100,7 @@ class ParserFactExtractor:
             speech = replace(speech, antecedents=self._find_antecedents(context[-1], speech))
         yield from self._create_reader(speech).read()
         question = read_content(context[-1]) if context and find_speaker(context[-1]) != speech.author else ""
-        if completion := complete_answer(question, speech.text):
+        if completion := _complete_answer(question, speech.text):
             yield from self._read_completion(completion, speech)
 
     def _read_section(self, event: ItemState, speech: Speech) -> Iterator[ExtractedFact]:
@@ -112,9 +129,30 @@ class ParserFactExtractor:
         reader.read()
         return reader.antecedents.without(speech.author, speech.addressee)
 
-    def _read_completion(self, completion: Completion, speech: Speech) -> Iterator[Fact]:
+    def _read_completion(self, completion: _Completion, speech: Speech) -> Iterator[Fact]:
         """Yield what a completed sentence says with a predicate of the catalog. Its source is the incomplete one."""
         reader = self._create_reader(replace(speech, message=AnnotatedText(completion.sentence, speech.author)))
         for fact in reader.read():
             if fact.predicate.name in PREDICATES:
                 yield replace(fact, start=completion.start, end=completion.end)
+
+
+def _complete_answer(question: str, answer: str) -> _Completion | None:
+    """Return what a few words say in reply to a question about the person who is asked."""
+    question, answer = question[-300:].replace("’", "'"), answer[:300].replace("’", "'")
+    if (asked := YES_OR_NO_QUESTION.search(question)) and (reply := YES_OR_NO.match(answer)):
+        if NO_LASTING_TOPIC.search(asked["rest"]):
+            return None
+        verb = {"are": ("am not ", "am "), "do": ("don't ", "")}[asked["verb"].lower()][bool(reply["yes"])]
+        return _Completion(f"I {verb}{asked['rest']}.", 0, reply.end())
+    fragment = FRAGMENT.match(answer)
+    if fragment is None or NO_ANSWERS.search(fragment["words"]) or fragment["words"].lower() in UNINFORMATIVE_WORDS:
+        return None
+    for pattern, form in QUESTION_FORMS:
+        if match := pattern.search(question):
+            words = fragment["words"]
+            if "work as" in form or "allergic" in form:
+                words = words[0].lower() + words[1:]
+            sentence = form.replace(" a {", " an {") if words[0] in "aeiou" else form
+            return _Completion(sentence.format(words, **match.groupdict()), fragment.start("words"), fragment.end())
+    return None

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from engine.text.english import read_words
-from engine.text.english.people import BEFORE_PARTNER
+from engine.text.english.names import BEFORE_PARTNER
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_name, is_title
 from engine.text.facts.vocabulary import SOFTWARE, TRAITS

@@ -8,8 +8,7 @@ from engine.text.english import read_words
 from engine.text.english.grammar import ATTACHED_DASH
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.languages.detection import find_language
-from engine.text.machine_text import blank_machine_text
-from engine.text.markup import blank_markup
+from engine.text.machine_text import blank_machine_text, blank_markup
 from memql.text.secrets import MASK
 
 MAX_PARAGRAPH_CHARACTERS = 2_000

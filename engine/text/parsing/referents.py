@@ -6,8 +6,8 @@ from dataclasses import dataclass, replace
 
 from engine.text.english import read_words
 from engine.text.english.predicates import ROLE_PREDICATES
-from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.fact import Mention
+from engine.text.facts.subjects import Antecedents
 from engine.text.facts.vocabulary import is_possession
 from engine.text.parse_tree import Sentence, Token, join_tokens
 from engine.text.parsing.names import Name, find_names

@@ -8,10 +8,10 @@ from engine.text.english import read_words
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.english.wording import DATE_WITHOUT_YEAR
 from engine.text.facts import Speech, extract_procedures
-from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.changes import adjust_changes
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import has_doubt
+from engine.text.facts.subjects import Antecedents
 from engine.text.facts.tenses import add_validity
 from engine.text.facts.vocabulary import is_possession
 from engine.text.parse_tree import ParsedText, Sentence, Token
