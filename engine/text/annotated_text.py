@@ -14,6 +14,7 @@ from typing import Self, cast
 
 from engine.text import sincerity
 from engine.text.annotation import Annotation, SentenceAnnotation, estimate_annotation
+from engine.text.english.sincerity import CORRECTION, FICTION, IRONY
 from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
 from engine.text.labels.labels import Labels
 from engine.text.machine_text import blank_machine_text
@@ -116,7 +117,7 @@ class AnnotatedText:
 
     def may_be_ironic(self, start: int, end: int) -> bool:
         """Return whether a liking in the sentence at these characters may mean the opposite."""
-        return sincerity.may_be_ironic(self.sincere_words[start : end + 2])  # An emoji may follow the full stop.
+        return bool(IRONY.search(self.sincere_words[start : end + 2]))  # An emoji may follow the full stop.
 
     def find_sentence(self, character: int) -> int:
         """Return the number of the first sentence that ends after a character."""
@@ -187,7 +188,7 @@ class AnnotatedSentence:
     def may_open_fiction(self) -> bool:
         """Whether the text is made up from this sentence on, or may be."""
         is_first = self.number == self.message.find_sentence(self.message.made_up_start)
-        return is_first or sincerity.may_open_fiction(self.text)
+        return is_first or bool(FICTION.search(self.text))
 
     @cached_property
     def retraction(self) -> Self | None:
@@ -211,4 +212,4 @@ class AnnotatedSentence:
     @cached_property
     def may_correct(self) -> bool:
         """Whether it may take back or correct something earlier, also in an earlier message."""
-        return not self.is_question and sincerity.may_correct(self.text)
+        return not self.is_question and bool(CORRECTION.match(self.text))

@@ -1,4 +1,8 @@
-"""The words with which people take back what they said, or show that it is made up, a joke or a condition."""
+"""The words with which people take back what they said, or show that it is made up, a joke or a condition.
+
+`RETRACTION` and `MADE_UP` are certain enough to prevent a fact. `CORRECTION` and `FICTION` also accept words that are
+often meant otherwise, for readers whose mistake costs only a review or a longer quotation.
+"""
 
 import re
 
@@ -17,8 +21,6 @@ RETRACTION = compile_lazily(
 STATEMENT_START = compile_lazily(r"(?<=[.!?…;])\s|\n|(?<=,) (?=(?:and|but) (?!only |not ))")
 CONTENT = compile_lazily(r"\b(?!(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\b)\w", re.IGNORECASE)
 """The start of a word that says something, and so can be taken back."""
-NO_LONGER = compile_lazily(r"\bany ?more\b", re.IGNORECASE)
-"""A retraction with these words admits that the statement was true."""
 CORRECTION = compile_lazily(
     r"\W*(?:(?:oh|ok|okay|well|and|also|so|um|hmm|ha|haha|lol|wow|please|pls|btw)\W+)*"
     rf"(?:{_RETRACTIONS}|{_JOKES}|(?:actually|wait|no(?=[,.!]| wait)|nope|sorry|oops|correction|never ?mind"
