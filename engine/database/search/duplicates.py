@@ -9,8 +9,8 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import DenseIds, Scores
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
+from engine.text.measures import question_share
 from engine.text.noise_filter import detect_noise
-from engine.text.questions import question_share
 from engine.text.roles import read_role
 from memql.errors import Refusal
 

@@ -10,8 +10,8 @@ from engine.database.search.question_parser import Question
 from engine.database.search.ranking import DenseIds, Ranking
 from engine.text.english.grammar import CONTRAST
 from engine.text.english.questions import COURTESY, NO_KNOWLEDGE
+from engine.text.measures import question_share
 from engine.text.noise_filter import detect_noise
-from engine.text.questions import question_share
 from engine.text.roles import read_role
 from engine.text.sentences import split_sentences
 

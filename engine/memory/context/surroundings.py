@@ -9,7 +9,7 @@ from engine.memory.context.document_sentences import find_announced
 from engine.memory.context.messages import NEGATIONS, Message, Sentence
 from engine.text.english import cues
 from engine.text.labels.labels import Act
-from engine.text.names import count_names
+from engine.text.measures import count_names
 from engine.text.noise_filter import is_yes_or_no
 
 _LIST_ITEM = re.compile(r"[ \t]*(?:[-*+•]\s|\**\d{1,3}[.)]|\|)|[ \t]{2}")

@@ -53,10 +53,10 @@ from engine.runtime.turns import TURN_CHARACTERS, InTurns
 from engine.text.annotated_text import AnnotatedText
 from engine.text.event_text import clean_content, read_content, read_memory_text
 from engine.text.fact_conversion import create_message
+from engine.text.measures import question_share
 from engine.text.model_inputs import find_embedded_sentences
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
 from engine.text.outline import is_outlined
-from engine.text.questions import question_share
 from engine.text.speakers import is_from_person
 from memql.errors import Refusal
 

@@ -11,8 +11,7 @@ from hypothesis import strategies as st
 
 from engine.database.search.question_parser import parse_question
 from engine.database.search.ranking import Boost, Fusion, Ranking, Scores, Signal, rank_candidates
-from engine.text.names import count_names
-from engine.text.questions import question_share
+from engine.text.measures import count_names, question_share
 from engine.text.time_expressions import TimeSpan
 
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)

@@ -27,8 +27,7 @@ from tantivy import (
 
 from engine.database.projections.texts.bm25 import COUNTED_OCCURRENCES
 from engine.database.projections.texts.terms import tokenize
-from engine.text.names import count_names
-from engine.text.questions import question_share
+from engine.text.measures import count_names, question_share
 
 DenseIds: TypeAlias = NDArray[np.int64]
 Scores: TypeAlias = NDArray[np.float32]

@@ -18,7 +18,7 @@ from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.text.english.questions import OFFER
 from engine.text.event_text import read_content
-from engine.text.questions import question_share
+from engine.text.measures import question_share
 from engine.text.sentences import split_sentences
 from engine.text.time_expressions import DAY, find_time_expressions
 
