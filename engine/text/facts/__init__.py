@@ -9,24 +9,22 @@ The phrases that express each predicate are in `engine.text.english.predicates`.
 
 from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import astuple, dataclass, replace
+from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cached_property
 from itertools import dropwhile
-from typing import TypeAlias
 
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_words
-from engine.text.english.predicates import PHRASES, PredicatePhrases
+from engine.text.english.predicates import ANY_NAME, PHRASES_BY_VERB, PredicatePhrases
 from engine.text.english.sincerity import AMUSED
-from engine.text.facts.antecedents import NOBODY, Antecedents
 from engine.text.facts.changes import adjust_changes, find_endings
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.idioms import is_idiom, is_other_sense
 from engine.text.facts.objects import read_object, split_object
 from engine.text.facts.statements import read_procedure, read_statements
-from engine.text.facts.subjects import Subject, read_name, read_relative
+from engine.text.facts.subjects import NOBODY, Antecedents, Subject, read_name, read_relative
 from engine.text.facts.surroundings import account_for_words
 from engine.text.facts.tenses import add_validity, fact_tense, is_passing, read_perfect, start_tense
 from engine.text.time_expressions import TimeExpression, find_time_expressions
@@ -67,37 +65,12 @@ def find_antecedents(speech: Speech) -> Antecedents:
     """Return whom "he" and "she" mean after a text. Those who take part in the conversation are "I" and "you"."""
     reader = _TextReader(speech)
     reader.read()
-    he, she = (None if name in (speech.author, speech.addressee) else name for name in astuple(reader.antecedents))
-    return Antecedents(he, she)
+    return reader.antecedents.without(speech.author, speech.addressee)
 
 
 MAX_SENTENCE_WORDS = 150
 """Words of a sentence that is read. A longer one is a list or a table rather than speech."""
-
-_Pattern: TypeAlias = tuple[tuple[frozenset[str], ...], list[PredicatePhrases]]
-"""The words after a verb, each with its alternatives, and what they express."""
-
-
-_ANY_NAME = frozenset("~")
-"""The pattern of any name in a phrase."""
-
-
-def _index_phrases() -> dict[str, list[_Pattern]]:
-    """Return the patterns of each verb, the longest first."""
-    rows: dict[str, list[PredicatePhrases]] = {}
-    for row in PHRASES:
-        for phrase in row.phrases:
-            rows.setdefault(phrase, []).append(row)
-    patterns: dict[str, list[_Pattern]] = {}
-    for phrase in sorted(rows, key=lambda phrase: -len(phrase.split())):
-        verb, *rest = phrase.split()
-        patterns.setdefault(verb, []).append((tuple(frozenset(word.split("|")) for word in rest), rows[phrase]))
-    return patterns
-
-
-_PATTERNS = _index_phrases()
-_VERBS = VerbReader(tuple(_PATTERNS))
-
+_VERBS = VerbReader(PHRASES_BY_VERB)
 _AMUSED_CERTAINTY = 0.7
 """The part of the confidence that remains beside laughter."""
 _CERTAINTY = {1: 0.9, 2: 0.7, 3: 0.8}
@@ -123,8 +96,7 @@ class _TextReader:
         return [
             self._add_sentence(procedure, sentence)
             for sentence in split_sentences(self._text)
-            if self._tells_facts(sentence)
-            and (words := _before_condition(sentence))
+            if (words := _find_stated_words(sentence))
             and (procedure := read_procedure(self._text, words, self._speech.author))
         ]
 
@@ -134,7 +106,7 @@ class _TextReader:
 
     def _read_sentence(self, sentence: Sequence[Word]) -> list[Fact]:
         text, author, start, end = self._text, self._speech.author, sentence[0].start, sentence[-1].end
-        words = _before_condition(sentence) if self._tells_facts(sentence) else ()
+        words = _find_stated_words(sentence)
         if not words:
             self._find_clauses(sentence)  # They say who "he" is in the next sentence.
             return []
@@ -156,9 +128,6 @@ class _TextReader:
         """Return a fact with the place of its sentence, and less certain if the text is amused."""
         confidence = round(fact.confidence * self._certainty, 2)
         return replace(fact, start=sentence[0].start, end=sentence[-1].end, confidence=confidence)
-
-    def _tells_facts(self, sentence: Sequence[Word]) -> bool:
-        return sentence[-1].text != "?" and len(sentence) <= MAX_SENTENCE_WORDS
 
     # Clauses
 
@@ -235,12 +204,12 @@ class _TextReader:
         for group in (read_perfect(group, words, times) for group in _VERBS.read(words)):
             if group.is_simple and group.is_third_person != (subject.person == 3 and subject.conjunct is None):
                 continue
-            for rest, rows in _PATTERNS[group.verb]:
+            for rest, rows in PHRASES_BY_VERB[group.verb].items():
                 start = _match_words(words, group.end, rest)
                 if start is None:
                     continue
                 facts = [fact for row in rows for fact in self._create_facts(subject, group, row, words[start - 1 :])]
-                if facts and subject.conjunct:
+                if subject.conjunct:
                     facts += [replace(fact, subject=subject.conjunct) for fact in facts]
                 if facts:
                     return [fact for fact in facts if not is_passing(fact, times)]
@@ -295,8 +264,11 @@ def _ends_clause(words: Sequence[Word], *, allow_circumstance: bool) -> bool:
     return not rest or not rest[0].is_word or (allow_circumstance and rest[0].lower in _CIRCUMSTANCES)
 
 
-def _before_condition(sentence: Sequence[Word]) -> Sequence[Word]:
-    """Return the clauses of a sentence before the one with "if": what is said there, and after it, may not be true."""
+def _find_stated_words(sentence: Sequence[Word]) -> Sequence[Word]:
+    """Return the clauses of a sentence before the one with "if": what is said there, and after it, may not be true.
+    Return nothing for a question, or for a sentence that is too long."""
+    if sentence[-1].text == "?" or len(sentence) > MAX_SENTENCE_WORDS:
+        return ()
     condition = next((index for index, word in enumerate(sentence) if word.lower in _CONDITIONS), None)
     if condition is None:
         return sentence
@@ -317,7 +289,7 @@ def _remove_times(words: Sequence[Word], times: Sequence[TimeExpression]) -> lis
 def _match_words(words: Sequence[Word], index: int, patterns: Sequence[frozenset[str]]) -> int | None:
     """Return the index after the words that a phrase needs, or None if they don't follow."""
     for pattern in patterns:
-        if pattern == _ANY_NAME:
+        if ANY_NAME in pattern:
             name = read_name(words, index)
             if name is None:
                 return None
