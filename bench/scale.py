@@ -106,7 +106,7 @@ def search_once(tenant: Tenant, principal: Principal, rng: np.random.Generator) 
     def read_hits(view: ReadView) -> object:
         session = SearchSession(view, GivenVector(MODEL, random_vector(rng)))
         ranking = session.search(question_signals(random_text(rng, 6)), view.scope.visible_of_kinds("Memory"))
-        return ranking if isinstance(ranking, Refusal) else view.items(ranking.dense_ids[:10])
+        return view.items(ranking.dense_ids[:10])
 
     hits = tenant.read_sync(read_hits, principal, ReadOptions(stores=("vectors", "texts")))
     assert not isinstance(hits, Refusal), hits

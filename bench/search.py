@@ -35,7 +35,7 @@ from engine.database.projections.texts.documents import SCHEMA
 from engine.database.projections.texts.terms import tokenize_query
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.database.search.search import question_signals, search
+from engine.database.search.search import SearchSession, question_signals
 from engine.embedding.contract import Embedder
 from engine.embedding.recent_results import RecentResults
 from engine.environment import Environment
@@ -126,8 +126,7 @@ def benchmark_search(count: int, question_count: int, embedder: Embedder | None)
         questions = [" ".join(rng.choice(contents[n].split(), 6)) for n in rng.integers(0, count, question_count)]
 
         def search_items(view: ReadView, question_text: str) -> object:
-            result = search(view, question_signals(question_text), view.scope.visible_of_kinds(*KINDS))
-            assert not isinstance(result, Refusal), result
+            result = SearchSession(view).search(question_signals(question_text), view.scope.visible_of_kinds(*KINDS))
             items = view.items(result.dense_ids[:RESULT_COUNT])
             return view.sources([item.root for item in items])
 

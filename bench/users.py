@@ -21,7 +21,7 @@ import numpy as np
 from bench.harness.measure import CLOCK, median_cpu_ms, print_line, random_text, report_ratio, temporary_directory
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.database.search.search import question_signals, search
+from engine.database.search.search import SearchSession, question_signals
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EraseItem, EventInput, Principal, RecordEvents
@@ -66,8 +66,8 @@ def create_tenant(path: Path, user_count: int) -> None:
 
 def search_as(tenant: Tenant, principal: Principal, question: str) -> object:
     def read_hits(view: ReadView) -> object:
-        ranking = search(view, question_signals(question), view.scope.visible_of_kinds(*KINDS))
-        return ranking if isinstance(ranking, Refusal) else view.items(ranking.dense_ids[:10])
+        ranking = SearchSession(view).search(question_signals(question), view.scope.visible_of_kinds(*KINDS))
+        return view.items(ranking.dense_ids[:10])
 
     return tenant.read_sync(read_hits, principal, SEARCH_OPTIONS)
 

@@ -76,7 +76,7 @@ def read_request_examples(view: ReadView, history: History) -> Iterator[Example]
     for request in history.requests:
         session = SearchSession(view, rescores_sentences=False)
         keep = session.valid_items(request.text, ["Memory"])
-        ranking = unwrap(session.search(question_signals(request.text), keep))
+        ranking = session.search(question_signals(request.text), keep)
         corpus = Corpus(view, keep, ranking.passage_query)
         parsed = Request(request.text, session.parse_question(request.text), ranking.passage_query, _TOKENS)
         candidates = find_candidates(corpus, parsed, ranking, Histories(corpus).read(view.scope.principal.id))

@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.query.queries import QueryResult
-from engine.database.search.search import question_signals, search
+from engine.database.search.search import SearchSession, question_signals
 from engine.database.search.signals import SIGNAL_NAMES
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareKind, DeclareProperty, PropertyInput
@@ -210,8 +210,7 @@ def test_words_and_embedding_of_one_text_rank_like_a_graphql_search(world: Searc
     """With the default fusion, rows, scores and their parts are the same as in the GraphQL API."""
 
     def search_question(view: Any) -> list[tuple[str, float, list[tuple[str, float]]]]:
-        ranking = search(view, question_signals(QUERY), view.scope.visible_of_kinds("Memory"))
-        assert not isinstance(ranking, Refusal)
+        ranking = SearchSession(view).search(question_signals(QUERY), view.scope.visible_of_kinds("Memory"))
         return [
             (
                 item.id,

@@ -8,15 +8,15 @@ import pytest
 
 from engine.database.read.read_options import ReadOptions
 from engine.database.search.passages import Passage, find_passages
-from engine.database.search.search import search
+from engine.database.search.search import SearchSession
 from engine.database.search.signals import SearchSignal
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.model.commands import EraseItem, EventInput, RecordEvents, Remember
 from engine.model.record_format import Receipt
 from engine.runtime.clock import SystemClock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
-from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.ledger import ME
 
@@ -50,8 +50,7 @@ def write(tenant: Tenant, command: Remember | RecordEvents | EraseItem) -> Recei
 def search_passages(tenant: Tenant, *signals: SearchSignal) -> list[Passage | None]:
     """Return the passages of the hits, best first."""
     with tenant.read_view(ME, NOW) as view:
-        ranking = search(view, signals, view.scope.visible_of_kinds("Memory"))
-        assert not isinstance(ranking, Refusal), ranking
+        ranking = SearchSession(view).search(signals, view.scope.visible_of_kinds("Memory"))
         return find_passages(view, ranking.passage_query, view.items(ranking.dense_ids.tolist()))
 
 
@@ -83,9 +82,9 @@ def test_too_long_a_question_is_refused(tenant: Tenant) -> None:
     with tenant.read_view(ME, NOW) as view:
         for method in ("words", "meaning"):
             signal = SearchSignal(method, "x" * (LIMITS.search_characters + 1))
-            refusal = search(view, [signal], view.scope.visible_mask)
-            assert isinstance(refusal, Refusal)
-            assert "`search_characters`" in refusal.problems[0].message
+            with pytest.raises(RefusedError) as caught:
+                SearchSession(view).search([signal], view.scope.visible_mask)
+            assert "`search_characters`" in caught.value.refusal.problems[0].message
 
 
 def test_erasure_removes_all_passages(tenant: Tenant) -> None:

@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, isin_codes
+from engine.database.projections.texts.documents import Hits
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import DenseIds, Scores
 from engine.model.state import ItemState
@@ -12,25 +13,21 @@ from engine.runtime.refusals import RefusedError
 from engine.text.noise_filter import detect_noise
 from engine.text.questions import question_share
 from engine.text.roles import read_role
-from memql.errors import Refusal
 
 MAX_COMPARED_MATCHES = 5_120
 """The best matches of a signal among which duplicates are skipped. Each duplicate has to be read."""
 _MIN_CROWD = 8
 """Matches with one score from which they may crowd out others. Fewer aren't worth another search."""
 
-Hits = tuple[DenseIds, Scores]
 
-
-def search_distinct(view: ReadView, search: Callable[[int], Hits | Refusal], limit: int) -> Hits | Refusal:
+def search_distinct(view: ReadView, search: Callable[[int], Hits], limit: int) -> Hits:
     """Return the best `limit` matches of a signal, and one more for each duplicate among them, so that a text that was
     often repeated can't take all places. `search` returns a given number of matches, best first."""
     count = limit
     while True:
-        hits = search(count)
-        if isinstance(hits, Refusal) or len(hits[0]) < limit:
-            return hits
-        dense_ids, scores = hits
+        dense_ids, scores = search(count)
+        if len(dense_ids) < limit:
+            return dense_ids, scores
         is_distinct = ~find_duplicates(view, dense_ids, scores.round(5), _MIN_CROWD)
         if is_distinct.sum() >= limit or len(dense_ids) < count or count >= MAX_COMPARED_MATCHES or view.is_overdue():
             is_chosen = is_distinct & (is_distinct.cumsum() <= limit)

@@ -20,9 +20,9 @@ DEFAULT_MAX_DISTANCE = 3
 """Hops that count by default. Items farther away are near to almost everything."""
 
 
-def graph_proximity(view: ReadView, roots: Numbers, max_distance: int) -> NDArray[np.float32] | Refusal:
+def graph_proximity(view: ReadView, roots: Numbers, max_distance: int) -> NDArray[np.float32]:
     """Return for each identity, by root, its proximity to the nearest of `roots`; 0 if `max_distance` hops don't reach
-    it. Only what the view shows is traversed."""
+    it. Only what the view shows is traversed. Raise `RefusedError` if a hop has too many relations."""
     best = np.zeros(view.scope.count, np.float64)
     frontier = np.unique(roots[(roots > 0) & (roots < len(best))])
     best[frontier] = 1.0
@@ -32,16 +32,12 @@ def graph_proximity(view: ReadView, roots: Numbers, max_distance: int) -> NDArra
         try:
             relations = view.expand(frontier, "any")
         except RefusedError:
-            return _limit_refusal(view.limits.expand_relations)
+            message = f"NEAR reads more than {view.limits.expand_relations:,} relations in one hop (`expand_relations`)"
+            hint = "use fewer hops, such as WITHIN 2, or raise `limits.expand_relations`"
+            raise RefusedError(Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))) from None
         reached = best.copy()
         # Chains grow by exactly one hop at a time: what this hop improves counts only from the next hop on.
         np.maximum.at(reached, relations.ends, best[relations.origins] * DECAY * np.clip(relations.weights, 0.0, 1.0))
         frontier = np.flatnonzero(reached > best)
         best = reached
     return best.astype(np.float32)
-
-
-def _limit_refusal(maximum: int) -> Refusal:
-    message = f"NEAR reads more than {maximum:,} relations in one hop (`expand_relations`)"
-    hint = "use fewer hops, such as WITHIN 2, or raise `limits.expand_relations`"
-    return Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))

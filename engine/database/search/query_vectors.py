@@ -13,6 +13,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.signals import Vector
 from engine.embedding.calibration import REFERENCE, Calibration
 from engine.embedding.recent_results import MAX_TEXTS, RecentResults
+from engine.runtime.refusals import RefusedError
 from engine.text.languages.detection import find_language
 from memql.errors import Problem, Reason, Refusal
 
@@ -66,24 +67,23 @@ class QueryVectors:
     def _add_notice(self, notice: str) -> None:
         self.notices[notice] = None
 
-    def prepare(self, texts: Iterable[str]) -> Refusal | None:
-        """Embed the texts that have no vector yet, many in one call."""
+    def prepare(self, texts: Iterable[str]) -> None:
+        """Embed the texts that have no vector yet, many in one call. Raise `RefusedError` at a limit."""
         embedder = self._view.embedder
         new_texts = [text for text in dict.fromkeys(texts) if text not in self._vectors]
         if embedder is None or self._is_disabled:
-            return None
+            return
         if len(self._vectors) + len(new_texts) > (max_texts := self._view.limits.search_texts):
             hint = "search for fewer rows, or raise `limits.search_texts`"
             message = f"a query can search for at most {max_texts:,} texts by meaning (`search_texts`)"
-            return Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))
+            raise RefusedError(Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),)))
         owner, uses_cache = self._view.scope.principal.id, embedder.is_symmetric and len(new_texts) <= MAX_TEXTS
         for text in new_texts if uses_cache else ():
             if cached := self._recent.find_vector(owner, text):
                 self._vectors[text] = np.frombuffer(cached, "<f4")
         new_texts = [text for text in new_texts if text not in self._vectors]
         for start in range(0, len(new_texts), BATCH_TEXTS):
-            if self._view.is_overdue():
-                return self._view.abort_refusal()
+            self._view.check_deadline()
             batch = new_texts[start : start + BATCH_TEXTS]
             embedded = embedder.embed_queries(batch)
             if isinstance(embedded, Refusal):
@@ -94,7 +94,6 @@ class QueryVectors:
                 self._vectors[text] = vector
                 if uses_cache:
                     self._recent.add(owner, text, vector.astype("<f4").tobytes())
-        return None
 
     def embed_sentences(self, sentences: Sequence[str]) -> Vector | None:
         """Return the vectors of parts of stored texts; None if there are none, or if they can't be embedded now. All

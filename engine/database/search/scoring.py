@@ -11,11 +11,12 @@ import numpy as np
 
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, isin_sorted, unite
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes, visible_owners
+from engine.database.projections.texts.documents import Hits
 from engine.database.projections.texts.word_query import WordQuery, look_up_scores
 from engine.database.read.read_view import ReadView
 from engine.database.search.boosts import QuestionBoosts
 from engine.database.search.context_cosines import CosineSignals
-from engine.database.search.duplicates import Hits, find_duplicates, search_distinct
+from engine.database.search.duplicates import find_duplicates, search_distinct
 from engine.database.search.fillers import find_fillers, find_stock_replies
 from engine.database.search.graph_proximity import graph_proximity
 from engine.database.search.item_boosts import create_item_boosts
@@ -29,7 +30,6 @@ from engine.database.search.weights import SEARCH_WEIGHTS
 from engine.embedding.calibration import REFERENCE
 from engine.runtime.refusals import unwrap
 from engine.text.time_expressions import TimeSpan
-from memql.errors import Refusal
 from memql.types.plain_nodes import PLAIN_KIND
 
 MAX_WORD_MATCHES = 200
@@ -64,7 +64,7 @@ class SearchScorer:
 
     # Signals
 
-    def add_signal(self, signal: SearchSignal, query_vectors: QueryVectors | None) -> Refusal | None:
+    def add_signal(self, signal: SearchSignal, query_vectors: QueryVectors | None) -> None:
         """Add a signal. One without a query finds nothing and gives every item the score 0."""
         match signal.method, signal.query:
             case _, None:
@@ -74,15 +74,15 @@ class SearchScorer:
             case "words", str(text):
                 words = self._question.text if self._question else text
                 self._passage_query = replace(self._passage_query, words=words, word_query=None)
-                if signal.properties is not None:
-                    return self._add_property_signal(signal, text, signal.properties)
-                self._add_word_signal(signal, words)
+                if signal.properties is None:
+                    self._add_word_signal(signal, words)
+                else:
+                    self._add_property_signal(signal, text, signal.properties)
             case "meaning", (str() | np.ndarray()) as query:
                 assert query_vectors is not None
-                return self._add_vector_signal(signal, query, query_vectors)
+                self._add_vector_signal(signal, query, query_vectors)
             case "graph", np.ndarray() as roots:
-                return self._add_graph_signal(signal, roots)
-        return None
+                self._add_graph_signal(signal, roots)
 
     def _add_hits(self, signal: SearchSignal, best: DenseIds) -> None:
         """Add the best items of a signal to the candidates. A signal of weight 0 adds none, but still scores the
@@ -138,10 +138,10 @@ class SearchScorer:
                 matches = query.search(mask=group, limit=limit)
             return matches[0][:limit], matches[1][:limit]
 
-        best, _ = unwrap(search_distinct(self._view, search, self._max_candidates))
+        best, _ = search_distinct(self._view, search, self._max_candidates)
         return best, matches
 
-    def _add_property_signal(self, signal: SearchSignal, words: str, names: Sequence[str]) -> Refusal | None:
+    def _add_property_signal(self, signal: SearchSignal, words: str, names: Sequence[str]) -> None:
         """Add a signal for the words of the given properties only. The text property of a kind is in the text index,
         all others are in the index of property texts. The scores of several properties of an item are added."""
         view = self._view
@@ -156,17 +156,14 @@ class SearchScorer:
         properties += [(PLAIN_KIND, name) for name in names if PLAIN_KIND in scope.columns.codes]
         has_text_property = scope.visible_of_kinds(*(kind.name for kind in kinds if kind.text_property in names))
         matches = view.property_text_index.scores(words, properties, scope, view.index, view.check_deadline)
-        if isinstance(matches, Refusal):
-            return matches
         dense_ids, scores, full_score = matches
         if has_text_property.any():
             full_score = max(full_score, query.full_score)
         property_scores = partial(look_up_scores, (dense_ids, scores))
 
         def total_scores(dense_ids: DenseIds) -> Scores:
-            return np.where(has_text_property[dense_ids], query.scores(dense_ids), np.float32(0)) + property_scores(
-                dense_ids
-            )
+            text_scores = np.where(has_text_property[dense_ids], query.scores(dense_ids), np.float32(0))
+            return text_scores + property_scores(dense_ids)
 
         for group in self._groups:
             best, _ = query.search(mask=group & has_text_property, limit=self._max_candidates)
@@ -174,7 +171,6 @@ class SearchScorer:
             order = np.lexsort((dense_ids[kept_indexes], -scores[kept_indexes]))[: self._max_candidates]
             self._add_hits(signal, np.concatenate([best, dense_ids[kept_indexes][order]]))
         self._signals.append(Signal("words", signal.weight, total_scores, full_score))
-        return None
 
     def _has_unembedded_nodes(self) -> bool:
         """Return whether the newest searched plain nodes still lack vectors, which they get in their order."""
@@ -186,26 +182,20 @@ class SearchScorer:
                 return True
         return False
 
-    def _add_graph_signal(self, signal: SearchSignal, roots: Numbers) -> Refusal | None:
-        scope = self._view.scope
+    def _add_graph_signal(self, signal: SearchSignal, roots: Numbers) -> None:
         proximity = graph_proximity(self._view, roots, signal.max_distance)
-        if isinstance(proximity, Refusal):
-            return proximity
-        root = scope.columns.column("root")
+        root = self._view.scope.columns.column("root")
         for candidates in map(np.flatnonzero, self._groups):
             reached = candidates[proximity[root[candidates]] > 0]
             order = np.lexsort((reached, -proximity[root[reached]]))[: self._max_candidates]
             self._add_hits(signal, reached[order])
         self._signals.append(Signal("graph", signal.weight, lambda dense_ids: proximity[root[dense_ids]], 1.0))
-        return None
 
-    def _add_vector_signal(
-        self, signal: SearchSignal, query: str | Vector, query_vectors: QueryVectors
-    ) -> Refusal | None:
+    def _add_vector_signal(self, signal: SearchSignal, query: str | Vector, query_vectors: QueryVectors) -> None:
         text = self._question.text if self._question and isinstance(query, str) else query
         if self._question and not query_vectors.can_read(self._question.text):
             self._notices.append(_UNREADABLE_NOTICE)
-            return None
+            return
         if self._question and query_vectors.is_foreign(self._question.text):
             self._notices.append(_FOREIGN_NOTICE)
         vector = query_vectors.vector_of(text) if isinstance(text, str) else text
@@ -213,20 +203,19 @@ class SearchScorer:
             self._notices.append(f"{count:,} items have no vector of this embedding model yet: found by words alone")
         if vector is None:
             self._notices += query_vectors.notices
-            return None
+            return
         self._model = query_vectors.model
         if self._has_unembedded_nodes():
             self._notices.append("some of these nodes have no vector yet: found by words alone")
 
-        def search(group: Mask, limit: int) -> Hits | Refusal:
+        def search(group: Mask, limit: int) -> Hits:
             view = self._view
-            return view.stores.vectors.search(self._model, vector, mask=group, limit=limit, within=view.scope.rows)
+            hits = view.stores.vectors.search(self._model, vector, mask=group, limit=limit, within=view.scope.rows)
+            return unwrap(hits)
 
         limit, best = self._max_candidates, _NO_IDS
         for search_group in (partial(search, group) for group in self._groups):
             hits = search_distinct(self._view, search_group, limit) if self._question else search_group(limit)
-            if isinstance(hits, Refusal):
-                return hits
             best = np.concatenate([best, hits[0]])
         if not len(best) and self._keep.any():
             notice = "none of the searched items has a vector: events and entities are found by words alone"
@@ -244,7 +233,6 @@ class SearchScorer:
         else:
             weight, context_weight = (signal.weight * SEARCH_WEIGHTS[name] for name in ("meaning", "meaning around"))
             self._signals += cosines.create_question_signals(weight, context_weight, self._find_neighbours)
-        return None
 
     # Context
 
@@ -349,9 +337,7 @@ class SearchScorer:
         relevances: Scores = np.minimum(scores / (query.full_score or 1), 1)
         return relevances
 
-    def rank_candidates(
-        self, fusion: Fusion, min_relevance: float | None, *, rescores_sentences: bool
-    ) -> Ranking | Refusal:
+    def rank_candidates(self, fusion: Fusion, min_relevance: float | None, *, rescores_sentences: bool) -> Ranking:
         """Rank the candidates by all signals and boosts, without those of lower relevance."""
         candidates, question = self._candidates(), self._question
         boosts, replies, stock_replies = [], None, _NO_IDS
@@ -383,8 +369,7 @@ class SearchScorer:
             ranking = ranking.reserve_own_places(isin_sorted(ranking.dense_ids, shared.granted))
         if len(candidates) and not len(ranking.dense_ids):
             self._notices.append(IRRELEVANT_NOTICE)
-        if self._view.is_overdue():
-            return self._view.abort_refusal()
+        self._view.check_deadline()
         return replace(ranking, notices=tuple(dict.fromkeys(self._notices)))
 
 

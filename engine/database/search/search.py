@@ -19,7 +19,7 @@ from engine.database.search.query_vectors import GivenVector, QueryVectors
 from engine.database.search.question_parser import Question, find_names, parse_question
 from engine.database.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
 from engine.database.search.scoring import SearchScorer
-from engine.database.search.signals import SIGNAL_NAMES, SearchSignal, question_of, question_signals, sort_signals
+from engine.database.search.signals import SIGNAL_NAMES, SearchSignal, question_signals, sort_signals
 from engine.database.search.store_calls import (
     NEAR_CALL,
     PROPERTY_WORDS_CALL,
@@ -27,24 +27,17 @@ from engine.database.search.store_calls import (
     describe_word_search,
 )
 from engine.runtime import tracing
+from engine.runtime.refusals import RefusedError
 from engine.text.analyzer import compose
 from engine.text.time_expressions import DAY, has_time_phrase
 from memql.errors import Problem, Reason, Refusal
 from memql.explain.store_calls import StoreCall
 from memql.types.values import micros
 
-__all__ = ["SearchSession", "SearchSignal", "question_signals", "search"]
+__all__ = ["SearchSession", "SearchSignal", "question_signals"]
 
 _MAX_YEARS = 50
 """Years that a date without a year may refer to, counted back from the latest item."""
-
-
-def search(
-    view: ReadView, signals: Sequence[SearchSignal], keep: Mask, *, max_candidates: int = MAX_CANDIDATES
-) -> Ranking | Refusal:
-    """Rank the items of the mask `keep`: the best `max_candidates` of each signal, and for a question also their
-    neighbours. How many of them are shown later doesn't affect the scores."""
-    return SearchSession(view).search(signals, keep, max_candidates=max_candidates)
 
 
 class SearchSession:
@@ -75,19 +68,20 @@ class SearchSession:
     def zone(self) -> tzinfo:
         return find_own_zone(self._view, self._given_now)
 
-    def prepare(self, searches: Sequence[Sequence[SearchSignal]], fusion: Fusion = ZSUM) -> Refusal | None:
-        """Embed the texts of several searches in one call."""
+    def prepare(self, searches: Sequence[Sequence[SearchSignal]], fusion: Fusion = ZSUM) -> None:
+        """Embed the texts of several searches in one call. Raise `RefusedError` if they exceed a limit."""
         lengths = [len(signal.query) for signals in searches for signal in signals if isinstance(signal.query, str)]
         if max(lengths, default=0) > (max_characters := self._view.limits.search_characters):
             message = f"a text to search for has at most {max_characters:,} characters (`search_characters`)"
-            return Refusal(Reason.LIMIT, (Problem("Q404", message, "", "search for a part of it"),))
+            raise RefusedError(Refusal(Reason.LIMIT, (Problem("Q404", message, "", "search for a part of it"),)))
         texts: list[str] = []
         for signals in searches:
-            question_text = question_of(signals, fusion)
+            question = self._find_question(signals, fusion)
             for signal in signals:
                 if signal.method == "meaning" and isinstance(signal.query, str):
-                    texts.append(self.parse_question(question_text).text if question_text is not None else signal.query)
-        return self.query_vectors.prepare(texts) if texts else None
+                    texts.append(question.text if question else signal.query)
+        if texts:
+            self.query_vectors.prepare(texts)
 
     def search(
         self,
@@ -97,30 +91,26 @@ class SearchSession:
         max_candidates: int = MAX_CANDIDATES,
         fusion: Fusion = ZSUM,
         min_relevance: float | None = 0.0,
-    ) -> Ranking | Refusal:
-        """Rank items like the function `search`, with the given fusion, and leave out those of lower relevance; see
-        `Ranking.select_relevant`."""
-        if refusal := self.prepare([signals], fusion):
-            return refusal
-        question_text = question_of(signals, fusion)
+    ) -> Ranking:
+        """Rank the items of the mask `keep`: the best `max_candidates` of each signal, and for a question also their
+        neighbours. How many of them are shown later doesn't affect the scores. See `Ranking.select_relevant` for
+        `min_relevance`. Raise `RefusedError` if the search exceeds a limit, or its vector is invalid."""
+        self.prepare([signals], fusion)
         keep = self._view.scope.remove_erased(keep)  # A store may not have applied the erasure yet.
-        scorer = SearchScorer(
-            self._view, keep, self.parse_question(question_text) if question_text is not None else None, max_candidates
-        )
+        scorer = SearchScorer(self._view, keep, self._find_question(signals, fusion), max_candidates)
         for signal in sort_signals(signals):
             with tracing.trace(f"search by {SIGNAL_NAMES[signal.method]}"):
-                if refusal := scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None):
-                    return refusal
+                scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None)
         with tracing.trace("rank"):
             return scorer.rank_candidates(fusion, min_relevance, rescores_sentences=self._rescores_sentences)
 
     def describe(self, signals: Sequence[SearchSignal], keep: Mask, fusion: Fusion = ZSUM) -> list[StoreCall]:
         """Return what `search` asks of the stores. A signal's query is None if it isn't known yet."""
-        view, question_text = self._view, question_of(signals, fusion)
+        view, question = self._view, self._find_question(signals, fusion)
         calls: list[StoreCall] = []
         for signal in sort_signals(signals):
             if signal.method == "words":
-                text = signal.query if question_text is None else self.parse_question(question_text).text
+                text = question.text if question else signal.query
                 calls.append(describe_word_search(view.word_query(text) if isinstance(text, str) else None, keep))
                 calls += [PROPERTY_WORDS_CALL] if signal.properties is not None else []
             elif signal.method == "graph":
@@ -137,6 +127,17 @@ class SearchSession:
         for span in self.parse_question(text).time_spans:
             mask |= replace(scope, valid_at=span.start, valid_until=span.end).visible_of_kinds(*kinds)
         return mask
+
+    def _find_question(self, signals: Sequence[SearchSignal], fusion: Fusion) -> Question | None:
+        """Return the question if the signals are one, that is, words and embedding of one text with the default fusion.
+        Return None if they are separate signals, which are combined without context."""
+        words, meanings = ([each for each in signals if each.method == method] for method in ("words", "meaning"))
+        if fusion.method != "zsum" or len(words) != 1 or len(meanings) != 1 or words[0].properties is not None:
+            return None
+        text, embedded_text = words[0].query, meanings[0].query
+        if not isinstance(text, str) or not isinstance(embedded_text, str) or text != embedded_text:
+            return None
+        return self.parse_question(text) if words[0].weight > 0 and meanings[0].weight > 0 else None
 
     def parse_question(self, text: str) -> Question:
         """Parse a question for this view: the authors of its items are the known names, and their dates the possible

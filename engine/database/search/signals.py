@@ -9,7 +9,6 @@ from numpy.typing import NDArray
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.search.graph_proximity import DEFAULT_MAX_DISTANCE
-from engine.database.search.ranking import Fusion
 
 Vector: TypeAlias = NDArray[np.float32]
 SIGNAL_NAMES: Mapping[str, str] = {
@@ -43,24 +42,3 @@ def question_signals(text: str) -> tuple[SearchSignal, ...]:
 def sort_signals(signals: Sequence[SearchSignal]) -> list[SearchSignal]:
     """Sort signals into a fixed order, so that sums are the same to the last bit however the search was written."""
     return sorted(signals, key=lambda signal: _ORDER[signal.method])
-
-
-def question_of(signals: Sequence[SearchSignal], fusion: Fusion) -> str | None:
-    """Return the text if the signals are a question, that is, words and embedding of one text with the default fusion.
-    Return None if they are separate signals, which are combined without context."""
-    word_signals = [signal for signal in signals if signal.method == "words"]
-    vector_signals = [signal for signal in signals if signal.method == "meaning"]
-    if (
-        fusion.method != "zsum"
-        or len(word_signals) != 1
-        or len(vector_signals) != 1
-        or word_signals[0].properties is not None
-    ):
-        return None
-    if not (word_signals[0].weight > 0 and vector_signals[0].weight > 0):
-        return None
-    text = word_signals[0].query
-    is_same_text = (
-        isinstance(text, str) and isinstance(vector_signals[0].query, str) and vector_signals[0].query == text
-    )
-    return text if is_same_text and isinstance(text, str) else None

@@ -11,7 +11,6 @@ from engine.database.graph_view.embedding_layout import place_query, place_vecto
 from engine.database.graph_view.subgraph import GraphRequest, select_subgraph
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
-from engine.runtime.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.policy.cost import Cost
@@ -109,7 +108,7 @@ def _search_memories(
     ranking = search.ranking
     hits = ranking.dense_ids[list(islice(visible_indexes(builder, ranking), _MAX_HITS))]
     query_vectors = search.session.query_vectors
-    unwrap(query_vectors.prepare([input_.text]))
+    query_vectors.prepare([input_.text])
     return hits, query_vectors.vector_of(input_.text), list(ranking.notices)
 
 

@@ -23,7 +23,8 @@ def world(tmp_path):
 def ask(world, principal=ADA):
     def embed(view):
         vectors = QueryVectors(view)
-        return vectors.prepare([TEXT]) or vectors.vector_of(TEXT)
+        vectors.prepare([TEXT])
+        return vectors.vector_of(TEXT)
 
     assert world.read(embed, principal).tobytes() == HashEmbedder().embed([TEXT]).tobytes()
 

@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, Ranking
-from engine.database.search.search import SearchSignal, question_signals, search
+from engine.database.search.search import SearchSession, SearchSignal, question_signals
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.limits import Limits
@@ -114,8 +114,7 @@ class World:
         def run_search(view: ReadView) -> tuple[list[str], Ranking]:
             view = replace(view, embedder=embedder)
             mask = view.scope.visible_of_kinds(*kinds)
-            ranking = search(view, signals, mask & item_filter(view) if item_filter else mask)
-            assert not isinstance(ranking, Refusal), ranking
+            ranking = SearchSession(view).search(signals, mask & item_filter(view) if item_filter else mask)
             return [str(item.properties["text"]) for item in view.items(ranking.dense_ids.tolist())], ranking
 
         assert self.tenant.wait_for_stores(20)

@@ -28,6 +28,7 @@ from engine.database.projections.texts.bm25 import (
 from engine.database.projections.texts.documents import DenseIds, Scores
 from engine.database.projections.texts.terms import tokenize, tokenize_query
 from engine.limits import Limits
+from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal
 
 VERSIONS_PER_READ = 2_000
@@ -76,20 +77,16 @@ class PropertyTextIndex:
         scope: Scope,
         index: ItemIndex,
         check_deadline: DeadlineCheck,
-    ) -> tuple[DenseIds, Scores, float] | Refusal:
+    ) -> tuple[DenseIds, Scores, float]:
         """Return dense id and score of every visible version that has a word of the text in one of these properties, by
         dense id. The score is the sum over the properties. Also return the score of a version that has every word once
-        in one property of mean length."""
+        in one property of mean length. Raise `RefusedError` if a property has too many words."""
         with self._lock:
             totals: dict[int, float] = {}
             full_score = 0.0
             for name in sorted({name for _, name in properties}):
-                postings = []
-                for kind in sorted(kind for kind, property_name in properties if property_name == name):
-                    kind_postings = self._load_postings((kind, name), scope, index, check_deadline)
-                    if isinstance(kind_postings, Refusal):
-                        return kind_postings
-                    postings.append(kind_postings)
+                of_name = sorted(each for each in properties if each[1] == name)
+                postings = [self._load_postings(each, scope, index, check_deadline) for each in of_name]
                 scores, property_full_score = _bm25_scores(text, postings, scope.visible_mask)
                 for dense, score in scores:
                     totals[dense] = totals.get(dense, 0.0) + score
@@ -99,7 +96,7 @@ class PropertyTextIndex:
 
     def _load_postings(
         self, kind_property: KindProperty, scope: Scope, index: ItemIndex, check_deadline: DeadlineCheck
-    ) -> _Postings | Refusal:
+    ) -> _Postings:
         """Return the postings of that property for all versions in the scope."""
         columns = scope.columns
         if len(columns.erased_dense_ids) != self._erased_count:
@@ -108,31 +105,24 @@ class PropertyTextIndex:
             self._erased_count = len(columns.erased_dense_ids)
         postings = self._cache.setdefault(kind_property, _Postings())
         kind, name = kind_property
-        code = columns.codes.get(kind, -1)
-        new_dense_ids = (
-            np.flatnonzero(columns.column("kind")[postings.last_dense + 1 : scope.count] == code)
-            + postings.last_dense
-            + 1
-        )
-        for start in range(0, len(new_dense_ids), VERSIONS_PER_READ):
+        first = postings.last_dense + 1
+        versions = np.flatnonzero(columns.column("kind")[first : scope.count] == columns.codes.get(kind, -1)) + first
+        for start in range(0, len(versions), VERSIONS_PER_READ):
             check_deadline()
-            chunk = [
-                dense
-                for dense in new_dense_ids[start : start + VERSIONS_PER_READ].tolist()
-                if dense not in columns.erased_dense_ids
-            ]
-            items = index.items(chunk)
-            for dense in chunk:
+            chunk = versions[start : start + VERSIONS_PER_READ].tolist()
+            remaining = [dense for dense in chunk if dense not in columns.erased_dense_ids]
+            items = index.items(remaining)
+            for dense in remaining:
                 if text := _text_of(items[dense].properties, name):
                     postings.add(dense, tokenize(text))
-            postings.last_dense = int(new_dense_ids[min(start + VERSIONS_PER_READ, len(new_dense_ids)) - 1])
+            postings.last_dense = chunk[-1]
             try:
                 self._cache[kind_property] = postings  # Again, by its new size.
             except ValueError:
                 del self._cache[kind_property]
                 message = f"`{name}` has more than {self._cache.maxsize:,} words (`named_words`)"
                 hint = "search the text of the kind, or raise `limits.named_words`"
-                return Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))
+                raise RefusedError(Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))) from None
         postings.last_dense = max(postings.last_dense, scope.count - 1)
         return postings
 

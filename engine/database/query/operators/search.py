@@ -15,7 +15,6 @@ from engine.database.query.operators.search_operands import SignalOperands, reso
 from engine.database.search.ranking import MAX_CANDIDATES, Ranking, ScorePart
 from engine.database.search.search import SearchSession, SearchSignal
 from engine.database.search.signals import SIGNAL_NAMES
-from engine.runtime.refusals import RefusedError, unwrap
 from memql.ir import Variable
 from memql.planner.operators import Search
 from memql.types.graph_values import Datum
@@ -153,8 +152,7 @@ class _SearchRun:
             return [self.shared_signals] * batch.size
         signals_per_row = self._operands.signals(batch)
         unique = {_signals_key(signals): signals for signals in signals_per_row}
-        if refusal := self._searches.prepare(list(unique.values()), self._fusion):
-            raise RefusedError(refusal)
+        self._searches.prepare(list(unique.values()), self._fusion)
         return signals_per_row
 
     def rank(self, signals: Sequence[SearchSignal], mask: Mask, *, shared: bool) -> Ranking:
@@ -170,8 +168,8 @@ class _SearchRun:
                 [each for each in signals if each.query is not None], mask, self._fusion
             ):
                 execution.record_call(self.operator, call)
-        ranking = unwrap(
-            self._searches.search(signals, mask, max_candidates=max(self.limit, MAX_CANDIDATES), fusion=self._fusion)
+        ranking = self._searches.search(
+            signals, mask, max_candidates=max(self.limit, MAX_CANDIDATES), fusion=self._fusion
         )
         execution.count(len(ranking.dense_ids))
         for notice in ranking.notices:

@@ -286,7 +286,7 @@ def run_search(
     if excluded:
         mask = mask & ~np.isin(np.arange(len(mask)), list(excluded))
     signals, fusion = _read_signals(builder, input_)
-    ranking = unwrap(session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance))
+    ranking = session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance)
     return FinishedSearch(session, mask, ranking)
 
 
