@@ -28,28 +28,25 @@ class Projection(Protocol):
     """One store of one tenant. Only one thread at a time calls its methods; reads may run concurrently."""
 
     name: str
+    position: int
+    """Position up to which reads show the journal."""
     flush_delay_ms: int
     """How long applied records may be buffered before they are shown."""
-    idle_delay_ms: int | None
+    idle_delay_ms: int | None = None
     """How long after its last use the store releases memory. None if it holds none that it could get back."""
-    load_delay_ms: int
+    load_delay_ms: int = 0
     """How long `load` is put off unless the store is needed, so that it doesn't compete with the first reads."""
 
     @property
     def unread_delay_ms(self) -> int:
         """How long the applied records may be buffered while no read needs them. Above `flush_delay_ms` where few large
         writes cost much less than many small ones."""
-        ...
-
-    @property
-    def position(self) -> int:
-        """Position up to which reads show the journal."""
-        ...
+        return self.flush_delay_ms
 
     def position_for(self, owners: Set[str] | None) -> int:
         """Return the same for a read that sees only the organization's items and those of `owners`; None for all. It is
         higher if the buffered records are of others. Any thread may call this."""
-        ...
+        return self.position
 
     @property
     def has_files(self) -> bool:
@@ -64,7 +61,7 @@ class Projection(Protocol):
     @property
     def needs_seal(self) -> bool:
         """Whether files of the last seal may be gone, so that a crash before the next one would cost a rebuild."""
-        ...
+        return False
 
     def load(self) -> None:
         """Check the files against their seal, clear the store if they differ, and read what it keeps in memory. Reads
@@ -92,11 +89,11 @@ class Projection(Protocol):
     def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
         """Give back unused space of the files, if there is enough of it, while reads continue. Less is enough if the
         store `is_idle`. Stop soon after `is_interrupted` returns true, and keep the old files then."""
-        ...
+        return  # Only the graph's engine leaves unused space.
 
     def release_memory(self) -> None:
         """Release what the next use can load again."""
-        ...
+        return  # The system takes the pages of mapped files back when it needs them.
 
     def clear(self) -> None:
         """Delete all data and files, and return to position 0."""

@@ -8,7 +8,7 @@ store that failed to apply a record is invalid until it is cleared.
 """
 
 import shutil
-from collections.abc import Callable, Mapping, Sequence, Set
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from threading import RLock, Timer
@@ -21,7 +21,7 @@ import pyarrow as pa
 import structlog
 
 from engine.database.journal.store_seal import StoreSeal, read_seal
-from engine.database.projections.contract import ProjectionError
+from engine.database.projections.contract import Projection, ProjectionError
 from engine.database.projections.graph import cypher
 from engine.database.projections.graph.allocator import return_free_memory
 from engine.database.projections.graph.database import (
@@ -46,7 +46,7 @@ from engine.limits import Limits
 from engine.model.events import EVENTS, RelationRecorded
 from engine.model.record_format import Record
 from engine.runtime import tracing
-from memql.catalog.catalog import KINDS, Catalog
+from memql.catalog.catalog import KINDS
 
 log = structlog.get_logger(__name__)
 
@@ -90,7 +90,7 @@ class GraphRows(NamedTuple):
     position: int
 
 
-class GraphStore:
+class GraphStore(Projection):
     """The graph store, in one file. One thread at a time changes it; any number of threads read between its writes.
 
     A small tenant has no file until it is opened for a query: the store keeps what it has applied in its buffer.
@@ -98,16 +98,15 @@ class GraphStore:
     """
 
     name = "graph"
-    needs_seal = False
 
     def __init__(
         self, directory: Path, *, tenant: str, engine: GraphEngine, limits: Limits, lookup_ids: IdLookup
     ) -> None:
         self._engine, self._limits, self._lookup_ids = engine, limits, lookup_ids
         self._is_needed = limits.pattern_store == "graph"
-        self.unread_delay_ms = 0 if self._is_needed else limits.graph_gather_ms
-        self.flush_delay_ms = min(limits.graph_delay_ms, self.unread_delay_ms // 2)
-        self.idle_delay_ms: int | None = limits.graph_idle_ms
+        self._gather_ms = 0 if self._is_needed else limits.graph_gather_ms
+        self.flush_delay_ms = min(limits.graph_delay_ms, self._gather_ms // 2)
+        self.idle_delay_ms = limits.graph_idle_ms
         self.joins_relations = engine == "kuzu"
         """Whether patterns of several relations may be sent. Ladybug (0.22) loses matches of some, without an error."""
         format_version = f"{engine} {installed_version(engine)}, schema {cypher.SCHEMA}"
@@ -130,8 +129,9 @@ class GraphStore:
     def _reset(self, position: int) -> None:
         """Reset the state in memory to that of an unopened file at `position`."""
         self._is_loaded = False
-        self._position = self._applied_position = self._written_position = self._sealed_position = position
-        self._buffer = WriteBuffer(Catalog(), self._limits.graph_buffer // PAGE_CACHE_BYTES_PER_ROW)
+        self.position = self._applied_position = self.written_position = self._sealed_position = position
+        """The file shows the journal up to `written_position`."""
+        self._buffer = WriteBuffer(self._limits.graph_buffer // PAGE_CACHE_BYTES_PER_ROW)
         self._declarations: list[tuple[str, Any]] = []
         self._columns: set[str] = set()
         self._id_cache: dict[int, str] = {}
@@ -162,11 +162,8 @@ class GraphStore:
     # The contract
 
     @property
-    def position(self) -> int:
-        return self._position
-
-    def position_for(self, owners: Set[str] | None) -> int:
-        return self._position
+    def unread_delay_ms(self) -> int:
+        return self._gather_ms
 
     @property
     def has_files(self) -> bool:
@@ -205,7 +202,7 @@ class GraphStore:
             self._require_valid()
             is_small = max(self._applied_position, self._buffer.last_dense + 1) <= self._limits.small_tenant_items
             if is_small and not self._is_needed and not self.has_files:
-                self._position = self._applied_position
+                self.position = self._applied_position
                 return
             self._write()
             self._id_cache.clear()
@@ -355,11 +352,6 @@ class GraphStore:
     # Reads of queries, which wait for nothing but the check of a small file
 
     @property
-    def written_position(self) -> int:
-        """Position up to which the file shows the journal."""
-        return self._written_position
-
-    @property
     def unavailability(self) -> str:
         """Why a query can't read the store now, to follow the words "the graph store"; empty if it can."""
         if not self._is_checked and not self.load_delay_ms:
@@ -381,7 +373,7 @@ class GraphStore:
 
         def convert(result: Any) -> GraphRows:
             self._require_readable()
-            return GraphRows([column.to_numpy() for column in to_arrow(result).columns], self._written_position)
+            return GraphRows([column.to_numpy() for column in to_arrow(result).columns], self.written_position)
 
         self._require_readable()
         _require_read_statement(statement, parameters)
@@ -474,13 +466,13 @@ class GraphStore:
                 # After any error of the engine or of Arrow, the store no longer matches the journal.
                 except Exception as error:
                     raise self._invalidate(
-                        f"records {self._written_position + 1} to {self._applied_position} were not taken"
+                        f"records {self.written_position + 1} to {self._applied_position} were not taken"
                     ) from error
-                self._written_position = self._applied_position
+                self.written_position = self._applied_position
             self._unsealed_rows += buffer.row_count
             self._unsealed_versions += buffer.version_count
             buffer.clear()
-        self._position = self._written_position = self._applied_position
+        self.position = self.written_position = self._applied_position
         # Until a checkpoint, Ladybug keeps what was written in its page cache, and fails when that is full. Kùzu keeps
         # each version for readers that began before it, whether there are any or not.
         is_full = self._unsealed_rows >= buffer.max_rows
@@ -488,7 +480,7 @@ class GraphStore:
             self._checkpoint()
 
     def _checkpoint(self) -> None:
-        if self._written_position == self._sealed_position and not self._has_unsealed_writes:
+        if self.written_position == self._sealed_position and not self._has_unsealed_writes:
             return
         if self._has_unsealed_writes:
             try:
@@ -499,8 +491,8 @@ class GraphStore:
         self._write_seal()
 
     def _write_seal(self) -> None:
-        self._seal.write(self._written_position)
-        self._sealed_position, self._has_unsealed_writes = self._written_position, False
+        self._seal.write(self.written_position)
+        self._sealed_position, self._has_unsealed_writes = self.written_position, False
         self._unsealed_rows = self._unsealed_versions = 0
 
     def _add_columns(self, buffer: WriteBuffer) -> None:

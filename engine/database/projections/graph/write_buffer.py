@@ -130,13 +130,10 @@ class WriteBuffer:
     """The rows of the next transaction. `catalog` is as of the last event added; `row_count` is the size of the
     buffer."""
 
-    def __init__(self, catalog: Catalog, max_rows: int) -> None:
-        self.catalog = catalog
+    def __init__(self, max_rows: int) -> None:
+        self.catalog = Catalog()
         self.max_rows = max_rows
-        self.columns = {
-            kind: cypher.columns_of(kind_definition.graph_properties())
-            for kind, kind_definition in catalog.kinds.items()
-        }
+        self.columns = {name: cypher.columns_of(kind.graph_properties()) for name, kind in self.catalog.kinds.items()}
         self._empty_versions: set[int] = set()
         """Versions that were erased before they were added."""
         self.last_dense = 0

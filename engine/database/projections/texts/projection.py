@@ -15,7 +15,7 @@ document, and any of the words may match.
 """
 
 import shutil
-from collections.abc import Callable, Iterator, Sequence, Set
+from collections.abc import Iterator, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -28,7 +28,7 @@ from tantivy import Index, IndexWriter, Occur, Query
 
 from engine.database.journal.store_seal import StoreSeal
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
-from engine.database.projections.contract import ProjectionError
+from engine.database.projections.contract import Projection, ProjectionError
 from engine.database.projections.texts import checkpoint
 from engine.database.projections.texts.documents import (
     SCHEMA,
@@ -106,12 +106,10 @@ def _empty_snapshot() -> TextSnapshot:
     return TextSnapshot(Index(SCHEMA).searcher(), {}, has_deleted=False)
 
 
-class TextIndex:
+class TextIndex(Projection):
     """The text index of one tenant, in `text/` of the tenant's folder, sealed by `text.seal`."""
 
     name = "texts"
-    idle_delay_ms: int | None = None
-    load_delay_ms = 0
     has_files = True
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
@@ -145,7 +143,7 @@ class TextIndex:
         self._traits = TextTraits()
         self._granted_texts: WeakKeyDictionary[SharedAccess, GrantedTexts] = WeakKeyDictionary()
         self._catalog = Catalog()
-        self._position = 0
+        self.position = 0
         self._applied_position = 0
         self._is_consistent = True
         self._pending_documents: list[Passage] = []
@@ -175,13 +173,9 @@ class TextIndex:
         index.reload()
         self._index, self._snapshot = index, TextSnapshot(index.searcher(), sizes, self.has_stale_bytes)
 
-    @property
-    def position(self) -> int:
-        return self._position
-
     def position_for(self, owners: Set[str] | None) -> int:
         if owners is None:
-            return self._position
+            return self.position
         # In this order: a record is noted as pending before it counts as applied.
         applied_position, pending_since = self._applied_position, self._pending_since
         audiences = SHARED, *map(audience_of, owners)
@@ -208,7 +202,7 @@ class TextIndex:
         try:
             with _translate_errors("opened"):
                 self._open()
-            self._position = self._applied_position = sealed_position
+            self.position = self._applied_position = sealed_position
             self._is_consistent = True
         except ProjectionError:
             # The files match the seal but cannot be opened: rebuild them from the journal like any damaged store.
@@ -229,7 +223,7 @@ class TextIndex:
             ):
                 self.seal()
         if not self._pending_since:
-            self._position = self._applied_position
+            self.position = self._applied_position
 
     def _add_event(self, event: Event) -> int | None:
         """Buffer what an event changes. Return the audience that sees the change, if there is one."""
@@ -255,7 +249,7 @@ class TextIndex:
     def settle(self) -> None:
         if self._pending_since:
             self._commit()
-        self._position = self._applied_position
+        self.position = self._applied_position
 
     def _commit(self) -> None:
         """Delete the erased documents and write the pending ones."""
@@ -273,7 +267,7 @@ class TextIndex:
         has_erased = bool(self._erased_roots or self._erased_versions)
         self._pending_documents, self._pending_characters, self._pending_since = [], 0, {}
         self._erased_roots, self._erased_versions = set(), set()
-        self._position = self._applied_position
+        self.position = self._applied_position
         if has_erased:
             self.seal()  # A segment that has lost all documents is no longer listed, but its files may be left.
 
@@ -345,22 +339,11 @@ class TextIndex:
         self.settle()
         with _translate_errors("sealed"):
             self._close_writer()
-        self._write_seal()
-
-    def _write_seal(self) -> None:
-        kinds = {kind.name: kind.text for kind in self._catalog.kinds.values() if kind.is_declared}
-        with _translate_errors("sealed"):
-            if kinds:
+            if kinds := {kind.name: kind.text for kind in self._catalog.kinds.values() if kind.is_declared}:
                 self._folder.mkdir(parents=True, exist_ok=True)
                 self._kinds_path.write_bytes(orjson.dumps(kinds))
             self._checkpoint.update(self._traits, self._snapshot.sizes, self._snapshot.searcher.num_docs)
-            self._seal.write(self._position)
-
-    def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
-        """Do nothing: Tantivy merges its segments by itself."""
-
-    def release_memory(self) -> None:
-        """Do nothing: the index is mapped into memory, and its writer is closed after each commit."""
+            self._seal.write(self.position)
 
     def clear(self) -> None:
         if self._rewrite:

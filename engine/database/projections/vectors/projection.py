@@ -13,7 +13,7 @@ only decides which rows are scored.
 
 import shutil
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence, Set
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import compress
 from pathlib import Path
@@ -25,7 +25,7 @@ from numpy.typing import NDArray
 from engine.database.journal.store_seal import StoreSeal
 from engine.database.projections.columns.shared_access import isin_sorted
 from engine.database.projections.columns.visibility import Rows
-from engine.database.projections.contract import StoreDamagedError
+from engine.database.projections.contract import Projection, StoreDamagedError
 from engine.database.projections.vectors.index_builder import IndexBuilder
 from engine.database.projections.vectors.nearest import (
     NO_HITS,
@@ -84,16 +84,13 @@ _BACKLOG_VECTORS = 250
 """New vectors in one step from which more are probably waiting."""
 
 
-class VectorIndex:
+class VectorIndex(Projection):
     """The vectors of one tenant, in `vectors/` of the tenant's folder, sealed by `vectors.seal`."""
 
     name = "vectors"
-    flush_delay_ms = unread_delay_ms = 100
+    flush_delay_ms = 100
     """Nothing is buffered, but few small writes have a reader that waits for their vectors. With this delay, the thread
     wakes once for many of them."""
-    idle_delay_ms: int | None = None
-    load_delay_ms = 0
-    needs_seal = False
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
         self._folder = folder / "vectors"
@@ -106,7 +103,7 @@ class VectorIndex:
         )  # fmt: skip
         # Replaced instead of changed when a space is added, since reads run concurrently.
         self._spaces: Mapping[tuple[str, int], Space] = {}
-        self._position = 0
+        self.position = 0
         self._is_consistent = True
         self._is_loaded = False
         self._builder = IndexBuilder()
@@ -127,7 +124,7 @@ class VectorIndex:
         except (FileNotFoundError, StoreDamagedError):
             self.clear()
         else:
-            self._position, self._is_loaded = position, True
+            self.position, self._is_loaded = position, True
 
     def _remove_unused_files(self) -> None:
         used_paths = {self._folder / _STATE_FILE}
@@ -144,13 +141,6 @@ class VectorIndex:
         return space
 
     @property
-    def position(self) -> int:
-        return self._position
-
-    def position_for(self, owners: Set[str] | None) -> int:
-        return self._position
-
-    @property
     def has_files(self) -> bool:
         return self._folder.exists()
 
@@ -162,7 +152,7 @@ class VectorIndex:
         new_events: dict[tuple[str, int], list[ItemRecorded | VectorRecorded]] = defaultdict(list)
         erased_roots: set[int] = set()
         erased_versions: set[int] = set()
-        position = self._position
+        position = self.position
         for record in records:
             if record.position <= position:
                 continue
@@ -195,7 +185,7 @@ class VectorIndex:
                 space.extend(_select_ascending(remaining_events, space.last_dense))
         for space in self._spaces.values() if erased_roots or erased_versions else ():
             space.erase(np.array(sorted(erased_roots), np.int64), np.array(sorted(erased_versions), np.int64))
-        self._position = position
+        self.position = position
         self._builder.has_backlog = sum(map(len, new_events.values())) >= _BACKLOG_VECTORS
         if full_spaces := [space for space in self._spaces.values() if space.has_full_batch]:
             self._store(full_spaces)
@@ -238,7 +228,7 @@ class VectorIndex:
         if self.has_files:
             states = [space.file.state for space in self._spaces.values()]
             (self._folder / _STATE_FILE).write_bytes(orjson.dumps(states))
-        self._seal.write(self._position)
+        self._seal.write(self.position)
         self._is_consistent = True
 
     def purge(self) -> bool:
@@ -254,16 +244,10 @@ class VectorIndex:
         self._builder.resume()
         return True
 
-    def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
-        """Do nothing: only erasures leave unused space, and `purge` handles those."""
-
-    def release_memory(self) -> None:
-        """Do nothing: the system takes mapped pages back when it needs them."""
-
     def clear(self) -> None:
         self._builder.pause(None)
         self._spaces, self._builder = {}, IndexBuilder()
-        self._position = 0
+        self.position = 0
         self._is_consistent = self._is_loaded = True
         self._seal.remove()
         shutil.rmtree(self._folder, ignore_errors=True)
