@@ -76,7 +76,8 @@ class QuestionBoosts:
         return boosts
 
     def _log_passages(self, dense_ids: DenseIds) -> NDArray[np.float64]:
-        logarithms: NDArray[np.float64] = np.log(np.maximum(self._view.stores.texts.passage_counts(dense_ids), 1))
+        counts = self._view.stores.texts.traits.passage_counts(dense_ids)
+        logarithms: NDArray[np.float64] = np.log(np.maximum(counts, 1))
         return logarithms
 
     def _match_moments(self, dense_ids: DenseIds) -> list[float]:

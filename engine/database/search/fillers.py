@@ -38,7 +38,7 @@ def is_stock_reply(text: str) -> bool:
 def find_stock_replies(view: ReadView, dense_ids: DenseIds) -> Mask:
     """Return which of these versions are stock replies of an assistant."""
     is_stock = np.zeros(len(dense_ids), np.bool_)
-    indexes = np.flatnonzero(is_quotation(view, dense_ids) & (view.stores.texts.passage_counts(dense_ids) == 1))
+    indexes = np.flatnonzero(is_quotation(view, dense_ids) & (view.stores.texts.traits.passage_counts(dense_ids) == 1))
     if not len(indexes):
         return is_stock
     memories = {
@@ -58,7 +58,7 @@ def find_fillers(
     question of each speaker: that something was asked before is worth knowing once. `following` has the next item of
     each hit in its stream, or 0."""
     dense_ids = ranking.dense_ids
-    is_question = view.stores.texts.question_shares(dense_ids) == 1
+    is_question = view.stores.texts.traits.question_shares(dense_ids) == 1
     if not len(stock_replies) and not is_question.any():
         return np.zeros(len(dense_ids), np.bool_)
     is_stock, is_unanswered = np.isin(dense_ids, stock_replies), np.isin(following, stock_replies)

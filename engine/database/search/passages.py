@@ -40,7 +40,7 @@ class Passage:
 
 def find_passages(view: ReadView, query: PassageQuery, items: Sequence[ItemState]) -> list[Passage | None]:
     """Return the best passage of each item; the entire text if it is short, and None if there is none."""
-    long_texts = [item.dense for item in items if view.stores.texts.has_passages(item.dense)]
+    long_texts = [item.dense for item in items if view.stores.texts.traits.has_passages(item.dense)]
     spans: dict[int, Span | None] = {}
     if long_texts:
         words = query.look_up_words(view)

@@ -91,7 +91,7 @@ class SearchScorer:
             self._best.append(best)
 
     def _add_word_signal(self, signal: SearchSignal, words: str) -> None:
-        texts, question = self._view.stores.texts, self._question
+        traits, question = self._view.stores.texts.traits, self._question
         query = self._view.word_query(words)
         self._passage_query = replace(self._passage_query, word_query=query)
         if question is None:
@@ -115,7 +115,7 @@ class SearchScorer:
                 context_hits = _merge_hits([query.search(mask=group, limit=MAX_WORD_MATCHES) for group in groups])
                 neighbour_scores = partial(look_up_scores, context_hits)
             weight = SEARCH_WEIGHTS["neighbour"]
-            reply_weights = weight + (SEARCH_WEIGHTS["question before"] - weight) * texts.question_shares(previous)
+            reply_weights = weight + (SEARCH_WEIGHTS["question before"] - weight) * traits.question_shares(previous)
             context_scores = reply_weights * neighbour_scores(previous) + weight * neighbour_scores(following)
             return (own_scores(dense_ids) + context_scores).astype(np.float32)
 
@@ -124,7 +124,7 @@ class SearchScorer:
         self._signals += [
             Signal("words", signal.weight * SEARCH_WEIGHTS["words"], scores_with_neighbours, query.full_score),
             Signal("stream", signal.weight * stream_weight, self._stream_scores(matches, scores)),
-            Signal("names", signal.weight * SEARCH_WEIGHTS["names"], texts.name_counts),
+            Signal("names", signal.weight * SEARCH_WEIGHTS["names"], traits.name_counts),
         ]
 
     def _search_words(self, query: WordQuery, group: Mask) -> tuple[DenseIds, Hits]:
@@ -294,11 +294,11 @@ class SearchScorer:
     def _find_question_shares(self, candidates: DenseIds, question: Question) -> Scores:
         """Return how much of each candidate only asks. Who gets a long reply has usually told of their own situation
         while asking, and that is what later questions are about."""
-        texts = self._view.stores.texts
-        shares = texts.question_shares(candidates)
+        traits = self._view.stores.texts.traits
+        shares = traits.question_shares(candidates)
         if not question.asks_for_reply:
             _, following = self._find_neighbours(candidates)
-            shares[texts.passage_counts(following) > 1] = 0
+            shares[traits.passage_counts(following) > 1] = 0
         return shares
 
     def _find_replies(self, candidates: DenseIds, shares: Scores) -> Replies | None:

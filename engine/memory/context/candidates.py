@@ -204,7 +204,7 @@ def _read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sent
     view, spans = corpus.view, []
     for item in items:
         span = 0, len(view.catalog.text_of(item.kind, item.properties))
-        if view.stores.texts.has_passages(item.dense) and (
+        if view.stores.texts.traits.has_passages(item.dense) and (
             span[1] > _MAX_SPOKEN_CHARACTERS or not (is_from_person(item) or is_section(item))
         ):
             (passage,) = find_passages(view, corpus.query, [item])

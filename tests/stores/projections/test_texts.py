@@ -18,7 +18,7 @@ from hypothesis import strategies as st
 from numpy.typing import NDArray
 
 from engine.database.projections.contract import Projection, ProjectionError
-from engine.database.projections.texts import checkpoint, projection, selection, word_query
+from engine.database.projections.texts import projection, selection, statistics, word_query
 from engine.database.projections.texts.projection import TextIndex
 from engine.limits import Limits
 from engine.model.events import CatalogSet, Event, ItemErased, ItemRecorded, ItemRetired, KindDeclared
@@ -533,14 +533,19 @@ CHECKPOINT_FIXTURE = Path(__file__).with_name("statistics-1.arrays")
 
 
 def read_statistics(store: TextIndex) -> list[object]:
-    readers = store.question_shares, store.name_counts, store.passage_counts, store._traits.word_counts
+    readers = (
+        store.traits.question_shares,
+        store.traits.name_counts,
+        store.traits.passage_counts,
+        store.traits.word_counts,
+    )
     return [store.position, store._snapshot.sizes, *(read(np.arange(9)).tolist() for read in readers)]
 
 
 @pytest.fixture
 def checkpointed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> TextIndex:
     """A sealed index whose checkpoint lacks the last text."""
-    monkeypatch.setattr(checkpoint, "MAX_LATER_DOCUMENTS", 2)
+    monkeypatch.setattr(statistics, "MAX_LATER_DOCUMENTS", 2)
     store = create_index(tmp_path, *CHECKPOINT_ITEMS[:4])
     store.seal()
     store.apply(records_of(*CHECKPOINT_ITEMS))
@@ -553,7 +558,7 @@ def test_statistics_are_the_same_with_and_without_a_checkpoint(
     checkpointed: TextIndex, tmp_path: Path, state: str
 ) -> None:
     """One that differs from the seal is deleted, and the index is kept."""
-    path = tmp_path / "text" / checkpoint.FILE_NAME
+    path = tmp_path / "text" / statistics.CHECKPOINT_FILE
     content = path.read_bytes()
     assert content == CHECKPOINT_FIXTURE.read_bytes()
     path.unlink()
@@ -570,7 +575,7 @@ def test_erasure_reaches_the_checkpoint(checkpointed: TextIndex, tmp_path: Path)
     checkpointed.apply(records_of(erasure(2), after=5))
     checkpointed.settle()
     create_index(tmp_path / "rebuilt", *CHECKPOINT_ITEMS, erasure(2)).close()
-    path = tmp_path / "text" / checkpoint.FILE_NAME
+    path = tmp_path / "text" / statistics.CHECKPOINT_FILE
     assert path.read_bytes() == (tmp_path / "rebuilt/text" / path.name).read_bytes()
     path.write_bytes(CHECKPOINT_FIXTURE.read_bytes())
     checkpointed.seal()
@@ -666,11 +671,11 @@ def test_texts_with_passages_are_known(tmp_path: Path) -> None:
     """Searches look for the best passage of these only."""
     long_text = "Amber is old. " * 100
     store = create_index(tmp_path, item(1, "Amber."), item(2, long_text), item(3, "Birch."))
-    assert [store.has_passages(dense) for dense in (0, 1, 2, 3, 99)] == [False, False, True, False, False]
+    assert [store.traits.has_passages(dense) for dense in (0, 1, 2, 3, 99)] == [False, False, True, False, False]
     assert len(store.query("amber", None).passages(2)[0]) > 1
     store.close()
     store = open_index(tmp_path)
-    assert [store.has_passages(dense) for dense in (1, 2, 3)] == [False, True, False]
+    assert [store.traits.has_passages(dense) for dense in (1, 2, 3)] == [False, True, False]
 
 
 def test_question_shares_follow_the_index(tmp_path: Path) -> None:
@@ -682,15 +687,15 @@ def test_question_shares_follow_the_index(tmp_path: Path) -> None:
         item(3, "Which dune? Cobalt."),
     )
     dense_ids = np.array([3, 1, 0, 4, 2, 1])
-    partial_share, *other_shares = store.question_shares(dense_ids).tolist()
+    partial_share, *other_shares = store.traits.question_shares(dense_ids).tolist()
     assert 0 < partial_share < 1
     assert other_shares == [1, 0, 0, 0, 1]
     store.apply(records_of(item(4, "Ember?"), erasure(1), after=3))
     store.settle()
-    assert store.question_shares(dense_ids).tolist() == [partial_share, 0, 0, 1, 0, 0]
+    assert store.traits.question_shares(dense_ids).tolist() == [partial_share, 0, 0, 1, 0, 0]
     store.close()
     store = open_index(tmp_path)
-    assert store.question_shares(dense_ids).tolist() == [partial_share, 0, 0, 1, 0, 0]
+    assert store.traits.question_shares(dense_ids).tolist() == [partial_share, 0, 0, 1, 0, 0]
 
 
 @pytest.mark.slow

@@ -9,8 +9,7 @@ from tantivy import Query, Searcher
 from engine.database.projections.columns.shared_access import SharedAccess, isin_sorted
 from engine.database.projections.texts.documents import DenseIds, audience_of, read_field, select_values
 from engine.database.projections.texts.selection import TERMS_PER_SEARCH, Selection
-from engine.database.projections.texts.snapshot import CorpusSize, TextSnapshot, add_sizes
-from engine.database.projections.texts.text_traits import TextTraits
+from engine.database.projections.texts.statistics import CorpusSize, TextSnapshot, TextTraits, add_sizes
 
 _DOCUMENTS_PER_VALUE = 20
 """Each value in a filter costs as much as this many documents that pass it, of which few have a word of the query."""

@@ -23,21 +23,17 @@ from weakref import WeakKeyDictionary
 
 import numpy as np
 import orjson
-from numpy.typing import NDArray
 from tantivy import Index, IndexWriter, Occur, Query
 
 from engine.database.journal.store_seal import StoreSeal
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
 from engine.database.projections.contract import Projection, ProjectionError
-from engine.database.projections.texts import checkpoint
 from engine.database.projections.texts.documents import (
     SCHEMA,
     SHARED,
     WRITER_HEAP_BYTES,
-    DenseIds,
     DocumentNumbers,
     Passage,
-    Scores,
     audience_of,
     create_document,
     find_documents,
@@ -48,8 +44,15 @@ from engine.database.projections.texts.documents import (
 )
 from engine.database.projections.texts.granted_texts import GrantedTexts, find_granted_texts
 from engine.database.projections.texts.segment_rewrite import REWRITE_FOLDER, Segment, SegmentRewrite, read_segments
-from engine.database.projections.texts.snapshot import AudienceSizes, CorpusSize, TextSnapshot, count_documents
-from engine.database.projections.texts.text_traits import TextTraits
+from engine.database.projections.texts.statistics import (
+    CHECKPOINT_FILE,
+    AudienceSizes,
+    CorpusSize,
+    StatisticsCheckpoint,
+    TextSnapshot,
+    TextTraits,
+    count_documents,
+)
 from engine.database.projections.texts.word_query import WordQuery
 from engine.limits import Limits
 from engine.model.events import Event, ItemErased, ItemRecorded, KindDeclared, VersionsErased, apply_declaration
@@ -124,7 +127,7 @@ class TextIndex(Projection):
             base=folder,
             pattern="text/*",
             copied_files=("meta.json", ".managed.json", self._kinds_path.name),
-            optional_files=(checkpoint.FILE_NAME,),
+            optional_files=(CHECKPOINT_FILE,),
         )
         self._reset()
         self._is_consistent = False  # Until `load`: sealing unchecked files would declare them intact.
@@ -137,10 +140,10 @@ class TextIndex(Projection):
         self._unpurged_ids: set[str] = set()
         """The segments that the running purge has yet to rewrite."""
         self._rewrite: SegmentRewrite | None = None
-        self._checkpoint = checkpoint.StatisticsCheckpoint(self._folder)
+        self._checkpoint = StatisticsCheckpoint(self._folder)
         self._writer: IndexWriter | None = None
         """The writer of the last commit, until the index is sealed."""
-        self._traits = TextTraits()
+        self.traits = TextTraits()
         self._granted_texts: WeakKeyDictionary[SharedAccess, GrantedTexts] = WeakKeyDictionary()
         self._catalog = Catalog()
         self.position = 0
@@ -163,7 +166,7 @@ class TextIndex(Projection):
             shutil.rmtree(self._folder / REWRITE_FOLDER)
         if (self._folder / "meta.json").exists():
             index = open_index(self._folder)
-            self._traits, sizes = self._checkpoint.load(index.searcher())
+            self.traits, sizes = self._checkpoint.load(index.searcher())
             self._publish(index, sizes)
 
     def _publish(self, index: Index, sizes: AudienceSizes) -> None:
@@ -262,7 +265,7 @@ class TextIndex(Projection):
                     writer.add_document(document)
                     rows.append(numbers)
             added = DocumentNumbers(*np.array(rows, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)
-            self._traits.add(added)
+            self.traits.add(added)
             count_documents(sizes, added)
         has_erased = bool(self._erased_roots or self._erased_versions)
         self._pending_documents, self._pending_characters, self._pending_since = [], 0, {}
@@ -295,7 +298,7 @@ class TextIndex(Projection):
         hits = find_documents(searcher, query, sum(map(len, erased.values())))
         documents = read_numbers(searcher, [address for _, address in hits])
         writer.delete_documents_by_query(query)
-        self._traits.remove(documents.dense)
+        self.traits.remove(documents.dense)
         count_documents(sizes, documents, -1)
         self._checkpoint.remove()
         if self._rewrite:
@@ -342,7 +345,7 @@ class TextIndex(Projection):
             if kinds := {kind.name: kind.text for kind in self._catalog.kinds.values() if kind.is_declared}:
                 self._folder.mkdir(parents=True, exist_ok=True)
                 self._kinds_path.write_bytes(orjson.dumps(kinds))
-            self._checkpoint.update(self._traits, self._snapshot.sizes, self._snapshot.searcher.num_docs)
+            self._checkpoint.update(self.traits, self._snapshot.sizes, self._snapshot.searcher.num_docs)
             self._seal.write(self.position)
 
     def clear(self) -> None:
@@ -368,29 +371,11 @@ class TextIndex(Projection):
         and those of `shared`; all items if `owners` is None."""
         snapshot, granted = self._snapshot, None
         if shared.owners:
-            granted = find_granted_texts(snapshot, self._traits, shared, self._granted_texts.get(shared))
-            if (
-                granted and self._is_consistent and snapshot is self._snapshot
-            ):  # Otherwise the traits may be ahead of it.
+            granted = find_granted_texts(snapshot, self.traits, shared, self._granted_texts.get(shared))
+            # During a commit, the traits may be ahead of the snapshot.
+            if granted and self._is_consistent and snapshot is self._snapshot:
                 self._granted_texts[shared] = granted
         return WordQuery(snapshot, text, owners, granted)
-
-    def question_shares(self, dense_ids: DenseIds) -> Scores:
-        """Return how much of each version is questions, from 0 to 1; of a long text, how much of the passage that asks
-        least."""
-        return self._traits.question_shares(dense_ids)
-
-    def name_counts(self, dense_ids: DenseIds) -> Scores:
-        """Return the number of names in each version; in a long text, in the passage with the most of them."""
-        return self._traits.name_counts(dense_ids)
-
-    def passage_counts(self, dense_ids: DenseIds) -> NDArray[np.int32]:
-        """Return the number of passages of each version; 0 without a text."""
-        return self._traits.passage_counts(dense_ids)
-
-    def has_passages(self, dense: int) -> bool:
-        """Return whether the text of this version has more than one passage."""
-        return self._traits.has_passages(dense)
 
     def dump(self) -> list[tuple[int, int, str]]:
         """Return dense id, root and terms of every document, sorted. Tests compare a store with its rebuilt copy by

@@ -51,7 +51,7 @@ from engine.database.projections.texts.selection import (
     select_term,
     unite,
 )
-from engine.database.projections.texts.snapshot import CorpusSize, TextSnapshot, add_sizes
+from engine.database.projections.texts.statistics import CorpusSize, TextSnapshot, add_sizes
 from engine.database.projections.texts.terms import tokenize_query
 
 MAX_QUERY_WORDS = 64
