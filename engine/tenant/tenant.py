@@ -20,10 +20,8 @@ from engine.database.journal.rollback import discard_erased_rollback_copy
 from engine.database.journal.salvage import REPAIR_MARKER
 from engine.database.live.live_queries import LiveQueries
 from engine.database.projections.analysis_file import AnalysisFile
-from engine.database.projections.columns.checkpoint import open_columns
-from engine.database.projections.columns.checkpoint_writer import CheckpointWriter
-from engine.database.projections.columns.column_file import ColumnFile
-from engine.database.projections.columns.column_writer import ColumnWriter
+from engine.database.projections.columns.checkpoint import CheckpointWriter, open_columns
+from engine.database.projections.columns.column_file import ColumnFile, ColumnWriter
 from engine.database.projections.columns.plain_names import PlainNameCollector
 from engine.database.projections.columns.property_cache import PropertyColumns
 from engine.database.projections.columns.statistics import StatisticsCollector

@@ -15,7 +15,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from engine.database.journal.recovery import accept_loss, rebuild_index
-from engine.database.projections.columns import checkpoint_writer
 from engine.database.projections.columns.array_file import map_arrays
 from engine.database.projections.columns.checkpoint import FILE_NAME
 from engine.database.projections.columns.end_index import EndIndex
@@ -161,7 +160,7 @@ def test_erased_versions_lose_their_authors(tmp_path, is_interrupted):
 def test_checkpoint_is_written_as_the_tenant_grows_and_when_it_closes(tmp_path, monkeypatch):
     """The mapped columns grow beyond their capacity meanwhile."""
     for delay in (0, 600):
-        monkeypatch.setattr(checkpoint_writer, "_DELAY_SECONDS", delay)
+        monkeypatch.setattr("engine.database.projections.columns.checkpoint._DELAY_SECONDS", delay)
         with open_tenant(tmp_path) as tenant:
             for _ in range(11):
                 tenant.write_batch([(Remember(text="tea"), None)] * 200, ADMIN)

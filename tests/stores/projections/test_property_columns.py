@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from engine.database.projections.columns import column_writer, property_cache
+from engine.database.projections.columns import column_file, property_cache
 from engine.database.projections.columns.column_file import FILE_NAME
 from engine.database.projections.columns.properties import read_properties
 from engine.database.projections.columns.property_cache import PropertyColumns
@@ -392,8 +392,8 @@ def test_columns_are_written_to_disk_during_writes(
     open_tenant: Callable[..., Tenant], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Some tenants never have a quiet second."""
-    monkeypatch.setattr(column_writer, "MIN_NEW_VERSIONS", 5)
-    monkeypatch.setattr(column_writer, "_QUIET_SECONDS", 0.05)
+    monkeypatch.setattr(column_file, "MIN_NEW_VERSIONS", 5)
+    monkeypatch.setattr(column_file, "_QUIET_SECONDS", 0.05)
     tenant = open_tenant()
 
     def write_once() -> bool:
@@ -407,8 +407,8 @@ def test_columns_are_written_to_disk_during_writes(
 def stored_columns(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Callable[[], Tenant]]:
     """Opens a tenant of ten memories whose columns are on disk, again and again."""
     monkeypatch.setattr(running, "MIN_COLUMN_ROWS", 0)
-    monkeypatch.setattr(column_writer, "MIN_NEW_VERSIONS", 5)
-    monkeypatch.setattr(column_writer, "_QUIET_SECONDS", 0)
+    monkeypatch.setattr(column_file, "MIN_NEW_VERSIONS", 5)
+    monkeypatch.setattr(column_file, "_QUIET_SECONDS", 0)
     tenants: list[Tenant] = []
 
     def reopen() -> Tenant:

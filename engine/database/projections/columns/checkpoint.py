@@ -1,10 +1,13 @@
 """The checkpoint of a tenant's columns and adjacency lists: a mapped file, after which later records are replayed.
+It is written in the background while the tenant grows, and when that is closed.
 
 It is derived. One that is missing, damaged, too old or of another journal is deleted, and the columns are read from the
 journal's index instead. It has numbers only, of which an erasure removes the authors.
 """
 
-from contextlib import suppress
+import threading
+from collections.abc import Callable
+from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass
 from itertools import accumulate, chain
 from pathlib import Path
@@ -23,6 +26,7 @@ from engine.database.projections.columns.end_index import EndIndex
 from engine.database.projections.columns.visibility import Columns, StateValues, Table
 from engine.model.events import LossAccepted
 from engine.model.record_format import Record, decode_record
+from engine.runtime.worker import Worker
 
 log = structlog.get_logger(__name__)
 
@@ -32,17 +36,24 @@ _REPLAY_COST = 8
 """Replaying a row takes as long as reading this many from the index."""
 _MAX_CHEAP_REPLAY = 1_000
 _RECORDS_PER_READ, _READ_BYTES = 1_000, 2_000_000
+MIN_GROWTH = 4_096
+"""New rows and records from which a checkpoint is written. Reading as many from the index takes 20 ms."""
+_OPEN_SHARE, _CLOSING_SHARE = 32, 512
+"""The same as a share of all, one in this many. The first bounds the replay after a crash; from the second on, writing
+takes less time than the replay would."""
+_DELAY_SECONDS = 10.0
+"""Time between the need and the writing, so that an import doesn't cause one checkpoint after another."""
 
 
 class OpenedColumns(NamedTuple):
-    """`checkpoint_size` is the `measure_size` of the checkpoint from which they were opened, or 0."""
+    """`checkpoint_size` is the `_measure_size` of the checkpoint from which they were opened, or 0."""
 
     columns: Columns
     adjacency: Adjacency
     checkpoint_size: int
 
 
-def measure_size(columns: Columns, adjacency: Adjacency) -> int:
+def _measure_size(columns: Columns, adjacency: Adjacency) -> int:
     """Return the number of rows and records. The time of a replay follows its growth."""
     return columns.count + adjacency.count + columns.position
 
@@ -98,7 +109,7 @@ def open_columns(directory: Path, journal: Journal, index: ItemIndex) -> OpenedC
     return OpenedColumns(columns, Adjacency(index, columns, journal.position), 0)
 
 
-def erase_authors(path: Path, columns: Columns) -> None:
+def _erase_authors(path: Path, columns: Columns) -> None:
     """Remove the authors of erased versions from the checkpoint of these columns, or else delete it."""
     try:
         overwrite_array(path, "items.author", columns.column("author"))
@@ -134,7 +145,7 @@ def _restore(path: Path, journal: Journal, index: ItemIndex) -> OpenedColumns:
     if (columns.count, adjacency.count) != counts or not _has_codes_of(index, columns, adjacency):
         raise ValueError("it doesn't match the journal's index")
     if columns.erasure_count:
-        erase_authors(path, columns)
+        _erase_authors(path, columns)
     columns.erasure_count, columns.owner_erasures = 0, {}
     return OpenedColumns(columns, adjacency, size)
 
@@ -181,3 +192,84 @@ def _sample_codes(codes: NDArray[np.int32]) -> list[int]:
         block = codes[start : start + BLOCK_ROWS]
         rows[block] = np.arange(start, start + len(block))
     return sorted(rows[rows > 0].tolist())
+
+
+class CheckpointWriter(Worker):
+    """Keeps the checkpoint of one tenant up to date. No record is committed within `pause_commits`."""
+
+    def __init__(
+        self,
+        directory: Path,
+        journal: Journal,
+        opened: OpenedColumns,
+        pause_commits: Callable[[], AbstractContextManager[None]],
+    ) -> None:
+        super().__init__("checkpoint")
+        self._path = directory / FILE_NAME
+        self._staged_path = directory / f"{FILE_NAME}.staged"
+        self._journal = journal
+        self._columns, self._adjacency, self._written_size = opened
+        self._pause_commits = pause_commits
+        self._file_lock = threading.Lock()
+        self._purged_erasures = 0
+        self.is_enabled = True
+        """False once the columns may be wrong."""
+        self._staged_path.unlink(missing_ok=True)
+        self.notify()
+
+    def notify(self) -> None:
+        """Look for work after a commit."""
+        if self._is_due(_OPEN_SHARE) or (self._written_size and self._has_erased()):
+            self.wake()
+
+    def purge(self) -> None:
+        """Remove from the file what was erased so far. Raise `OSError` if that fails."""
+        with self._file_lock:
+            if (erasure_count := self._columns.erasure_count) != self._purged_erasures:
+                self._staged_path.unlink(missing_ok=True)
+                _erase_authors(self._path, self._columns)
+                self._purged_erasures = erasure_count
+
+    def write(self) -> None:
+        """Replace the checkpoint. It needs no sync: one that a power failure damages fails its checksums."""
+        with self._file_lock:
+            with self._pause_commits():
+                self._written_size = _measure_size(self._columns, self._adjacency)
+                if not self.is_enabled or self._columns.position != self._journal.position:
+                    return
+                checkpoint = Checkpoint.capture(self._journal, self._columns, self._adjacency)
+            try:
+                with self._staged_path.open("wb") as file:
+                    checkpoint.write(file)
+                self._staged_path.replace(self._path)
+            except (OSError, ValueError) as error:
+                log.warning("checkpoint not written", problem=type(error).__name__)
+                with suppress(OSError):
+                    self._staged_path.unlink()
+
+    def close(self) -> None:
+        super().close()
+        self._update(is_due=self._is_due(_CLOSING_SHARE))
+
+    def _is_due(self, share: int) -> bool:
+        size = _measure_size(self._columns, self._adjacency)
+        return size - self._written_size >= max(MIN_GROWTH, size // share)
+
+    def _has_erased(self) -> bool:
+        return self._columns.erasure_count != self._purged_erasures
+
+    def _run(self) -> None:
+        while True:
+            with self._condition:
+                self._condition.wait_for(lambda: self._is_closing or self._is_due(_OPEN_SHARE) or self._has_erased())
+                if not self._sleep(_DELAY_SECONDS):
+                    return
+            self._update(is_due=self._is_due(_OPEN_SHARE))
+
+    def _update(self, *, is_due: bool) -> None:
+        if is_due:
+            self.write()
+        try:
+            self.purge()
+        except OSError as error:
+            log.error("checkpoint not purged", problem=type(error).__name__)

@@ -1,11 +1,11 @@
-"""The grants of a tenant, and what they let each principal read.
+"""The grants of a tenant, the responses of their recipients, and what grants let each principal read.
 
 Access is that of the present, whatever position and time a read asks for: a grant that has ended shows nothing of the
 past either. The committer only notes what has changed; readers compute the access, and share it until the next change.
 """
 
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 from typing import NamedTuple
 
 import numpy as np
@@ -14,7 +14,6 @@ from cachetools import LRUCache
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.dependent_answers import DependentAnswers
-from engine.database.projections.columns.grant_responses import GrantResponses
 from engine.database.projections.columns.grant_selection import GrantSelector
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
 from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
@@ -36,6 +35,52 @@ from memql.types.values import FOREVER
 
 _MAX_PRINCIPALS = 1_024
 """Principals whose access is cached."""
+
+
+class _Responses:
+    """Which grants recipients have accepted, and which owners they have blocked. Not thread-safe.
+
+    `readers` are a principal and those for whom it acts. Their responses count for a grant to the organization, and
+    those of its recipient for any other.
+    """
+
+    def __init__(self, *, requires_acceptance: bool) -> None:
+        self._requires_acceptance = requires_acceptance
+        self._by_root: dict[int, GrantResponse] = {}
+        self._roots: dict[GrantResponse, set[int]] = {}
+
+    def __len__(self) -> int:
+        return len(self._by_root)
+
+    def put(self, root: int, response: GrantResponse) -> None:
+        self.remove(root)
+        self._by_root[root] = response
+        self._roots.setdefault(response, set()).add(root)
+
+    def remove(self, root: int) -> bool:
+        """Remove the response of an item, and return whether it had one."""
+        if response := self._by_root.pop(root, None):
+            self._roots[response].remove(root)
+            if not self._roots[response]:
+                del self._roots[response]
+        return response is not None
+
+    def clear(self) -> None:
+        self._by_root.clear()
+        self._roots.clear()
+
+    def find_roots(self, response: GrantResponse) -> set[int]:
+        return set(self._roots.get(response, ()))
+
+    def is_blocked(self, owner: str, recipient: str, readers: Set[str]) -> bool:
+        names = [recipient] if recipient else readers
+        return any(GrantResponse(name, blocked_owner=owner) in self._roots for name in names)
+
+    def is_pending(self, grant: Grant, readers: Set[str]) -> bool:
+        if not self._requires_acceptance:
+            return False
+        names = [grant.recipient] if grant.recipient else readers
+        return not any(GrantResponse(name, accepted_grant=grant.id) in self._roots for name in names)
 
 
 class _Selection(NamedTuple):
@@ -71,7 +116,7 @@ class Grants:
         self._owner_changes: dict[str, int] = {}
         """The last position at which the grants or the items of an owner with grants have changed."""
         self._last_change = self._last_erasure = 0
-        self._responses = GrantResponses(requires_acceptance=limits.grant_acceptance == "required")
+        self._responses = _Responses(requires_acceptance=limits.grant_acceptance == "required")
         self._answers = DependentAnswers(columns)
         self._computing = threading.Lock()
         self._selectors: dict[str, GrantSelector] = {}
