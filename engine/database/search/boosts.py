@@ -1,17 +1,22 @@
-"""What raises or lowers the score of an item for a question, beside its words and its meaning: who said it, when it was
-said, what time it tells of, how long it is, and whether it is a question itself."""
+"""What raises or lowers the score of an item, beside its words and its meaning.
+
+For a question: who said it, when it was said, what time it tells of, how long it is, and whether it is a question
+itself. For any search: how important it is, how recent, and how much it is used.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.read.activation import read_activation
 from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery, find_passages
 from engine.database.search.question_parser import Question
-from engine.database.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Scores
+from engine.database.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Fusion, ScaledScores, Scores
 from engine.database.search.weights import SEARCH_WEIGHTS
 from engine.model.state import ItemState
 from engine.text.time_expressions import DAY, TimeSpan, find_time_spans, mentions_time
@@ -25,6 +30,8 @@ _MAX_NEAR_SPAN = 7 * DAY
 """Longest time span in a question to which that applies."""
 _MAX_TEXT_LENGTH = 2_000
 """Characters from which only the best passage of a text is searched for times."""
+DEFAULT_IMPORTANCE = 0.5
+"""That of an item without one, so that it ranks above those that are known to be unimportant."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,3 +139,33 @@ def _match_day(span: TimeSpan, day: TimeSpan) -> float:
     if span.overlaps(day, DAY if length <= DAY else 0):
         return 1.0
     return 0.5 if length <= _MAX_NEAR_SPAN and span.overlaps(day, _NEAR_DATE) else 0.0
+
+
+def create_item_boosts(view: ReadView, fusion: Fusion) -> list[Boost]:
+    """Return the boosts that don't depend on the query, if they have a weight."""
+    boosts = (
+        Boost("importance", fusion.importance, partial(_match_importance, view)),
+        Boost("recency", fusion.recency, partial(_match_recency, view)),
+        Boost("use", fusion.use, partial(_match_use, view)),
+    )
+    return [boost for boost in boosts if boost.weight]
+
+
+def _match_importance(view: ReadView, dense_ids: DenseIds) -> list[float]:
+    values = (item.properties.get("importance") for item in view.items(dense_ids.tolist()))
+    return [min(max(value, 0), 1) if isinstance(value, int | float) else DEFAULT_IMPORTANCE for value in values]
+
+
+def _match_recency(view: ReadView, dense_ids: DenseIds) -> ScaledScores:
+    """Return 1 for the newest candidate, and half as much for each half-life before it. Ages from now would all be
+    near 0 in a memory that has rested for a while."""
+    moments = view.scope.columns.column("valid_from")[dense_ids]
+    ages = (moments.max() if len(moments) else 0) - moments
+    recencies: ScaledScores = np.exp2(-ages / (view.limits.recency_half_life_days * DAY))
+    return recencies
+
+
+def _match_use(view: ReadView, dense_ids: DenseIds) -> list[float]:
+    """Return a half for the activation of one citation, and never 1."""
+    activations = (read_activation(view, root) for root in view.scope.columns.column("root")[dense_ids].tolist())
+    return [activation / (activation + 1) for activation in activations]

@@ -14,12 +14,10 @@ from engine.database.projections.columns.visibility import Mask, Numbers, isin_c
 from engine.database.projections.texts.documents import Hits
 from engine.database.projections.texts.word_query import WordQuery, look_up_scores
 from engine.database.read.read_view import ReadView
-from engine.database.search.boosts import QuestionBoosts
+from engine.database.search.boosts import QuestionBoosts, create_item_boosts
 from engine.database.search.context_cosines import CosineSignals
-from engine.database.search.duplicates import find_duplicates, search_distinct
-from engine.database.search.fillers import find_fillers, find_stock_replies
+from engine.database.search.duplicates import find_duplicates, find_fillers, find_stock_replies, search_distinct
 from engine.database.search.graph_proximity import graph_proximity
-from engine.database.search.item_boosts import create_item_boosts
 from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.database.search.query_vectors import QueryVectors
 from engine.database.search.question_parser import Question

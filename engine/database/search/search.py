@@ -13,6 +13,8 @@ from datetime import UTC, datetime, tzinfo
 from functools import cached_property
 
 from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.projections.texts.word_query import WordQuery
+from engine.database.projections.vectors.snapshot import INITIAL_PROBES
 from engine.database.read.read_view import ReadView
 from engine.database.read.time_zones import find_own_zone
 from engine.database.search.query_vectors import GivenVector, QueryVectors
@@ -20,12 +22,6 @@ from engine.database.search.question_parser import Question, find_names, parse_q
 from engine.database.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
 from engine.database.search.scoring import SearchScorer
 from engine.database.search.signals import SIGNAL_NAMES, SearchSignal, question_signals, sort_signals
-from engine.database.search.store_calls import (
-    NEAR_CALL,
-    PROPERTY_WORDS_CALL,
-    describe_vector_search,
-    describe_word_search,
-)
 from engine.runtime import tracing
 from engine.runtime.refusals import RefusedError
 from engine.text.analyzer import compose
@@ -38,6 +34,12 @@ __all__ = ["SearchSession", "SearchSignal", "question_signals"]
 
 _MAX_YEARS = 50
 """Years that a date without a year may refer to, counted back from the latest item."""
+# What the signals ask of the stores, as EXPLAIN and PROFILE show it.
+_NEAR_CALL = StoreCall("adjacency", "NEAR follows relations from bound items")
+_PROPERTY_WORDS_CALL = StoreCall("columns", "the words of other properties than the text are indexed in memory")
+_PRODUCT_CALL = StoreCall("columns", "all qualifying vectors in memory are compared, which is faster than LanceDB")
+_SEARCH_REASON = "LanceDB finds the nearest of many vectors; those that don't qualify are left out afterwards"
+_SEARCH_QUERY = f'search($vector).distance_type("l2").nprobes({INITIAL_PROBES}).limit($candidates)'
 
 
 class SearchSession:
@@ -111,12 +113,12 @@ class SearchSession:
         for signal in sort_signals(signals):
             if signal.method == "words":
                 text = question.text if question else signal.query
-                calls.append(describe_word_search(view.word_query(text) if isinstance(text, str) else None, keep))
-                calls += [PROPERTY_WORDS_CALL] if signal.properties is not None else []
+                calls.append(_describe_word_search(view.word_query(text) if isinstance(text, str) else None, keep))
+                calls += [_PROPERTY_WORDS_CALL] if signal.properties is not None else []
             elif signal.method == "graph":
-                calls.append(NEAR_CALL)
+                calls.append(_NEAR_CALL)
             elif view.embedder or not isinstance(signal.query, str):
-                calls += describe_vector_search(view, self.query_vectors.model, self.query_vectors.width, keep)
+                calls += _describe_vector_search(view, self.query_vectors.model, self.query_vectors.width, keep)
         return list(dict.fromkeys(calls))
 
     def valid_items(self, text: str, kinds: Sequence[str]) -> Mask:
@@ -173,3 +175,23 @@ class SearchSession:
 
 def _year_of(moment: int) -> int:
     return 1970 + int(moment // (DAY * 365.2425))
+
+
+def _describe_word_search(query: WordQuery | None, mask: Mask) -> StoreCall:
+    """Return the call that finds words among the versions of the mask. `query` is None if the text isn't known yet."""
+    if query is None:
+        return StoreCall("texts", "Tantivy finds the words, which are known when the query runs", "words:$words")
+    if subquery := query.describe(mask):
+        return StoreCall("texts", "Tantivy finds the words, weighted by the texts that the caller can see", subquery)
+    return StoreCall("texts", "Tantivy has none of the words in a text that the caller can see")
+
+
+def _describe_vector_search(view: ReadView, model: str, width: int, mask: Mask) -> list[StoreCall]:
+    """Return the calls that find the nearest vectors among the versions of the mask."""
+    calls = []
+    for plan in view.stores.vectors.plan_search(model, width, mask):
+        if plan.parts:
+            calls.append(StoreCall("vectors", _SEARCH_REASON, _SEARCH_QUERY))
+        if len(plan.exact_offsets):
+            calls.append(_PRODUCT_CALL)
+    return calls

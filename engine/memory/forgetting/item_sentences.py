@@ -5,9 +5,9 @@ from functools import cache
 
 import numpy as np
 
-from engine.database.read.derived_items import read_cited_sentences
 from engine.database.read.read_view import ReadView
 from engine.database.read.restatements import find_restatements
+from engine.database.read.tracked_items import read_cited_sentences
 from engine.embedding.contract import Embedder
 from engine.memory.forgetting.chat import (
     Chat,

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import cast
 
-from engine.database.read.derived_items import read_cited_sentences
+from engine.database.read.tracked_items import read_cited_sentences
 from engine.memory.reads.goal_periods import OwnerAmounts
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError

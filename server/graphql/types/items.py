@@ -8,7 +8,7 @@ import strawberry
 from strawberry.scalars import JSON
 from strawberry.utils.str_converters import to_camel_case
 
-from engine.database.read.derived_items import is_derived
+from engine.database.read.tracked_items import is_derived
 from engine.model.state import ItemState
 from memql.catalog.catalog import is_lookalike
 from server.graphql.execution.field_access import SHARED, read_as

@@ -2,7 +2,7 @@
 
 import pytest
 
-from engine.database.search.fillers import is_stock_reply
+from engine.database.search.duplicates import is_stock_reply
 
 
 @pytest.mark.parametrize(

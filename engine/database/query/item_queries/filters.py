@@ -20,8 +20,8 @@ from engine.database.query.item_queries.conditions import ITEM, match_relations
 from engine.database.query.item_queries.metadata_values import Operator, evaluate_metadata, lacks_property
 from engine.database.query.queries import matching_items
 from engine.database.read import lookup
-from engine.database.read.derived_items import find_derived
 from engine.database.read.read_view import ReadView
+from engine.database.read.tracked_items import find_derived
 from engine.database.search.duplicates import is_quotation
 from engine.model.references import ItemReference
 from engine.runtime.refusals import unwrap
