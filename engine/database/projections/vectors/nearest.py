@@ -4,6 +4,7 @@ Rows are identified by dense ids, in ascending order. The passages of a long tex
 search returns it once, with the score of the best one. A mask has for each dense id whether it may be returned.
 """
 
+from collections.abc import Sequence
 from typing import TypeAlias
 
 import numpy as np
@@ -187,12 +188,18 @@ def find_similar(
         if len(matches) > limit:
             lowest_score = _lowest_score(dense_ids[matches], rough, limit)
             matches = matches[rough >= lowest_score - 10.0**-_DECIMALS - _MAX_ROUNDING_ERROR]
-        hits.append(
-            rank_newest_first(
-                dense_ids[matches], exact_cosines(rows, matches, query.astype(np.float64)), min_cosine, limit
-            )
-        )
+        scores = exact_cosines(rows, matches, query.astype(np.float64))
+        hits.append(rank_newest_first(dense_ids[matches], scores, min_cosine, limit))
     return hits
+
+
+def merge_similar(results: Sequence[Sequence[Hits]], min_cosine: float, limit: int) -> list[Hits]:
+    """Return, for each query, the best hits of several results of `find_similar`."""
+    merged = []
+    for hits in zip(*results, strict=True):
+        dense_ids, scores = (np.concatenate(column) for column in zip(*hits, strict=True))
+        merged.append(rank_newest_first(dense_ids, scores, min_cosine, limit))
+    return merged
 
 
 def rank_newest_first(dense_ids: DenseIds, scores: Scores, min_cosine: float, limit: int) -> Hits:

@@ -37,23 +37,9 @@ from engine.database.projections.vectors.nearest import (
     Scores,
     UnitVectors,
     merge_hits,
-    rank_newest_first,
+    merge_similar,
 )
-from engine.database.projections.vectors.snapshot import (
-    ALL_ROWS,
-    PassageRows,
-    SearchPlan,
-    SpaceSnapshot,
-    check_rows,
-    cosines,
-    find_similar_versions,
-    passage_cosines,
-    plan_search,
-    read_passage_rows,
-    read_rows,
-    read_vectors,
-    search_snapshot,
-)
+from engine.database.projections.vectors.snapshot import ALL_ROWS, PassageRows, SearchPlan, SpaceSnapshot
 from engine.database.projections.vectors.space import Space
 from engine.database.projections.vectors.vector_file import EARLIER_FORMATS, FORMAT, FileState
 from engine.limits import Limits
@@ -120,7 +106,7 @@ class VectorIndex(Projection):
             self._limit_memory()
             for space in self._spaces.values():
                 if space.is_resident:
-                    check_rows(space.snapshot)
+                    space.snapshot.check_rows()
         except (FileNotFoundError, StoreDamagedError):
             self.clear()
         else:
@@ -322,12 +308,12 @@ class VectorIndex(Projection):
         for space in spaces if limit > 0 else ():
             snapshot = space.snapshot
             plan = self._plan_indexed(space, snapshot, mask, within)
-            hits = merge_hits(hits, search_snapshot(snapshot, direction, plan, limit), limit)
+            hits = merge_hits(hits, snapshot.search(direction, plan, limit), limit)
         return hits
 
     def _plan_indexed(self, space: Space, snapshot: SpaceSnapshot, mask: Mask | None, within: Rows) -> SearchPlan:
         """Plan a search, and begin to build the parts of the index that it misses."""
-        builder, plan = self._builder, plan_search(snapshot, mask, space.min_indexed_rows, within)
+        builder, plan = self._builder, snapshot.plan_search(mask, space.min_indexed_rows, within)
         if len(plan.exact_offsets) >= space.min_indexed_rows and not space.file.is_damaged:
             space.needs_index, builder.has_backlog = True, False
             builder.start(self._spaces.values())
@@ -336,7 +322,7 @@ class VectorIndex(Projection):
     def plan_search(self, model: str, width: int, mask: Mask | None) -> list[SearchPlan]:
         """Return how `search` would search each space."""
         return [
-            plan_search(space.snapshot, mask, space.min_indexed_rows) for space in self._combined_spaces(model, width)
+            space.snapshot.plan_search(mask, space.min_indexed_rows) for space in self._combined_spaces(model, width)
         ]
 
     def find_similar(
@@ -356,16 +342,13 @@ class VectorIndex(Projection):
         for space in spaces:
             snapshot = space.snapshot
             if space.is_resident:  # One product for all queries costs less than the index for each.
-                plan = plan_search(snapshot, mask, np.inf, within)
+                plan = snapshot.plan_search(mask, np.inf, within)
             else:
                 plan = self._plan_indexed(space, snapshot, mask, within)
-            hits_by_space.append(find_similar_versions(snapshot, queries, plan, min_cosine, limit))
+            hits_by_space.append(snapshot.find_similar(queries, plan, min_cosine, limit))
         if len(spaces) < 2:
             return hits_by_space[0] if spaces else [NO_HITS for _ in queries]
-        return [
-            rank_newest_first(np.concatenate([one, other]), np.concatenate([scores, other_scores]), min_cosine, limit)
-            for (one, scores), (other, other_scores) in zip(*hits_by_space, strict=True)
-        ]
+        return merge_similar(hits_by_space, min_cosine, limit)
 
     def scores(self, model: str, query: NDArray[np.float32], dense_ids: DenseIds) -> Scores | Refusal:
         """Return the cosine of each of these versions with the query, in their order; 0 for those without a vector of
@@ -376,7 +359,7 @@ class VectorIndex(Projection):
         spaces, direction = spaces_and_query
         scores = np.zeros(len(dense_ids), np.float32)
         for space in spaces:
-            scores += cosines(space.snapshot, direction, dense_ids)
+            scores += space.snapshot.cosines(direction, dense_ids)
         return scores
 
     def unit_vectors(
@@ -387,7 +370,7 @@ class VectorIndex(Projection):
         without a query."""
         precise_query = None if query is None else query.astype(np.float64)
         parts = [
-            read_vectors(space.snapshot, dense_ids, precise_query, width)
+            space.snapshot.read_vectors(dense_ids, precise_query, width)
             for space in self._combined_spaces(model, width)
         ]
         if not parts:
@@ -398,14 +381,14 @@ class VectorIndex(Projection):
         """Return the first character of each passage of a version, and its cosine with the query (a unit vector). A
         text that was embedded as a whole is one passage."""
         for space in self._combined_spaces(model, len(query)):
-            passages = passage_cosines(space.snapshot, query.astype(np.float64), dense)
+            passages = space.snapshot.passage_cosines(query.astype(np.float64), dense)
             if len(passages[0]):
                 return passages
         return np.empty(0, np.intp), np.empty(0, np.float32)
 
     def passage_rows(self, model: str, width: int, dense_ids: DenseIds) -> PassageRows:
         """Return the vectors of all passages of these versions."""
-        parts = [read_passage_rows(space.snapshot, dense_ids) for space in self._combined_spaces(model, width)]
+        parts = [space.snapshot.read_passage_rows(dense_ids) for space in self._combined_spaces(model, width)]
         if not parts:
             return PassageRows(np.empty(0, np.intp), np.empty(0, np.intp), np.empty((0, width), np.float32))
         return parts[0] if len(parts) == 1 else PassageRows(*map(np.concatenate, zip(*parts, strict=True)))
@@ -416,7 +399,7 @@ class VectorIndex(Projection):
         return sorted(
             (dense, model, vector.tobytes())
             for model, snapshot in snapshots
-            for offsets, vectors in read_rows(snapshot)
+            for offsets, vectors in snapshot.read_rows()
             for dense, vector in zip(snapshot.dense_ids[offsets].tolist(), vectors, strict=True)
         )
 

@@ -27,7 +27,7 @@ from engine.database.projections.vectors.nearest import (
     masked_offsets,
     mean_direction,
     merge_hits,
-    rank_newest_first,
+    merge_similar,
 )
 from engine.database.projections.vectors.vector_file import VectorFile
 
@@ -39,6 +39,23 @@ INITIAL_PROBES = 28
 """Partitions that a search reads first in each part of the index: a fifth of those of a full one."""
 OVERSAMPLING = 1.5
 """The ranking of the index is approximate, so it is queried for this many times the requested rows."""
+
+
+class SearchPlan(NamedTuple):
+    """How the rows of `mask` are searched. Lance selects candidates in `parts`, each given with the share of its rows
+    that qualify. The qualifying rows outside of them, at `exact_offsets`, are all compared."""
+
+    mask: Mask | None
+    parts: list[tuple[IndexPart, float]]
+    exact_offsets: Offsets
+
+
+class PassageRows(NamedTuple):
+    """For each passage: the index of its version among those that were asked for, its first character, its vector."""
+
+    indexes: Offsets
+    starts: Offsets
+    vectors: UnitVectors
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,220 +74,172 @@ class SpaceSnapshot:
     def disk_count(self) -> int:
         return len(self.dense_ids) - len(self.vectors)
 
+    def plan_search(self, mask: Mask | None, min_indexed_rows: float, within: Rows = ALL_ROWS) -> SearchPlan:
+        """Return how to search the rows of a mask: by the index if at least `min_indexed_rows` of its rows qualify.
+        The mask has no other versions than those `within`, which saves a pass over it."""
+        if mask is not None and not isinstance(within, slice):
+            offsets, _ = self._locate(within[mask[within]])
+            if len(offsets) < min_indexed_rows:
+                return SearchPlan(mask, [], offsets)
+        samples = [(part, (_SAMPLE * (part.end - part.start)).astype(np.intp) + part.start) for part in self.parts]
+        parts = [(part, float(self._qualifies(mask, offsets).mean())) for part, offsets in samples if part.is_usable]
+        parts = [(part, share) for part, share in parts if share]
+        if sum(share * (part.end - part.start) for part, share in parts) < min_indexed_rows:
+            parts = []
+        starts, ends = [0, *(part.end for part, _ in parts)], [*(part.start for part, _ in parts), len(self.dense_ids)]
+        gaps = [self._select_rows(mask, start, end) for start, end in zip(starts, ends, strict=True)]
+        return SearchPlan(mask, parts, np.concatenate(gaps))
 
-class SearchPlan(NamedTuple):
-    """How the rows of `mask` are searched. Lance selects candidates in `parts`, each given with the share of its rows
-    that qualify. The qualifying rows outside of them, at `exact_offsets`, are all compared."""
+    def _qualifies(self, mask: Mask | None, offsets: Offsets) -> Mask:
+        dense_ids = self.dense_ids[offsets]
+        qualifies = ~isin_sorted(dense_ids, self.erased)
+        if mask is not None:
+            qualifies &= dense_ids < len(mask)
+            qualifies[qualifies] = mask[dense_ids[qualifies]]
+        return qualifies
 
-    mask: Mask | None
-    parts: list[tuple[IndexPart, float]]
-    exact_offsets: Offsets
+    def _select_rows(self, mask: Mask | None, start: int, end: int) -> Offsets:
+        offsets = masked_offsets(self.dense_ids[start:end], mask) + start
+        return offsets[self._qualifies(None, offsets)] if len(self.erased) else offsets
 
+    def _read_batches(self, offsets: Offsets) -> Iterator[tuple[DenseIds, VectorRows, Offsets]]:
+        """Yield the rows at these ascending offsets without copying them: dense ids, vectors, and offsets into both."""
+        disk_count = self.disk_count
+        stored = offsets[: offsets.searchsorted(disk_count)]
+        for start in range(0, len(stored), ROWS_PER_BATCH):
+            batch = stored[start : start + ROWS_PER_BATCH]
+            yield self.dense_ids, self.file.read(batch, self.dense_ids), batch
+        if len(stored) < len(offsets):
+            yield self.dense_ids[disk_count:], self.vectors, offsets[len(stored) :] - disk_count
 
-def plan_search(
-    snapshot: SpaceSnapshot, mask: Mask | None, min_indexed_rows: float, within: Rows = ALL_ROWS
-) -> SearchPlan:
-    """Return how to search the rows of a mask: by the index if at least `min_indexed_rows` of its rows qualify.
-    The mask has no other versions than those `within`, which saves a pass over it."""
-    if mask is not None and not isinstance(within, slice):
-        offsets, _ = _locate(snapshot, within[mask[within]])
-        if len(offsets) < min_indexed_rows:
-            return SearchPlan(mask, [], offsets)
-    samples = [(part, (_SAMPLE * (part.end - part.start)).astype(np.intp) + part.start) for part in snapshot.parts]
-    parts = [(part, float(_qualifies(snapshot, mask, offsets).mean())) for part, offsets in samples if part.is_usable]
-    parts = [(part, share) for part, share in parts if share]
-    if sum(share * (part.end - part.start) for part, share in parts) < min_indexed_rows:
-        parts = []
-    starts, ends = [0, *(part.end for part, _ in parts)], [*(part.start for part, _ in parts), len(snapshot.dense_ids)]
-    gaps = [_select_rows(snapshot, mask, start, end) for start, end in zip(starts, ends, strict=True)]
-    return SearchPlan(mask, parts, np.concatenate(gaps))
+    def check_rows(self) -> None:
+        """Raise `StoreDamagedError` if a stored row is damaged."""
+        for _ in self._read_batches(np.arange(self.disk_count)):
+            pass
 
+    def search(self, query: Query, plan: SearchPlan, limit: int) -> Hits:
+        hits = NO_HITS
+        if plan.parts:
+            candidates = [self._find_candidates(query, plan.mask, part, share, limit) for part, share in plan.parts]
+            hits = self._compare_rows(query, np.concatenate(candidates), limit)
+        return merge_hits(hits, self._compare_rows(query, plan.exact_offsets, limit), limit)
 
-def _qualifies(snapshot: SpaceSnapshot, mask: Mask | None, offsets: Offsets) -> Mask:
-    dense_ids = snapshot.dense_ids[offsets]
-    qualifies = ~isin_sorted(dense_ids, snapshot.erased)
-    if mask is not None:
-        qualifies &= dense_ids < len(mask)
-        qualifies[qualifies] = mask[dense_ids[qualifies]]
-    return qualifies
+    def _compare_rows(self, query: Query, offsets: Offsets, limit: int) -> Hits:
+        hits = NO_HITS
+        for dense_ids, vectors, batch in self._read_batches(offsets):
+            hits = merge_hits(hits, find_nearest(dense_ids, vectors, query, batch, limit), limit)
+        return hits
 
+    def _find_candidates(self, query: Query, mask: Mask | None, part: IndexPart, share: float, limit: int) -> Offsets:
+        """Return qualifying rows of a part, ascending, that include the nearest ones. Lance doesn't know which qualify,
+        so it returns twice as many in each round, until enough do. If only distant rows do, all are returned."""
+        count, probes = int(OVERSAMPLING * limit / share) + 16, INITIAL_PROBES
+        while 4 * count < part.end - part.start and (offsets := part.search(query, count, probes)) is not None:
+            offsets = np.sort(offsets[self._qualifies(mask, offsets)])
+            if np.count_nonzero(np.diff(self.dense_ids[offsets])) >= limit:
+                return offsets
+            count, probes = 2 * count, 2 * probes
+        return self._select_rows(mask, part.start, part.end)
 
-def _select_rows(snapshot: SpaceSnapshot, mask: Mask | None, start: int, end: int) -> Offsets:
-    offsets = masked_offsets(snapshot.dense_ids[start:end], mask) + start
-    return offsets[_qualifies(snapshot, None, offsets)] if len(snapshot.erased) else offsets
+    def find_similar(self, queries: UnitVectors, plan: SearchPlan, min_cosine: float, limit: int) -> list[Hits]:
+        """Return the hits of each query. For rows that are compared exactly, one product serves all queries."""
+        results = [
+            find_similar(dense_ids, vectors, queries, batch, min_cosine, limit)
+            for dense_ids, vectors, batch in self._read_batches(plan.exact_offsets)
+        ]
+        if plan.parts:
+            plan = plan._replace(exact_offsets=plan.exact_offsets[:0])
+            results.append([self.search(query.astype(np.float64), plan, 3 * limit) for query in queries])
+        elif len(results) < 2:
+            return results[0] if results else [NO_HITS for _ in queries]
+        return merge_similar(results, min_cosine, limit)
 
+    def cosines(self, query: Query, dense_ids: DenseIds) -> Scores:
+        """Return the cosine of each version, that of its nearest passage; 0 for those without a vector."""
+        offsets, owners = self._locate(dense_ids)
+        scores = np.full(len(dense_ids), -np.inf, np.float32)
+        np.maximum.at(scores, owners, self._row_cosines(query, offsets))
+        return np.where(np.isinf(scores), np.float32(0), scores)
 
-def _read_batches(snapshot: SpaceSnapshot, offsets: Offsets) -> Iterator[tuple[DenseIds, VectorRows, Offsets]]:
-    """Yield the rows at these ascending offsets without copying them: dense ids, vectors, and offsets into both."""
-    disk_count = snapshot.disk_count
-    stored = offsets[: offsets.searchsorted(disk_count)]
-    for start in range(0, len(stored), ROWS_PER_BATCH):
-        batch = stored[start : start + ROWS_PER_BATCH]
-        yield snapshot.dense_ids, snapshot.file.read(batch, snapshot.dense_ids), batch
-    if len(stored) < len(offsets):
-        yield snapshot.dense_ids[disk_count:], snapshot.vectors, offsets[len(stored) :] - disk_count
+    def _row_cosines(self, query: Query, offsets: Offsets) -> Scores:
+        scores = np.empty(len(offsets), np.float32)
+        in_memory = offsets >= self.disk_count
+        scores[in_memory] = exact_cosines(self.vectors, offsets[in_memory] - self.disk_count, query)
+        if len(stored := offsets[~in_memory]):
+            scores[~in_memory] = exact_cosines(self.file.read(stored, self.dense_ids), stored, query)
+        return scores
 
+    def _locate(self, dense_ids: DenseIds) -> tuple[Offsets, Offsets]:
+        """Return what `locate_rows` does, without erased rows."""
+        return locate_rows(self.dense_ids, self._replace_erased(dense_ids))
 
-def check_rows(snapshot: SpaceSnapshot) -> None:
-    """Raise `StoreDamagedError` if a stored row is damaged."""
-    for _ in _read_batches(snapshot, np.arange(snapshot.disk_count)):
-        pass
+    def _replace_erased(self, dense_ids: DenseIds) -> DenseIds:
+        """Return the dense ids with 0, which no version has, in place of erased ones."""
+        return np.where(isin_sorted(dense_ids, self.erased), 0, dense_ids) if len(self.erased) else dense_ids
 
+    def _locate_nearest(self, query: Query, dense_ids: DenseIds) -> tuple[Offsets, Offsets]:
+        """Return what `_locate` does, with only the row nearest to the query for each version."""
+        offsets, owners = self._locate(dense_ids)
+        is_single = np.bincount(owners, minlength=len(dense_ids))[owners] == 1
+        if is_single.all():
+            return offsets, owners
+        (several,) = np.nonzero(~is_single)
+        scores = self._row_cosines(query, offsets[several])
+        best_first = several[np.lexsort((several, -scores, owners[several]))]
+        _, first = np.unique(owners[best_first], return_index=True)
+        rows = np.sort(np.concatenate([np.flatnonzero(is_single), best_first[first]]))
+        return offsets[rows], owners[rows]
 
-def search_snapshot(snapshot: SpaceSnapshot, query: Query, plan: SearchPlan, limit: int) -> Hits:
-    offsets, hits = plan.exact_offsets, NO_HITS
-    if plan.parts:
-        candidates = (_find_candidates(snapshot, query, plan.mask, part, share, limit) for part, share in plan.parts)
-        hits = _compare_rows(snapshot, query, np.concatenate(list(candidates)), limit)
-    return merge_hits(hits, _compare_rows(snapshot, query, offsets, limit), limit)
+    def passage_cosines(self, query: Query, dense: int) -> tuple[Offsets, Scores]:
+        offsets, _ = self._locate(np.array([dense]))
+        return self.passages[offsets, 1].astype(np.intp), self._row_cosines(query, offsets)
 
+    def read_passage_rows(self, dense_ids: DenseIds) -> PassageRows:
+        offsets, indexes = self._locate(dense_ids)
+        return PassageRows(indexes, self.passages[offsets, 1].astype(np.intp), self._row_vectors(offsets))
 
-def _compare_rows(snapshot: SpaceSnapshot, query: Query, offsets: Offsets, limit: int) -> Hits:
-    hits = NO_HITS
-    for dense_ids, vectors, batch in _read_batches(snapshot, offsets):
-        hits = merge_hits(hits, find_nearest(dense_ids, vectors, query, batch, limit), limit)
-    return hits
+    def read_vectors(self, dense_ids: DenseIds, query: Query | None, width: int) -> UnitVectors:
+        """Return the vector of each version; zeros for those without one. Versions may repeat."""
+        if (single_rows := self._copy_single_rows(dense_ids)) is not None:
+            return single_rows
+        versions, indexes = np.unique(dense_ids, return_inverse=True)
+        rows = np.zeros((len(versions), width), np.float32)
+        offsets, owners = self._locate(versions) if query is None else self._locate_nearest(query, versions)
+        vectors = self._row_vectors(offsets)
+        rows[owners] = vectors
+        for owner in np.flatnonzero(np.bincount(owners) > 1).tolist():
+            rows[owner] = mean_direction(vectors[owners == owner])
+        return rows[indexes]
 
+    def _copy_single_rows(self, dense_ids: DenseIds) -> UnitVectors | None:
+        """Return what `read_vectors` does, or None if one of these versions has several passages.
+        Every search reads hundreds of vectors, so they are copied only once."""
+        last = len(self.dense_ids) - 1
+        if last < 0:
+            return None
+        offsets = np.minimum(np.searchsorted(self.dense_ids, dense_ids), last)
+        is_missing = self.dense_ids[offsets] != self._replace_erased(dense_ids)
+        has_passages = self.passages[np.minimum(offsets + 1, last), 0] > 0
+        if (has_passages & ~is_missing).any():
+            return None
+        rows = self._row_vectors(offsets)
+        rows[is_missing] = 0
+        return rows
 
-def _find_candidates(
-    snapshot: SpaceSnapshot, query: Query, mask: Mask | None, part: IndexPart, share: float, limit: int
-) -> Offsets:
-    """Return qualifying rows of a part, ascending, that include the nearest ones. Lance doesn't know which qualify, so
-    it returns twice as many in each round, until enough do. If only distant rows do, all of these are returned."""
-    count, probes = int(OVERSAMPLING * limit / share) + 16, INITIAL_PROBES
-    while 4 * count < part.end - part.start and (offsets := part.search(query, count, probes)) is not None:
-        offsets = np.sort(offsets[_qualifies(snapshot, mask, offsets)])
-        if np.count_nonzero(np.diff(snapshot.dense_ids[offsets])) >= limit:
-            return offsets
-        count, probes = 2 * count, 2 * probes
-    return _select_rows(snapshot, mask, part.start, part.end)
+    def _row_vectors(self, offsets: Offsets) -> UnitVectors:
+        in_memory = offsets >= self.disk_count
+        if in_memory.all():
+            return self.vectors[offsets - self.disk_count]
+        stored = np.minimum(offsets, self.disk_count - 1)
+        rows = self.file.read(stored, self.dense_ids)[stored]
+        if in_memory.any():
+            rows[in_memory] = self.vectors[offsets[in_memory] - self.disk_count]
+        return rows
 
-
-def find_similar_versions(
-    snapshot: SpaceSnapshot, queries: UnitVectors, plan: SearchPlan, min_cosine: float, limit: int
-) -> list[Hits]:
-    """Return the hits of each query. For rows that are compared exactly, one product serves all queries."""
-    results = [
-        find_similar(dense_ids, vectors, queries, batch, min_cosine, limit)
-        for dense_ids, vectors, batch in _read_batches(snapshot, plan.exact_offsets)
-    ]
-    if plan.parts:
-        plan = plan._replace(exact_offsets=plan.exact_offsets[:0])
-        results.append([search_snapshot(snapshot, query.astype(np.float64), plan, 3 * limit) for query in queries])
-    elif len(results) < 2:
-        return results[0] if results else [NO_HITS for _ in queries]
-    return [
-        rank_newest_first(
-            np.concatenate([ids for ids, _ in hits]), np.concatenate([scores for _, scores in hits]), min_cosine, limit
-        )
-        for hits in zip(*results, strict=True)
-    ]
-
-
-def cosines(snapshot: SpaceSnapshot, query: Query, dense_ids: DenseIds) -> Scores:
-    """Return the cosine of each version, that of its nearest passage; 0 for those without a vector."""
-    offsets, owners = _locate(snapshot, dense_ids)
-    scores = np.full(len(dense_ids), -np.inf, np.float32)
-    np.maximum.at(scores, owners, _row_cosines(snapshot, query, offsets))
-    return np.where(np.isinf(scores), np.float32(0), scores)
-
-
-def _row_cosines(snapshot: SpaceSnapshot, query: Query, offsets: Offsets) -> Scores:
-    scores = np.empty(len(offsets), np.float32)
-    in_memory = offsets >= snapshot.disk_count
-    scores[in_memory] = exact_cosines(snapshot.vectors, offsets[in_memory] - snapshot.disk_count, query)
-    if len(stored := offsets[~in_memory]):
-        scores[~in_memory] = exact_cosines(snapshot.file.read(stored, snapshot.dense_ids), stored, query)
-    return scores
-
-
-def _locate(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> tuple[Offsets, Offsets]:
-    """Return what `locate_rows` does, without erased rows."""
-    return locate_rows(snapshot.dense_ids, _replace_erased(snapshot, dense_ids))
-
-
-def _replace_erased(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> DenseIds:
-    """Return the dense ids with 0, which no version has, in place of erased ones."""
-    return np.where(isin_sorted(dense_ids, snapshot.erased), 0, dense_ids) if len(snapshot.erased) else dense_ids
-
-
-def _locate_nearest(snapshot: SpaceSnapshot, query: Query, dense_ids: DenseIds) -> tuple[Offsets, Offsets]:
-    """Return what `_locate` does, with only the row nearest to the query for each version."""
-    offsets, owners = _locate(snapshot, dense_ids)
-    is_single = np.bincount(owners, minlength=len(dense_ids))[owners] == 1
-    if is_single.all():
-        return offsets, owners
-    (several,) = np.nonzero(~is_single)
-    scores = _row_cosines(snapshot, query, offsets[several])
-    best_first = several[np.lexsort((several, -scores, owners[several]))]
-    _, first = np.unique(owners[best_first], return_index=True)
-    rows = np.sort(np.concatenate([np.flatnonzero(is_single), best_first[first]]))
-    return offsets[rows], owners[rows]
-
-
-def passage_cosines(snapshot: SpaceSnapshot, query: Query, dense: int) -> tuple[Offsets, Scores]:
-    offsets, _ = _locate(snapshot, np.array([dense]))
-    return snapshot.passages[offsets, 1].astype(np.intp), _row_cosines(snapshot, query, offsets)
-
-
-class PassageRows(NamedTuple):
-    """For each passage: the index of its version among those that were asked for, its first character, its vector."""
-
-    indexes: Offsets
-    starts: Offsets
-    vectors: UnitVectors
-
-
-def read_passage_rows(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> PassageRows:
-    offsets, indexes = _locate(snapshot, dense_ids)
-    return PassageRows(indexes, snapshot.passages[offsets, 1].astype(np.intp), _row_vectors(snapshot, offsets))
-
-
-def read_vectors(snapshot: SpaceSnapshot, dense_ids: DenseIds, query: Query | None, width: int) -> UnitVectors:
-    """Return the vector of each version; zeros for those without one. Versions may repeat."""
-    if (single_rows := _copy_single_rows(snapshot, dense_ids)) is not None:
-        return single_rows
-    versions, indexes = np.unique(dense_ids, return_inverse=True)
-    rows = np.zeros((len(versions), width), np.float32)
-    offsets, owners = _locate(snapshot, versions) if query is None else _locate_nearest(snapshot, query, versions)
-    vectors = _row_vectors(snapshot, offsets)
-    rows[owners] = vectors
-    for owner in np.flatnonzero(np.bincount(owners) > 1).tolist():
-        rows[owner] = mean_direction(vectors[owners == owner])
-    return rows[indexes]
-
-
-def _copy_single_rows(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> UnitVectors | None:
-    """Return what `read_vectors` does, or None if one of these versions has several passages.
-    Every search reads hundreds of vectors, so they are copied only once."""
-    last = len(snapshot.dense_ids) - 1
-    if last < 0:
-        return None
-    offsets = np.minimum(np.searchsorted(snapshot.dense_ids, dense_ids), last)
-    is_missing = snapshot.dense_ids[offsets] != _replace_erased(snapshot, dense_ids)
-    has_passages = snapshot.passages[np.minimum(offsets + 1, last), 0] > 0
-    if (has_passages & ~is_missing).any():
-        return None
-    rows = _row_vectors(snapshot, offsets)
-    rows[is_missing] = 0
-    return rows
-
-
-def _row_vectors(snapshot: SpaceSnapshot, offsets: Offsets) -> UnitVectors:
-    in_memory = offsets >= snapshot.disk_count
-    if in_memory.all():
-        return snapshot.vectors[offsets - snapshot.disk_count]
-    stored = np.minimum(offsets, snapshot.disk_count - 1)
-    rows = snapshot.file.read(stored, snapshot.dense_ids)[stored]
-    if in_memory.any():
-        rows[in_memory] = snapshot.vectors[offsets[in_memory] - snapshot.disk_count]
-    return rows
-
-
-def read_rows(snapshot: SpaceSnapshot, offsets: Offsets | None = None) -> Iterator[tuple[Offsets, UnitVectors]]:
-    """Yield offsets with their vectors, some thousands at a time; by default those of all rows that are not erased."""
-    if offsets is None:
-        offsets = _select_rows(snapshot, None, 0, len(snapshot.dense_ids))
-    for start in range(0, len(offsets), ROWS_PER_BATCH):
-        batch = offsets[start : start + ROWS_PER_BATCH]
-        yield batch, _row_vectors(snapshot, batch)
+    def read_rows(self, offsets: Offsets | None = None) -> Iterator[tuple[Offsets, UnitVectors]]:
+        """Yield offsets with their vectors, some thousands at a time; by default of all rows that are not erased."""
+        if offsets is None:
+            offsets = self._select_rows(None, 0, len(self.dense_ids))
+        for start in range(0, len(offsets), ROWS_PER_BATCH):
+            batch = offsets[start : start + ROWS_PER_BATCH]
+            yield batch, self._row_vectors(batch)

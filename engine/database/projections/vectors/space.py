@@ -23,10 +23,7 @@ from engine.database.projections.vectors.nearest import (
     locate_rows,
     normalize,
 )
-from engine.database.projections.vectors.snapshot import (
-    SpaceSnapshot,
-    read_rows,
-)
+from engine.database.projections.vectors.snapshot import SpaceSnapshot
 from engine.database.projections.vectors.vector_file import FileState, VectorFile
 from engine.model.events import ItemRecorded, VectorRecorded
 from engine.model.rounded_vectors import are_rounded
@@ -198,7 +195,7 @@ class Space:
         """Continue with new files that have no erased rows. The old ones are no longer among `paths`."""
         state = FileState(self.model, self.width, self.file.state.generation + 1, is_packed=True)
         file = VectorFile(self._folder, self._tenant, state)
-        for offsets, vectors in read_rows(self.snapshot):
+        for offsets, vectors in self.snapshot.read_rows():
             roots, passages = self._roots.rows[offsets], self._passages.rows[offsets]
             file = file.append(self.dense_ids[offsets], roots, passages, vectors)
         file.sync()
@@ -218,7 +215,7 @@ class Space:
             self._replace_part(rows.start, None)  # The new one may have its name.
         part = IndexPart(prefix, self._tenant, rows, snapshot.dense_ids, snapshot.erased)
         if len(part.offsets):
-            part.build(self.width, (vectors for _, vectors in read_rows(snapshot, part.offsets)))
+            part.build(self.width, (vectors for _, vectors in snapshot.read_rows(part.offsets)))
         self._replace_part(rows.start, part)
 
     def _replace_part(self, start: int, part: IndexPart | None) -> None:
