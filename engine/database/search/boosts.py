@@ -92,7 +92,7 @@ class QuestionBoosts:
         moments = self._view.scope.columns.column("valid_from")[dense_ids].tolist()
         if self._question.is_exact:
             return [any(span.start <= each < span.end for span in self._question.time_spans) for each in moments]
-        return [max(_match_day(span, _day_span(moment)) for span in self._question.time_spans) for moment in moments]
+        return [max(_match_day(span, moment) for span in self._question.time_spans) for moment in moments]
 
     def _match_accounts(self, dense_ids: DenseIds) -> list[bool]:
         """Return whether each item tells of a time that the question asks about."""
@@ -128,14 +128,10 @@ def _happened_span(item: ItemState) -> TimeSpan | None:
     return TimeSpan(micros(start), micros(end) if isinstance(end, datetime) else micros(start) + 1)
 
 
-def _day_span(moment: int) -> TimeSpan:
+def _match_day(span: TimeSpan, moment: int) -> float:
+    """Return how well the day of a moment matches a time span of the question: 1, 0.5 for a near day, or 0."""
     start = moment - moment % DAY
-    return TimeSpan(start, start + DAY)
-
-
-def _match_day(span: TimeSpan, day: TimeSpan) -> float:
-    """Return how well a day matches a time span of the question: 1, 0.5 for a near day, or 0."""
-    length = span.end - span.start
+    day, length = TimeSpan(start, start + DAY), span.end - span.start
     if span.overlaps(day, DAY if length <= DAY else 0):
         return 1.0
     return 0.5 if length <= _MAX_NEAR_SPAN and span.overlaps(day, _NEAR_DATE) else 0.0

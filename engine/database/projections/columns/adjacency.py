@@ -264,9 +264,8 @@ class Adjacency:
         rows = rows[self.is_current(scope, rows)]
         origins, ends = self._arrays[near_end][rows], self._arrays[far_end][rows]
         is_visible = self.has_visible_ends(scope, rows, origins, ends, is_outgoing or include_retired_sources, kinds)
-        return RelationSteps(
-            rows[is_visible], origins[is_visible], ends[is_visible], self._arrays["weight"][rows[is_visible]]
-        )
+        rows = rows[is_visible]
+        return RelationSteps(rows, origins[is_visible], ends[is_visible], self._arrays["weight"][rows])
 
     def has_visible_ends(
         self, scope: Scope, rows: Numbers, origins: Numbers, ends: Numbers, reaches_retired: Mask | bool,

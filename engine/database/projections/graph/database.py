@@ -9,7 +9,7 @@ import importlib.util  # Kùzu reads Arrow tables through `importlib.util`, whic
 import os
 import sys
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager, nullcontext
+from contextlib import closing, contextmanager, nullcontext
 from dataclasses import dataclass, field
 from importlib import metadata
 from pathlib import Path
@@ -211,19 +211,13 @@ class GraphFile:
         self._run(text, parameters).close()
 
     def fetch_rows(self, text: str, parameters: Mapping[str, object] | None = None) -> list[list[Any]]:
-        result = self._run(text, parameters)
-        try:
+        with closing(self._run(text, parameters)) as result:
             return result.get_all()  # type: ignore[no-any-return]
-        finally:
-            result.close()
 
     def fetch_table(self, text: str, parameters: Mapping[str, object] | None = None) -> Any:
         """Return the result of a statement as an Arrow table."""
-        result = self._write_connection.execute(text, parameters)
-        try:
+        with closing(self._write_connection.execute(text, parameters)) as result:
             return to_arrow(result)
-        finally:
-            result.close()
 
     def load_rows(self, text: str, rows: object) -> None:
         """Run a statement that reads the Arrow table `$rows`."""

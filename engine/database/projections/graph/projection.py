@@ -609,24 +609,17 @@ class GraphStore(Projection):
             parameters |= {"source": id_by_root[source], "target": id_by_root[target]}
             if relations.kinds:
                 parameters["kind"] = relations.kinds[index]
-            self._require_one_row(self._file.fetch_rows(cypher.create_relation(table), parameters))
+            self._write_relation(cypher.create_relation(table), parameters)
 
     def _update_relations(self, events: Sequence[RelationRecorded]) -> None:
         for event in events:
             source, target = self._ids_of([event.source, event.target])
-            parameters = {
-                "source": source,
-                "target": target,
-                "root": event.root,
-                "row": event.row,
-                "weight": event.weight,
-            }
-            self._require_one_row(
-                self._file.fetch_rows(cypher.update_relation(cypher.table_of(event.kind)), parameters)
-            )
+            parameters: dict[str, object] = {"root": event.root, "row": event.row, "weight": event.weight}
+            statement = cypher.update_relation(cypher.table_of(event.kind))
+            self._write_relation(statement, parameters | {"source": source, "target": target})
 
-    def _require_one_row(self, rows: Sequence[Any]) -> None:
-        if len(rows) != 1:
+    def _write_relation(self, statement: str, parameters: Mapping[str, object]) -> None:
+        if len(self._file.fetch_rows(statement, parameters)) != 1:
             raise LookupError("an end of a relation is missing in the graph")
 
     def _ids_of(self, roots: Sequence[int]) -> list[str]:

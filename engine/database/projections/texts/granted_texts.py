@@ -1,6 +1,6 @@
 """The documents of the text index that grants let a caller read. They count for its word statistics like its own."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 import numpy as np
@@ -28,25 +28,17 @@ class GrantedTexts:
     _counts: dict[str, int] = field(default_factory=dict)
 
     def count_documents(self, searcher: Searcher, words: Iterable[str]) -> dict[str, int]:
-        """Return how many of the documents have each word."""
+        """Return how many of the documents have each word. One search counts many words."""
         frequencies = {word: searcher.doc_freq("words", word) for word in words}
-        counts = self._search_words(
-            searcher, [(word, each) for word, each in frequencies.items() if each and word not in self._counts]
-        )
-        self._counts.update(
-            {word: count for word, count in counts.items() if frequencies[word] >= _MIN_CACHED_FREQUENCY}
-        )
-        return {word: counts.get(word) or self._counts.get(word, 0) for word in frequencies}
-
-    def _search_words(self, searcher: Searcher, words: Sequence[tuple[str, int]]) -> dict[str, int]:
-        """Count many words, each given with its frequency in the index, by few searches."""
+        uncounted = [(word, each) for word, each in frequencies.items() if each and word not in self._counts]
         counts: dict[str, int] = {}
-        for start in range(0, len(words), TERMS_PER_SEARCH):
-            terms = words[start : start + TERMS_PER_SEARCH]
+        for start in range(0, len(uncounted), TERMS_PER_SEARCH):
+            terms = uncounted[start : start + TERMS_PER_SEARCH]
             addresses, has_term = Selection(self.filter, self.filtered_count).find_terms(searcher, terms)
             is_granted = isin_sorted(read_field(searcher, "dense", addresses), self.dense_ids)
             counts.update(zip(dict(terms), has_term[is_granted].sum(axis=0).tolist(), strict=True))
-        return counts
+        self._counts.update((word, each) for word, each in counts.items() if frequencies[word] >= _MIN_CACHED_FREQUENCY)
+        return {word: counts.get(word) or self._counts.get(word, 0) for word in frequencies}
 
 
 def find_granted_texts(
