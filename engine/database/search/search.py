@@ -34,6 +34,7 @@ __all__ = ["SearchSession", "SearchSignal", "question_signals"]
 
 _MAX_YEARS = 50
 """Years that a date without a year may refer to, counted back from the latest item."""
+
 # What the signals ask of the stores, as EXPLAIN and PROFILE show it.
 _NEAR_CALL = StoreCall("adjacency", "NEAR follows relations from bound items")
 _PROPERTY_WORDS_CALL = StoreCall("columns", "the words of other properties than the text are indexed in memory")

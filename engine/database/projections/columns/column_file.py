@@ -27,14 +27,14 @@ from engine.runtime.worker import Worker
 from memql.catalog.catalog import Catalog
 from memql.types.values import SCALARS
 
+log = structlog.get_logger(__name__)
+
 T = TypeVar("T")
 
 FILE_NAME = "properties.columns"
 _FORMAT = 3
 _TRAILER = struct.Struct("<QI")
 """The end of the file: the offset and the checksum of its header."""
-log = structlog.get_logger(__name__)
-
 MIN_NEW_VERSIONS = 4_096
 """Versions that are not in the file yet, from which it is written. Reading as many items takes some forty
 milliseconds."""

@@ -16,9 +16,9 @@ from tantivy import Searcher
 
 from engine.database.projections.texts.documents import DenseIds, DocumentNumbers, Scores, read_numbers, read_pages
 
-_MAX_PERCENT = 100
-
 Trait = TypeVar("Trait", np.int8, np.int32)
+
+_MAX_PERCENT = 100
 CHECKPOINT_FILE = "statistics-1.arrays"
 """Format 1: arrays in NumPy's format. The first has audience, documents and words in each row; the traits follow."""
 MAX_LATER_DOCUMENTS = 10_000
