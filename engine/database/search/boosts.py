@@ -1,17 +1,22 @@
-"""What raises or lowers the score of an item for a question, beside its words and its meaning: who said it, when it was
-said, what time it tells of, how long it is, and whether it is a question itself."""
+"""What raises or lowers the score of an item, beside its words and its meaning.
+
+For a question: who said it, when it was said, what time it tells of, how long it is, and whether it is a question
+itself. For any search: how important it is, how recent, and how much it is used.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.read.activation import read_activation
 from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery, find_passages
 from engine.database.search.question_parser import Question
-from engine.database.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Scores
+from engine.database.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Fusion, ScaledScores, Scores
 from engine.database.search.weights import SEARCH_WEIGHTS
 from engine.model.state import ItemState
 from engine.text.time_expressions import DAY, TimeSpan, find_time_spans, mentions_time
@@ -25,6 +30,8 @@ _MAX_NEAR_SPAN = 7 * DAY
 """Longest time span in a question to which that applies."""
 _MAX_TEXT_LENGTH = 2_000
 """Characters from which only the best passage of a text is searched for times."""
+DEFAULT_IMPORTANCE = 0.5
+"""That of an item without one, so that it ranks above those that are known to be unimportant."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,7 +83,8 @@ class QuestionBoosts:
         return boosts
 
     def _log_passages(self, dense_ids: DenseIds) -> NDArray[np.float64]:
-        logarithms: NDArray[np.float64] = np.log(np.maximum(self._view.stores.texts.passage_counts(dense_ids), 1))
+        counts = self._view.stores.texts.traits.passage_counts(dense_ids)
+        logarithms: NDArray[np.float64] = np.log(np.maximum(counts, 1))
         return logarithms
 
     def _match_moments(self, dense_ids: DenseIds) -> list[float]:
@@ -84,7 +92,7 @@ class QuestionBoosts:
         moments = self._view.scope.columns.column("valid_from")[dense_ids].tolist()
         if self._question.is_exact:
             return [any(span.start <= each < span.end for span in self._question.time_spans) for each in moments]
-        return [max(_match_day(span, _day_span(moment)) for span in self._question.time_spans) for moment in moments]
+        return [max(_match_day(span, moment) for span in self._question.time_spans) for moment in moments]
 
     def _match_accounts(self, dense_ids: DenseIds) -> list[bool]:
         """Return whether each item tells of a time that the question asks about."""
@@ -120,14 +128,40 @@ def _happened_span(item: ItemState) -> TimeSpan | None:
     return TimeSpan(micros(start), micros(end) if isinstance(end, datetime) else micros(start) + 1)
 
 
-def _day_span(moment: int) -> TimeSpan:
+def _match_day(span: TimeSpan, moment: int) -> float:
+    """Return how well the day of a moment matches a time span of the question: 1, 0.5 for a near day, or 0."""
     start = moment - moment % DAY
-    return TimeSpan(start, start + DAY)
-
-
-def _match_day(span: TimeSpan, day: TimeSpan) -> float:
-    """Return how well a day matches a time span of the question: 1, 0.5 for a near day, or 0."""
-    length = span.end - span.start
+    day, length = TimeSpan(start, start + DAY), span.end - span.start
     if span.overlaps(day, DAY if length <= DAY else 0):
         return 1.0
     return 0.5 if length <= _MAX_NEAR_SPAN and span.overlaps(day, _NEAR_DATE) else 0.0
+
+
+def create_item_boosts(view: ReadView, fusion: Fusion) -> list[Boost]:
+    """Return the boosts that don't depend on the query, if they have a weight."""
+    boosts = (
+        Boost("importance", fusion.importance, partial(_match_importance, view)),
+        Boost("recency", fusion.recency, partial(_match_recency, view)),
+        Boost("use", fusion.use, partial(_match_use, view)),
+    )
+    return [boost for boost in boosts if boost.weight]
+
+
+def _match_importance(view: ReadView, dense_ids: DenseIds) -> list[float]:
+    values = (item.properties.get("importance") for item in view.items(dense_ids.tolist()))
+    return [min(max(value, 0), 1) if isinstance(value, int | float) else DEFAULT_IMPORTANCE for value in values]
+
+
+def _match_recency(view: ReadView, dense_ids: DenseIds) -> ScaledScores:
+    """Return 1 for the newest candidate, and half as much for each half-life before it. Ages from now would all be
+    near 0 in a memory that has rested for a while."""
+    moments = view.scope.columns.column("valid_from")[dense_ids]
+    ages = (moments.max() if len(moments) else 0) - moments
+    recencies: ScaledScores = np.exp2(-ages / (view.limits.recency_half_life_days * DAY))
+    return recencies
+
+
+def _match_use(view: ReadView, dense_ids: DenseIds) -> list[float]:
+    """Return a half for the activation of one citation, and never 1."""
+    activations = (read_activation(view, root) for root in view.scope.columns.column("root")[dense_ids].tolist())
+    return [activation / (activation + 1) for activation in activations]

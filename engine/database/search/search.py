@@ -13,38 +13,34 @@ from datetime import UTC, datetime, tzinfo
 from functools import cached_property
 
 from engine.database.projections.columns.visibility import Mask, Scope
+from engine.database.projections.texts.word_query import WordQuery
+from engine.database.projections.vectors.snapshot import INITIAL_PROBES
 from engine.database.read.read_view import ReadView
 from engine.database.read.time_zones import find_own_zone
 from engine.database.search.query_vectors import GivenVector, QueryVectors
 from engine.database.search.question_parser import Question, find_names, parse_question
 from engine.database.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
 from engine.database.search.scoring import SearchScorer
-from engine.database.search.signals import SIGNAL_NAMES, SearchSignal, question_of, question_signals, sort_signals
-from engine.database.search.store_calls import (
-    NEAR_CALL,
-    PROPERTY_WORDS_CALL,
-    describe_vector_search,
-    describe_word_search,
-)
+from engine.database.search.signals import SIGNAL_NAMES, SearchSignal, question_signals, sort_signals
 from engine.runtime import tracing
+from engine.runtime.refusals import RefusedError
 from engine.text.analyzer import compose
 from engine.text.time_expressions import DAY, has_time_phrase
 from memql.errors import Problem, Reason, Refusal
 from memql.explain.store_calls import StoreCall
 from memql.types.values import micros
 
-__all__ = ["SearchSession", "SearchSignal", "question_signals", "search"]
+__all__ = ["SearchSession", "SearchSignal", "question_signals"]
 
 _MAX_YEARS = 50
 """Years that a date without a year may refer to, counted back from the latest item."""
 
-
-def search(
-    view: ReadView, signals: Sequence[SearchSignal], keep: Mask, *, max_candidates: int = MAX_CANDIDATES
-) -> Ranking | Refusal:
-    """Rank the items of the mask `keep`: the best `max_candidates` of each signal, and for a question also their
-    neighbours. How many of them are shown later doesn't affect the scores."""
-    return SearchSession(view).search(signals, keep, max_candidates=max_candidates)
+# What the signals ask of the stores, as EXPLAIN and PROFILE show it.
+_NEAR_CALL = StoreCall("adjacency", "NEAR follows relations from bound items")
+_PROPERTY_WORDS_CALL = StoreCall("columns", "the words of other properties than the text are indexed in memory")
+_PRODUCT_CALL = StoreCall("columns", "all qualifying vectors in memory are compared, which is faster than LanceDB")
+_SEARCH_REASON = "LanceDB finds the nearest of many vectors; those that don't qualify are left out afterwards"
+_SEARCH_QUERY = f'search($vector).distance_type("l2").nprobes({INITIAL_PROBES}).limit($candidates)'
 
 
 class SearchSession:
@@ -75,19 +71,20 @@ class SearchSession:
     def zone(self) -> tzinfo:
         return find_own_zone(self._view, self._given_now)
 
-    def prepare(self, searches: Sequence[Sequence[SearchSignal]], fusion: Fusion = ZSUM) -> Refusal | None:
-        """Embed the texts of several searches in one call."""
+    def prepare(self, searches: Sequence[Sequence[SearchSignal]], fusion: Fusion = ZSUM) -> None:
+        """Embed the texts of several searches in one call. Raise `RefusedError` if they exceed a limit."""
         lengths = [len(signal.query) for signals in searches for signal in signals if isinstance(signal.query, str)]
         if max(lengths, default=0) > (max_characters := self._view.limits.search_characters):
             message = f"a text to search for has at most {max_characters:,} characters (`search_characters`)"
-            return Refusal(Reason.LIMIT, (Problem("Q404", message, "", "search for a part of it"),))
+            raise RefusedError(Refusal(Reason.LIMIT, (Problem("Q404", message, "", "search for a part of it"),)))
         texts: list[str] = []
         for signals in searches:
-            question_text = question_of(signals, fusion)
+            question = self._find_question(signals, fusion)
             for signal in signals:
                 if signal.method == "meaning" and isinstance(signal.query, str):
-                    texts.append(self.parse_question(question_text).text if question_text is not None else signal.query)
-        return self.query_vectors.prepare(texts) if texts else None
+                    texts.append(question.text if question else signal.query)
+        if texts:
+            self.query_vectors.prepare(texts)
 
     def search(
         self,
@@ -97,36 +94,32 @@ class SearchSession:
         max_candidates: int = MAX_CANDIDATES,
         fusion: Fusion = ZSUM,
         min_relevance: float | None = 0.0,
-    ) -> Ranking | Refusal:
-        """Rank items like the function `search`, with the given fusion, and leave out those of lower relevance; see
-        `Ranking.select_relevant`."""
-        if refusal := self.prepare([signals], fusion):
-            return refusal
-        question_text = question_of(signals, fusion)
+    ) -> Ranking:
+        """Rank the items of the mask `keep`: the best `max_candidates` of each signal, and for a question also their
+        neighbours. How many of them are shown later doesn't affect the scores. See `Ranking.select_relevant` for
+        `min_relevance`. Raise `RefusedError` if the search exceeds a limit, or its vector is invalid."""
+        self.prepare([signals], fusion)
         keep = self._view.scope.remove_erased(keep)  # A store may not have applied the erasure yet.
-        scorer = SearchScorer(
-            self._view, keep, self.parse_question(question_text) if question_text is not None else None, max_candidates
-        )
+        scorer = SearchScorer(self._view, keep, self._find_question(signals, fusion), max_candidates)
         for signal in sort_signals(signals):
             with tracing.trace(f"search by {SIGNAL_NAMES[signal.method]}"):
-                if refusal := scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None):
-                    return refusal
+                scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None)
         with tracing.trace("rank"):
             return scorer.rank_candidates(fusion, min_relevance, rescores_sentences=self._rescores_sentences)
 
     def describe(self, signals: Sequence[SearchSignal], keep: Mask, fusion: Fusion = ZSUM) -> list[StoreCall]:
         """Return what `search` asks of the stores. A signal's query is None if it isn't known yet."""
-        view, question_text = self._view, question_of(signals, fusion)
+        view, question = self._view, self._find_question(signals, fusion)
         calls: list[StoreCall] = []
         for signal in sort_signals(signals):
             if signal.method == "words":
-                text = signal.query if question_text is None else self.parse_question(question_text).text
-                calls.append(describe_word_search(view.word_query(text) if isinstance(text, str) else None, keep))
-                calls += [PROPERTY_WORDS_CALL] if signal.properties is not None else []
+                text = question.text if question else signal.query
+                calls.append(_describe_word_search(view.word_query(text) if isinstance(text, str) else None, keep))
+                calls += [_PROPERTY_WORDS_CALL] if signal.properties is not None else []
             elif signal.method == "graph":
-                calls.append(NEAR_CALL)
+                calls.append(_NEAR_CALL)
             elif view.embedder or not isinstance(signal.query, str):
-                calls += describe_vector_search(view, self.query_vectors.model, self.query_vectors.width, keep)
+                calls += _describe_vector_search(view, self.query_vectors.model, self.query_vectors.width, keep)
         return list(dict.fromkeys(calls))
 
     def valid_items(self, text: str, kinds: Sequence[str]) -> Mask:
@@ -137,6 +130,17 @@ class SearchSession:
         for span in self.parse_question(text).time_spans:
             mask |= replace(scope, valid_at=span.start, valid_until=span.end).visible_of_kinds(*kinds)
         return mask
+
+    def _find_question(self, signals: Sequence[SearchSignal], fusion: Fusion) -> Question | None:
+        """Return the question if the signals are one, that is, words and embedding of one text with the default fusion.
+        Return None if they are separate signals, which are combined without context."""
+        words, meanings = ([each for each in signals if each.method == method] for method in ("words", "meaning"))
+        if fusion.method != "zsum" or len(words) != 1 or len(meanings) != 1 or words[0].properties is not None:
+            return None
+        text, embedded_text = words[0].query, meanings[0].query
+        if not isinstance(text, str) or not isinstance(embedded_text, str) or text != embedded_text:
+            return None
+        return self.parse_question(text) if words[0].weight > 0 and meanings[0].weight > 0 else None
 
     def parse_question(self, text: str) -> Question:
         """Parse a question for this view: the authors of its items are the known names, and their dates the possible
@@ -172,3 +176,23 @@ class SearchSession:
 
 def _year_of(moment: int) -> int:
     return 1970 + int(moment // (DAY * 365.2425))
+
+
+def _describe_word_search(query: WordQuery | None, mask: Mask) -> StoreCall:
+    """Return the call that finds words among the versions of the mask. `query` is None if the text isn't known yet."""
+    if query is None:
+        return StoreCall("texts", "Tantivy finds the words, which are known when the query runs", "words:$words")
+    if subquery := query.describe(mask):
+        return StoreCall("texts", "Tantivy finds the words, weighted by the texts that the caller can see", subquery)
+    return StoreCall("texts", "Tantivy has none of the words in a text that the caller can see")
+
+
+def _describe_vector_search(view: ReadView, model: str, width: int, mask: Mask) -> list[StoreCall]:
+    """Return the calls that find the nearest vectors among the versions of the mask."""
+    calls = []
+    for plan in view.stores.vectors.plan_search(model, width, mask):
+        if plan.parts:
+            calls.append(StoreCall("vectors", _SEARCH_REASON, _SEARCH_QUERY))
+        if len(plan.exact_offsets):
+            calls.append(_PRODUCT_CALL)
+    return calls

@@ -15,7 +15,7 @@ document, and any of the words may match.
 """
 
 import shutil
-from collections.abc import Callable, Iterator, Sequence, Set
+from collections.abc import Iterator, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -23,21 +23,17 @@ from weakref import WeakKeyDictionary
 
 import numpy as np
 import orjson
-from numpy.typing import NDArray
 from tantivy import Index, IndexWriter, Occur, Query
 
 from engine.database.journal.store_seal import StoreSeal
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
-from engine.database.projections.contract import ProjectionError
-from engine.database.projections.texts import checkpoint
+from engine.database.projections.contract import Projection, ProjectionError
 from engine.database.projections.texts.documents import (
     SCHEMA,
     SHARED,
     WRITER_HEAP_BYTES,
-    DenseIds,
     DocumentNumbers,
     Passage,
-    Scores,
     audience_of,
     create_document,
     find_documents,
@@ -48,8 +44,15 @@ from engine.database.projections.texts.documents import (
 )
 from engine.database.projections.texts.granted_texts import GrantedTexts, find_granted_texts
 from engine.database.projections.texts.segment_rewrite import REWRITE_FOLDER, Segment, SegmentRewrite, read_segments
-from engine.database.projections.texts.snapshot import AudienceSizes, CorpusSize, TextSnapshot, count_documents
-from engine.database.projections.texts.text_traits import TextTraits
+from engine.database.projections.texts.statistics import (
+    CHECKPOINT_FILE,
+    AudienceSizes,
+    CorpusSize,
+    StatisticsCheckpoint,
+    TextSnapshot,
+    TextTraits,
+    count_documents,
+)
 from engine.database.projections.texts.word_query import WordQuery
 from engine.limits import Limits
 from engine.model.events import Event, ItemErased, ItemRecorded, KindDeclared, VersionsErased, apply_declaration
@@ -106,12 +109,10 @@ def _empty_snapshot() -> TextSnapshot:
     return TextSnapshot(Index(SCHEMA).searcher(), {}, has_deleted=False)
 
 
-class TextIndex:
+class TextIndex(Projection):
     """The text index of one tenant, in `text/` of the tenant's folder, sealed by `text.seal`."""
 
     name = "texts"
-    idle_delay_ms: int | None = None
-    load_delay_ms = 0
     has_files = True
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
@@ -126,7 +127,7 @@ class TextIndex:
             base=folder,
             pattern="text/*",
             copied_files=("meta.json", ".managed.json", self._kinds_path.name),
-            optional_files=(checkpoint.FILE_NAME,),
+            optional_files=(CHECKPOINT_FILE,),
         )
         self._reset()
         self._is_consistent = False  # Until `load`: sealing unchecked files would declare them intact.
@@ -139,13 +140,13 @@ class TextIndex:
         self._unpurged_ids: set[str] = set()
         """The segments that the running purge has yet to rewrite."""
         self._rewrite: SegmentRewrite | None = None
-        self._checkpoint = checkpoint.StatisticsCheckpoint(self._folder)
+        self._checkpoint = StatisticsCheckpoint(self._folder)
         self._writer: IndexWriter | None = None
         """The writer of the last commit, until the index is sealed."""
-        self._traits = TextTraits()
+        self.traits = TextTraits()
         self._granted_texts: WeakKeyDictionary[SharedAccess, GrantedTexts] = WeakKeyDictionary()
         self._catalog = Catalog()
-        self._position = 0
+        self.position = 0
         self._applied_position = 0
         self._is_consistent = True
         self._pending_documents: list[Passage] = []
@@ -165,7 +166,7 @@ class TextIndex:
             shutil.rmtree(self._folder / REWRITE_FOLDER)
         if (self._folder / "meta.json").exists():
             index = open_index(self._folder)
-            self._traits, sizes = self._checkpoint.load(index.searcher())
+            self.traits, sizes = self._checkpoint.load(index.searcher())
             self._publish(index, sizes)
 
     def _publish(self, index: Index, sizes: AudienceSizes) -> None:
@@ -175,13 +176,9 @@ class TextIndex:
         index.reload()
         self._index, self._snapshot = index, TextSnapshot(index.searcher(), sizes, self.has_stale_bytes)
 
-    @property
-    def position(self) -> int:
-        return self._position
-
     def position_for(self, owners: Set[str] | None) -> int:
         if owners is None:
-            return self._position
+            return self.position
         # In this order: a record is noted as pending before it counts as applied.
         applied_position, pending_since = self._applied_position, self._pending_since
         audiences = SHARED, *map(audience_of, owners)
@@ -208,7 +205,7 @@ class TextIndex:
         try:
             with _translate_errors("opened"):
                 self._open()
-            self._position = self._applied_position = sealed_position
+            self.position = self._applied_position = sealed_position
             self._is_consistent = True
         except ProjectionError:
             # The files match the seal but cannot be opened: rebuild them from the journal like any damaged store.
@@ -229,7 +226,7 @@ class TextIndex:
             ):
                 self.seal()
         if not self._pending_since:
-            self._position = self._applied_position
+            self.position = self._applied_position
 
     def _add_event(self, event: Event) -> int | None:
         """Buffer what an event changes. Return the audience that sees the change, if there is one."""
@@ -255,7 +252,7 @@ class TextIndex:
     def settle(self) -> None:
         if self._pending_since:
             self._commit()
-        self._position = self._applied_position
+        self.position = self._applied_position
 
     def _commit(self) -> None:
         """Delete the erased documents and write the pending ones."""
@@ -268,12 +265,12 @@ class TextIndex:
                     writer.add_document(document)
                     rows.append(numbers)
             added = DocumentNumbers(*np.array(rows, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)
-            self._traits.add(added)
+            self.traits.add(added)
             count_documents(sizes, added)
         has_erased = bool(self._erased_roots or self._erased_versions)
         self._pending_documents, self._pending_characters, self._pending_since = [], 0, {}
         self._erased_roots, self._erased_versions = set(), set()
-        self._position = self._applied_position
+        self.position = self._applied_position
         if has_erased:
             self.seal()  # A segment that has lost all documents is no longer listed, but its files may be left.
 
@@ -301,7 +298,7 @@ class TextIndex:
         hits = find_documents(searcher, query, sum(map(len, erased.values())))
         documents = read_numbers(searcher, [address for _, address in hits])
         writer.delete_documents_by_query(query)
-        self._traits.remove(documents.dense)
+        self.traits.remove(documents.dense)
         count_documents(sizes, documents, -1)
         self._checkpoint.remove()
         if self._rewrite:
@@ -345,22 +342,11 @@ class TextIndex:
         self.settle()
         with _translate_errors("sealed"):
             self._close_writer()
-        self._write_seal()
-
-    def _write_seal(self) -> None:
-        kinds = {kind.name: kind.text for kind in self._catalog.kinds.values() if kind.is_declared}
-        with _translate_errors("sealed"):
-            if kinds:
+            if kinds := {kind.name: kind.text for kind in self._catalog.kinds.values() if kind.is_declared}:
                 self._folder.mkdir(parents=True, exist_ok=True)
                 self._kinds_path.write_bytes(orjson.dumps(kinds))
-            self._checkpoint.update(self._traits, self._snapshot.sizes, self._snapshot.searcher.num_docs)
-            self._seal.write(self._position)
-
-    def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
-        """Do nothing: Tantivy merges its segments by itself."""
-
-    def release_memory(self) -> None:
-        """Do nothing: the index is mapped into memory, and its writer is closed after each commit."""
+            self._checkpoint.update(self.traits, self._snapshot.sizes, self._snapshot.searcher.num_docs)
+            self._seal.write(self.position)
 
     def clear(self) -> None:
         if self._rewrite:
@@ -385,29 +371,11 @@ class TextIndex:
         and those of `shared`; all items if `owners` is None."""
         snapshot, granted = self._snapshot, None
         if shared.owners:
-            granted = find_granted_texts(snapshot, self._traits, shared, self._granted_texts.get(shared))
-            if (
-                granted and self._is_consistent and snapshot is self._snapshot
-            ):  # Otherwise the traits may be ahead of it.
+            granted = find_granted_texts(snapshot, self.traits, shared, self._granted_texts.get(shared))
+            # During a commit, the traits may be ahead of the snapshot.
+            if granted and self._is_consistent and snapshot is self._snapshot:
                 self._granted_texts[shared] = granted
         return WordQuery(snapshot, text, owners, granted)
-
-    def question_shares(self, dense_ids: DenseIds) -> Scores:
-        """Return how much of each version is questions, from 0 to 1; of a long text, how much of the passage that asks
-        least."""
-        return self._traits.question_shares(dense_ids)
-
-    def name_counts(self, dense_ids: DenseIds) -> Scores:
-        """Return the number of names in each version; in a long text, in the passage with the most of them."""
-        return self._traits.name_counts(dense_ids)
-
-    def passage_counts(self, dense_ids: DenseIds) -> NDArray[np.int32]:
-        """Return the number of passages of each version; 0 without a text."""
-        return self._traits.passage_counts(dense_ids)
-
-    def has_passages(self, dense: int) -> bool:
-        """Return whether the text of this version has more than one passage."""
-        return self._traits.has_passages(dense)
 
     def dump(self) -> list[tuple[int, int, str]]:
         """Return dense id, root and terms of every document, sorted. Tests compare a store with its rebuilt copy by

@@ -13,7 +13,7 @@ only decides which rows are scored.
 
 import shutil
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence, Set
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import compress
 from pathlib import Path
@@ -25,7 +25,7 @@ from numpy.typing import NDArray
 from engine.database.journal.store_seal import StoreSeal
 from engine.database.projections.columns.shared_access import isin_sorted
 from engine.database.projections.columns.visibility import Rows
-from engine.database.projections.contract import StoreDamagedError
+from engine.database.projections.contract import Projection, StoreDamagedError
 from engine.database.projections.vectors.index_builder import IndexBuilder
 from engine.database.projections.vectors.nearest import (
     NO_HITS,
@@ -37,23 +37,9 @@ from engine.database.projections.vectors.nearest import (
     Scores,
     UnitVectors,
     merge_hits,
-    rank_newest_first,
+    merge_similar,
 )
-from engine.database.projections.vectors.snapshot import (
-    ALL_ROWS,
-    PassageRows,
-    SearchPlan,
-    SpaceSnapshot,
-    check_rows,
-    cosines,
-    find_similar_versions,
-    passage_cosines,
-    plan_search,
-    read_passage_rows,
-    read_rows,
-    read_vectors,
-    search_snapshot,
-)
+from engine.database.projections.vectors.snapshot import ALL_ROWS, PassageRows, SearchPlan, SpaceSnapshot
 from engine.database.projections.vectors.space import Space
 from engine.database.projections.vectors.vector_file import EARLIER_FORMATS, FORMAT, FileState
 from engine.limits import Limits
@@ -84,16 +70,13 @@ _BACKLOG_VECTORS = 250
 """New vectors in one step from which more are probably waiting."""
 
 
-class VectorIndex:
+class VectorIndex(Projection):
     """The vectors of one tenant, in `vectors/` of the tenant's folder, sealed by `vectors.seal`."""
 
     name = "vectors"
-    flush_delay_ms = unread_delay_ms = 100
+    flush_delay_ms = 100
     """Nothing is buffered, but few small writes have a reader that waits for their vectors. With this delay, the thread
     wakes once for many of them."""
-    idle_delay_ms: int | None = None
-    load_delay_ms = 0
-    needs_seal = False
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
         self._folder = folder / "vectors"
@@ -106,7 +89,7 @@ class VectorIndex:
         )  # fmt: skip
         # Replaced instead of changed when a space is added, since reads run concurrently.
         self._spaces: Mapping[tuple[str, int], Space] = {}
-        self._position = 0
+        self.position = 0
         self._is_consistent = True
         self._is_loaded = False
         self._builder = IndexBuilder()
@@ -123,11 +106,11 @@ class VectorIndex:
             self._limit_memory()
             for space in self._spaces.values():
                 if space.is_resident:
-                    check_rows(space.snapshot)
+                    space.snapshot.check_rows()
         except (FileNotFoundError, StoreDamagedError):
             self.clear()
         else:
-            self._position, self._is_loaded = position, True
+            self.position, self._is_loaded = position, True
 
     def _remove_unused_files(self) -> None:
         used_paths = {self._folder / _STATE_FILE}
@@ -144,13 +127,6 @@ class VectorIndex:
         return space
 
     @property
-    def position(self) -> int:
-        return self._position
-
-    def position_for(self, owners: Set[str] | None) -> int:
-        return self._position
-
-    @property
     def has_files(self) -> bool:
         return self._folder.exists()
 
@@ -162,7 +138,7 @@ class VectorIndex:
         new_events: dict[tuple[str, int], list[ItemRecorded | VectorRecorded]] = defaultdict(list)
         erased_roots: set[int] = set()
         erased_versions: set[int] = set()
-        position = self._position
+        position = self.position
         for record in records:
             if record.position <= position:
                 continue
@@ -195,7 +171,7 @@ class VectorIndex:
                 space.extend(_select_ascending(remaining_events, space.last_dense))
         for space in self._spaces.values() if erased_roots or erased_versions else ():
             space.erase(np.array(sorted(erased_roots), np.int64), np.array(sorted(erased_versions), np.int64))
-        self._position = position
+        self.position = position
         self._builder.has_backlog = sum(map(len, new_events.values())) >= _BACKLOG_VECTORS
         if full_spaces := [space for space in self._spaces.values() if space.has_full_batch]:
             self._store(full_spaces)
@@ -238,7 +214,7 @@ class VectorIndex:
         if self.has_files:
             states = [space.file.state for space in self._spaces.values()]
             (self._folder / _STATE_FILE).write_bytes(orjson.dumps(states))
-        self._seal.write(self._position)
+        self._seal.write(self.position)
         self._is_consistent = True
 
     def purge(self) -> bool:
@@ -254,16 +230,10 @@ class VectorIndex:
         self._builder.resume()
         return True
 
-    def compact(self, *, is_idle: bool, is_interrupted: Callable[[], bool]) -> None:
-        """Do nothing: only erasures leave unused space, and `purge` handles those."""
-
-    def release_memory(self) -> None:
-        """Do nothing: the system takes mapped pages back when it needs them."""
-
     def clear(self) -> None:
         self._builder.pause(None)
         self._spaces, self._builder = {}, IndexBuilder()
-        self._position = 0
+        self.position = 0
         self._is_consistent = self._is_loaded = True
         self._seal.remove()
         shutil.rmtree(self._folder, ignore_errors=True)
@@ -338,12 +308,12 @@ class VectorIndex:
         for space in spaces if limit > 0 else ():
             snapshot = space.snapshot
             plan = self._plan_indexed(space, snapshot, mask, within)
-            hits = merge_hits(hits, search_snapshot(snapshot, direction, plan, limit), limit)
+            hits = merge_hits(hits, snapshot.search(direction, plan, limit), limit)
         return hits
 
     def _plan_indexed(self, space: Space, snapshot: SpaceSnapshot, mask: Mask | None, within: Rows) -> SearchPlan:
         """Plan a search, and begin to build the parts of the index that it misses."""
-        builder, plan = self._builder, plan_search(snapshot, mask, space.min_indexed_rows, within)
+        builder, plan = self._builder, snapshot.plan_search(mask, space.min_indexed_rows, within)
         if len(plan.exact_offsets) >= space.min_indexed_rows and not space.file.is_damaged:
             space.needs_index, builder.has_backlog = True, False
             builder.start(self._spaces.values())
@@ -352,7 +322,7 @@ class VectorIndex:
     def plan_search(self, model: str, width: int, mask: Mask | None) -> list[SearchPlan]:
         """Return how `search` would search each space."""
         return [
-            plan_search(space.snapshot, mask, space.min_indexed_rows) for space in self._combined_spaces(model, width)
+            space.snapshot.plan_search(mask, space.min_indexed_rows) for space in self._combined_spaces(model, width)
         ]
 
     def find_similar(
@@ -372,16 +342,13 @@ class VectorIndex:
         for space in spaces:
             snapshot = space.snapshot
             if space.is_resident:  # One product for all queries costs less than the index for each.
-                plan = plan_search(snapshot, mask, np.inf, within)
+                plan = snapshot.plan_search(mask, np.inf, within)
             else:
                 plan = self._plan_indexed(space, snapshot, mask, within)
-            hits_by_space.append(find_similar_versions(snapshot, queries, plan, min_cosine, limit))
+            hits_by_space.append(snapshot.find_similar(queries, plan, min_cosine, limit))
         if len(spaces) < 2:
             return hits_by_space[0] if spaces else [NO_HITS for _ in queries]
-        return [
-            rank_newest_first(np.concatenate([one, other]), np.concatenate([scores, other_scores]), min_cosine, limit)
-            for (one, scores), (other, other_scores) in zip(*hits_by_space, strict=True)
-        ]
+        return merge_similar(hits_by_space, min_cosine, limit)
 
     def scores(self, model: str, query: NDArray[np.float32], dense_ids: DenseIds) -> Scores | Refusal:
         """Return the cosine of each of these versions with the query, in their order; 0 for those without a vector of
@@ -392,7 +359,7 @@ class VectorIndex:
         spaces, direction = spaces_and_query
         scores = np.zeros(len(dense_ids), np.float32)
         for space in spaces:
-            scores += cosines(space.snapshot, direction, dense_ids)
+            scores += space.snapshot.cosines(direction, dense_ids)
         return scores
 
     def unit_vectors(
@@ -403,7 +370,7 @@ class VectorIndex:
         without a query."""
         precise_query = None if query is None else query.astype(np.float64)
         parts = [
-            read_vectors(space.snapshot, dense_ids, precise_query, width)
+            space.snapshot.read_vectors(dense_ids, precise_query, width)
             for space in self._combined_spaces(model, width)
         ]
         if not parts:
@@ -414,14 +381,14 @@ class VectorIndex:
         """Return the first character of each passage of a version, and its cosine with the query (a unit vector). A
         text that was embedded as a whole is one passage."""
         for space in self._combined_spaces(model, len(query)):
-            passages = passage_cosines(space.snapshot, query.astype(np.float64), dense)
+            passages = space.snapshot.passage_cosines(query.astype(np.float64), dense)
             if len(passages[0]):
                 return passages
         return np.empty(0, np.intp), np.empty(0, np.float32)
 
     def passage_rows(self, model: str, width: int, dense_ids: DenseIds) -> PassageRows:
         """Return the vectors of all passages of these versions."""
-        parts = [read_passage_rows(space.snapshot, dense_ids) for space in self._combined_spaces(model, width)]
+        parts = [space.snapshot.read_passage_rows(dense_ids) for space in self._combined_spaces(model, width)]
         if not parts:
             return PassageRows(np.empty(0, np.intp), np.empty(0, np.intp), np.empty((0, width), np.float32))
         return parts[0] if len(parts) == 1 else PassageRows(*map(np.concatenate, zip(*parts, strict=True)))
@@ -432,7 +399,7 @@ class VectorIndex:
         return sorted(
             (dense, model, vector.tobytes())
             for model, snapshot in snapshots
-            for offsets, vectors in read_rows(snapshot)
+            for offsets, vectors in snapshot.read_rows()
             for dense, vector in zip(snapshot.dense_ids[offsets].tolist(), vectors, strict=True)
         )
 
