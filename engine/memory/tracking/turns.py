@@ -1,6 +1,6 @@
 """What the trackers read and cite: the messages of conversations, and parts of them."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
@@ -64,12 +64,16 @@ class Turn:
     @cached_property
     def is_to_person(self) -> bool:
         """Whether it answers another person. A bare command or figure is then meant for them, and is no note."""
-        earlier = self.previous
-        for _ in range(_OWN_RUN):
-            if earlier is None or earlier.text.author != self.text.author or not earlier.is_by_person:
-                break
-            earlier = earlier.previous
-        return earlier is not None and earlier.is_by_person and earlier.text.author != self.text.author
+        for earlier in self.iterate_earlier(_OWN_RUN + 1):
+            if not earlier.is_by_person or earlier.text.author != self.text.author:
+                return earlier.is_by_person
+        return False
+
+    @property
+    def question(self) -> AnnotatedSentence | None:
+        """The question with which the assistant has ended the message before this one."""
+        sentences = self.previous.text.sentences if self.previous and not self.previous.is_by_person else ()
+        return sentences[-1] if sentences and sentences[-1].is_question else None
 
     @cached_property
     def language(self) -> str | None:
@@ -82,6 +86,14 @@ class Turn:
     @property
     def order(self) -> tuple[datetime, int, int]:
         return self.time, self.rank, self.sequence
+
+    def iterate_earlier(self, steps: int) -> "Iterator[Turn]":
+        """Iterate backwards over the messages before this one, whoever wrote them."""
+        turn = self
+        for _ in range(steps):
+            if turn.previous is None:
+                return
+            yield (turn := turn.previous)
 
     def cite(self, sentence: AnnotatedSentence) -> "Source":
         return Source(self, sentence.start, sentence.end)

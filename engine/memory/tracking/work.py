@@ -66,7 +66,7 @@ def _is_aside(turn: Turn, sentence: AnnotatedSentence, *, has_material: bool) ->
     """Return whether the writer turns from the work to their own life: "thanks, I have to post it by five"."""
     annotation, text, before = turn.annotate(sentence), fold(sentence.sincere_words), turn.previous
     # A reply that is missing may have been a bare "What about?", which gets no memory.
-    is_asked_for = not before or before.is_by_person or any(each.is_question for each in before.text.sentences[-1:])
+    is_asked_for = not before or before.is_by_person or turn.question is not None
     if is_asked_for or annotation[Attribution.SELF] < _SURELY_OWN:
         return False
     if annotation[Act.TO_DO] >= _SURE:

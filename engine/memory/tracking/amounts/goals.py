@@ -17,7 +17,6 @@ from engine.memory.tracking.amounts.kinds import (
     find_unit_kinds,
     keep_distinct,
 )
-from engine.memory.tracking.amounts.mentions import iterate_earlier_turns
 from engine.memory.tracking.quantities import (
     MAX_SENTENCE_LENGTH,
     READINGS,
@@ -260,7 +259,7 @@ def _revise(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[Trac
     quantity = _read_revision(sentence, text)
     if quantity is None:
         return False
-    recent = {each.id for each in iterate_earlier_turns(turn, 2)}
+    recent = {each.id for each in turn.iterate_earlier(2)}
     kinds = [
         *find_kinds(text),
         *(each for unit in find_units(text) if not is_currency(unit) for each in (unit, *find_unit_kinds(unit))),

@@ -100,14 +100,6 @@ def read_mentions(turn: Turn, model: PhraseModel) -> Sequence[Mention]:
     return _mentions[turn]
 
 
-def iterate_earlier_turns(turn: Turn, steps: int) -> Iterator[Turn]:
-    """Iterate backwards over the messages before one, whoever wrote them."""
-    for _ in range(steps):
-        if (previous := turn.previous) is None:
-            return
-        yield (turn := previous)
-
-
 def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) -> Iterator[Mention]:
     if len(sentence.text) > MAX_SENTENCE_LENGTH or not sentence.is_prose:
         return
@@ -246,7 +238,7 @@ def _choose_expense_kinds(turn: Turn, figure: Figure, purpose: str, model: Phras
             else [turn.text.sincere_words[max(0, clause.sentence.start - MAX_SENTENCE_LENGTH) : clause.sentence.start]]
         )
         if not purpose and _answers_price_question(turn):
-            texts += (each.text.sincere_words[:MAX_SENTENCE_LENGTH] for each in iterate_earlier_turns(turn, 2))
+            texts += (each.text.sincere_words[:MAX_SENTENCE_LENGTH] for each in turn.iterate_earlier(2))
         kinds = next(filter(None, (_find_expense_kinds(fold(text)) for text in texts)), [])
     return add_parents(kinds[:1])
 
@@ -256,9 +248,7 @@ def _find_expense_kinds(text: str) -> list[str]:
 
 
 def _answers_price_question(turn: Turn) -> bool:
-    previous = turn.previous
-    last = previous.text.sentences[-1:] if previous and not previous.is_by_person else []
-    return any(each.is_question and english.PRICE_QUESTION.search(fold(each.text)) for each in last)
+    return bool((question := turn.question) and english.PRICE_QUESTION.search(fold(question.text)))
 
 
 def _find_day(turn: Turn, figure: Figure) -> date | None:

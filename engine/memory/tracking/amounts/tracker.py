@@ -9,7 +9,7 @@ from datetime import timedelta
 from engine.memory.tracking.amounts.amount import TrackedAmount
 from engine.memory.tracking.amounts.habits import Habits
 from engine.memory.tracking.amounts.kinds import find_topic
-from engine.memory.tracking.amounts.mentions import Mention, iterate_earlier_turns, read_mentions
+from engine.memory.tracking.amounts.mentions import Mention, read_mentions
 from engine.memory.tracking.amounts.stored import StoredAmount
 from engine.memory.tracking.quantities import UNKNOWN_CURRENCY, is_currency
 from engine.memory.tracking.turns import PhraseModel, Source, Turn
@@ -96,7 +96,7 @@ def _refund(
 ) -> list[TrackedAmount]:
     """Return the negative amount for a refund of one of these purchases, the likeliest first. Return nothing if the
     purchase isn't among them: no sum has it then."""
-    near = {each.id for each in (source.turn, *iterate_earlier_turns(source.turn, 2))}
+    near = {each.id for each in (source.turn, *source.turn.iterate_earlier(2))}
     fitting = [
         *(each for each in purchases if _shares_words(mention, each)),
         *(
@@ -146,7 +146,7 @@ def _corrects(mention: Mention, turn: Turn, known: TrackedAmount) -> bool:
     if mention.purpose and _shares_topic(mention, known):
         return is_same_day and (is_near or _shares_words(mention, known))
     told_in = known.sources[-1].turn.id
-    return not mention.kinds and any(each.id == told_in for each in (turn, *iterate_earlier_turns(turn, 2)))
+    return not mention.kinds and any(each.id == told_in for each in (turn, *turn.iterate_earlier(2)))
 
 
 def _repeats(mention: Mention, turn: Turn, known: TrackedAmount) -> bool:

@@ -44,7 +44,9 @@ def detect_mentions(turn: Turn) -> list[Plan | Report]:
         if chores := [each for each in clauses if each.head.kind in CHORES]:
             mentions += _read_chores(turn, chores)
         elif not clauses and (due := _find_lone_time(turn, sentence)):
-            span, is_uncertain = (sentence.start, sentence.end), not _answers_or_changes(turn, sentence)
+            # Only an answer or a change is surely meant for the task of an earlier message.
+            is_change = turn.annotate(sentence).find_max((Act.CHANGE, Act.CORRECTION)) >= LIKELY
+            span, is_uncertain = (sentence.start, sentence.end), not (turn.question or is_change)
             mentions.append(Report(Outcome.MOVED, *span, (), True, frozenset(), 0, due, is_uncertain))
         else:
             mentions += _read_events(turn, sentence)
@@ -299,13 +301,6 @@ def _find_lone_time(turn: Turn, sentence: AnnotatedSentence) -> Due:
     if times and (series := find_lone_series(sentence, times, turn.time)) is not None:
         return series
     return read_time(" ".join(_extend_by_zone(text, each) for each in times), turn.time, text)
-
-
-def _answers_or_changes(turn: Turn, sentence: AnnotatedSentence) -> bool:
-    """Return whether a time is meant for the task of an earlier message."""
-    questions = turn.previous.text.sentences[-1:] if turn.previous and not turn.previous.is_by_person else ()
-    is_change = turn.annotate(sentence).find_max((Act.CHANGE, Act.CORRECTION)) >= LIKELY
-    return is_change or any(each.is_question for each in questions)
 
 
 def _apply_later_times(mentions: Sequence[Plan | Report]) -> list[Plan | Report]:

@@ -4,7 +4,7 @@ A message changes the tasks only by becoming a source or a doubt of one, and is 
 it and the reply to it. So the sources and doubts of the tasks alone give the same tasks again.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from math import inf
@@ -285,8 +285,11 @@ class _TaskList:
 
     def _resolve_reference(self, candidates: Sequence[_Entry], turn: Turn, report: Report) -> _Matches:
         """Return the tasks that "it" may mean: those of the nearest message that names any matter."""
-        for earlier in _iterate_backwards(turn):
-            sentences = earlier.text.sentences
+        for earlier in turn.iterate_earlier(_MAX_STEPS_BACK):
+            if len(earlier.text.text) > _MAX_CHARACTERS:
+                break
+            if not (sentences := earlier.text.sentences):
+                continue
             if not earlier.is_by_person:
                 if not sentences[-1].is_question or report.outcome in (Outcome.MOVED, Outcome.ABANDONED):
                     continue
@@ -304,12 +307,3 @@ class _TaskList:
 def _is_due(entry: _Entry, due: Due) -> bool:
     at = entry.due_at
     return at is not None and entry.plan.is_reminder and due.day in (None, at.date()) and due.clock in (None, at.time())
-
-
-def _iterate_backwards(turn: Turn) -> Iterator[Turn]:
-    for _ in range(_MAX_STEPS_BACK):
-        if turn.previous is None or len(turn.previous.text.text) > _MAX_CHARACTERS:
-            return
-        turn = turn.previous
-        if turn.text.sentences:
-            yield turn

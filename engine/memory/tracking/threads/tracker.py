@@ -137,9 +137,8 @@ class _Tracker:
 
 def _list_previous(turn: Turn) -> Iterator[Turn]:
     """Yield the person's messages just before one, the nearest first."""
-    each: Turn | None = turn
-    for _ in range(2 * _REACH):
-        if (each := each and each.previous) and each.is_by_person and each.text.author == turn.text.author:
+    for each in turn.iterate_earlier(2 * _REACH):
+        if each.is_by_person and each.text.author == turn.text.author:
             yield each
 
 
