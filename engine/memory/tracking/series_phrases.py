@@ -46,6 +46,11 @@ def find_runs(text: str) -> list[PhraseRun]:
     return runs
 
 
+def find_whole_run(text: str) -> PhraseRun | None:
+    """Return the run of a text that has nothing else."""
+    return next((each for each in find_runs(text) if (each.start, each.end) == (0, len(text))), None)
+
+
 def _find_phrases(text: str) -> Iterator[Phrase]:
     position, previous = 0, None
     while word := _WORD_START.search(text, position):

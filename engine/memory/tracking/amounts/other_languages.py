@@ -10,6 +10,7 @@ from typing import NamedTuple
 from engine.memory.tracking.quantities import UNKNOWN_CURRENCY, Quantity, find_quantities, find_units, is_currency
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.folding import fold
+from engine.text.label_matching import blank_spans
 from engine.text.labels.labels import Act
 from engine.text.languages.cues import CLAUSE_BREAK, UNSPACED_LANGUAGES, find_topic_words, has_cue, read_cue
 from engine.text.languages.numbers import read_chinese_number
@@ -80,8 +81,7 @@ def _is_own_payment(clause: str, price_start: int, language: str, *, is_question
 
 def _find_prices(text: str, language: str, probability: float) -> list[Quantity]:
     """Return the numbers with a currency. If there is none, return the only one that looks like a price."""
-    for each in translate_times(text, language):
-        text = text[: each.start].ljust(each.end) + text[each.end :]
+    text = blank_spans(text, ((each.start, each.end) for each in translate_times(text, language)))
     local = list(_find_chinese_prices(text) if language in UNSPACED_LANGUAGES else _find_split_prices(text, language))
     others = (
         _read_local_unit(each, text, language)

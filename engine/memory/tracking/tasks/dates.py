@@ -6,13 +6,14 @@ from dataclasses import dataclass, replace
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 
 from engine.memory.tracking.quantities import find_quantities
-from engine.memory.tracking.series_phrases import find_runs
+from engine.memory.tracking.series_phrases import find_whole_run
 from engine.memory.tracking.tasks.clocks import END_OF_DAY, read_clock, read_zone
 from engine.memory.tracking.tasks.repetitions import find_occurrence, read_step
 from engine.memory.tracking.tasks.series_grammar import read_series
 from engine.text.english import tasks as english
 from engine.text.english.series import CUE
 from engine.text.english.times import WEEKDAYS
+from engine.text.label_matching import blank_spans
 from engine.text.time_expressions import find_time_expressions, to_datetime
 
 _NIGHT = timedelta(hours=6)
@@ -65,18 +66,12 @@ class Due:
             moment = next((each for each in later if each > now), moment)
         return moment.astimezone(said_at.tzinfo)
 
-    def remove_from(self, text: str) -> str:
-        """Return the text in which it was found, with spaces in its place."""
-        for start, end in self.spans:
-            text = text[:start].ljust(end) + text[end:]
-        return text
-
 
 def read_time(words: str, said_at: datetime, sentence: str) -> Due:
     """Return what words mean that are known to be a time, so that even a bare number is one."""
     if CUE.search(words):
-        runs = [each for each in find_runs(words) if (each.start, each.end) == (0, len(words))]
-        series = read_series(runs[0].phrases, said_at, sentence, is_reminder=False) if runs else None
+        run = find_whole_run(words)
+        series = read_series(run.phrases, said_at, sentence, is_reminder=False) if run else None
         return Due(series.day, series.clock, zone=series.zone, rule=series.rule) if series else Due(words=words)
     return find_due(english.BARE_DAY.sub(r"\g<0>th", english.BARE_HOUR.sub(r"at \1", words)), said_at, sentence)
 
@@ -103,7 +98,7 @@ def _find_moment(text: str, said_at: datetime, sentence: str) -> Due:
         match = english.ZONE.match(text, each.end())
         zone = read_zone(match) if match else None
         spans.append((each.start(), match.end() if match and zone else each.end()))
-    text = Due(spans=tuple(spans)).remove_from(text)
+    text = blank_spans(text, spans)
     days = [each for each in _find_days(text, said_at) if not text.startswith("'s", each.spans[0][1])]
     days.sort(key=lambda each: each.spans)
     due = next((each for each in reversed(days) if each.day and each.day >= said_at.date()), Due())

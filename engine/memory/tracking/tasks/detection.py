@@ -22,6 +22,7 @@ from engine.text.english.plain_forms import DEED, UNREAL
 from engine.text.english.series import CUE
 from engine.text.english.sincerity import CONDITION
 from engine.text.folding import fold
+from engine.text.label_matching import blank_spans
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.text.sentences import MAX_SENTENCE_CHARACTERS
 
@@ -345,11 +346,11 @@ def read_report(clause: Clause, said_at: datetime) -> Report:
         due = series[0]
     elif kind is SpanKind.MOVE and not due:  # "They moved it, the 12th at 9."
         rest = clause.text[clause.bounds[1] : clause.share[1]]
-        due = due if read_matter((later := find_due(rest, said_at)).remove_from(rest)) else later
+        later = find_due(rest, said_at)
+        due = due if read_matter(blank_spans(rest, later.spans)) else later
     verbs = stem_all([*english.PAST.findall(words), *(english.SEND for _ in english.DISPATCH.finditer(words))])
     times = (*find_due(fold(name), said_at).spans, *(each.span() for each in CUE.finditer(fold(name))))
-    untimed = Due(spans=times).remove_from(name)
-    matter = replace(read_matter(untimed, verbs | _REPORTING), text=name)
+    matter = replace(read_matter(blank_spans(name, times), verbs | _REPORTING), text=name)
     is_reference = not matter or english.ON_PRONOUN.match(fold(name)) is not None
     matters = [matter]
     if is_reference or clause.select(SpanKind.PURPOSE):

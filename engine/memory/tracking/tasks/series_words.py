@@ -10,7 +10,7 @@ from itertools import combinations, pairwise, takewhile, zip_longest
 
 from engine.memory.tracking.clauses import Clause
 from engine.memory.tracking.plain_forms import split_at_separators
-from engine.memory.tracking.series_phrases import PhraseRun, find_runs
+from engine.memory.tracking.series_phrases import PhraseRun, find_runs, find_whole_run
 from engine.memory.tracking.tasks.clocks import list_zones
 from engine.memory.tracking.tasks.dates import Due, find_due
 from engine.memory.tracking.tasks.repetitions import read_step
@@ -22,6 +22,7 @@ from engine.text.english import series as english
 from engine.text.english.series import Part
 from engine.text.english.tasks import REMINDER, SEPARATOR
 from engine.text.folding import fold
+from engine.text.label_matching import blank_spans
 from engine.text.passages import Span
 
 _MAX_AFTERTHOUGHT_WORDS, _MAX_AFTERTHOUGHTS = 8, 3
@@ -37,10 +38,10 @@ def find_series(clause: Clause, said_at: datetime) -> tuple[Due, Clause] | None:
     if not (cues := list(_find_cues(clause, text, runs))):
         return None
     names = list(_trim_names(clause, text, runs, cues))
-    text = _blank(text, [(each.start, each.end) for each in names])
+    text = blank_spans(text, [(each.start, each.end) for each in names])
     runs = [each for each in find_runs(text) if _is_time(each, clause, cues)]
     places = [(each.start, each.end) for each in runs]
-    unread = list(_find_unread(clause, _blank(text, places), runs, cues))
+    unread = list(_find_unread(clause, blank_spans(text, places), runs, cues))
     phrases, is_reminder = [it for each in runs for it in each.phrases], REMINDER.search(clause.text) is not None
     series = None if unread else read_series(phrases, said_at, clause.words, is_reminder=is_reminder)
     head, *purposes = names
@@ -48,9 +49,8 @@ def find_series(clause: Clause, said_at: datetime) -> tuple[Due, Clause] | None:
     if series is None or not all(_is_circumstance(text[slice(*each)], series) for each in tails):
         due = _read_leading_day(clause, cues, said_at)
         words = _quote_times(clause, text, head, [it for it in (*places, *unread) if not due or it[0] > head.start])
-        return replace(due, words=words), replace(
-            clause, head=head, details=[it for it in purposes if it.start < head.start]
-        )
+        topics = [each for each in purposes if each.start < head.start]
+        return replace(due, words=words), replace(clause, head=head, details=topics)
     words = " ".join(clause.quote(*each) for each in sorted([*(each.span() for each in series.remarks), *tails]))
     due = Due(series.day, series.clock, zone=series.zone, rule=series.rule, words=words)
     return due, replace(clause, head=head, details=purposes)
@@ -73,7 +73,7 @@ def _read_own_words(clause: Clause) -> str:
             break
         start = first
     reason = english.REASON.search(text, max(each.end for each in (clause.head, *clause.details)), len(clause.text))
-    return _blank(text, [(0, start), *([(reason.start(), clause.share[1])] if reason else [])])
+    return blank_spans(text, [(0, start), *([(reason.start(), clause.share[1])] if reason else [])])
 
 
 def list_afterthoughts(clause: Clause) -> list[AnnotatedSentence]:
@@ -86,9 +86,7 @@ def list_afterthoughts(clause: Clause) -> list[AnnotatedSentence]:
 
 def _only_restricts(words: str) -> bool:
     words = english.POLITENESS.sub("", words)
-    return bool(english.AFTERTHOUGHT.match(words)) or [(0, len(words))] == [
-        (it.start, it.end) for it in find_runs(words)
-    ]
+    return bool(english.AFTERTHOUGHT.match(words) or find_whole_run(words))
 
 
 def _find_cues(clause: Clause, text: str, runs: Sequence[PhraseRun]) -> Iterator[Span]:
@@ -210,7 +208,3 @@ def _has(span: MarkedSpan, position: int) -> bool:
 
 def _has_cue(run: PhraseRun, cues: Sequence[Span]) -> bool:
     return any(run.start <= start < run.end for start, _ in cues)
-
-
-def _blank(text: str, spans: Sequence[Span]) -> str:
-    return Due(spans=tuple(spans)).remove_from(text)
