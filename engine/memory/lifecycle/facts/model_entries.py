@@ -204,7 +204,7 @@ def _list_plans(turn: Turn, model: PhraseModel) -> list[tuple[int, str]]:
     """Return the first characters and the titles of the tasks and goals that the rules find in a message."""
     return [
         *((each.sources[0].start, each.title) for each in track_tasks([turn], model)),
-        *((each.sources[0].start, each.title) for each in track_goals([turn], model)),
+        *((each.sources[0].start, each.title) for each in track_goals([turn])),
     ]
 
 

@@ -50,7 +50,7 @@ def _select_work(update: Update) -> list[ItemState]:
 
 
 def _derive_goals(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
-    return map(describe_goal, track_goals(update.read_all(items), update.reader.model))
+    return map(describe_goal, track_goals(update.read_all(items)))
 
 
 def _derive_amounts(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
@@ -84,7 +84,7 @@ def _derive_threads(update: Update, items: Sequence[ItemState]) -> Iterator[Deri
         sources = [Source(turns[link.memory], link.start, link.end) for link in earlier if link.memory in turns]
         if len({source.turn.conversation for source in sources}) > 1:
             known.append(TrackedThread(str(item.properties.get("title", "")), read_tags(item), sources))
-    return map(describe_thread, extend_threads(known, update.turns, update.reader, update.reader.model))
+    return map(describe_thread, extend_threads(known, update.turns, update.reader))
 
 
 STATEMENTS = Tracker("statement", may_concern_statements, select_statements, derive_statements)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from engine.memory.tracking.amounts.kinds import find_content_words
 from engine.memory.tracking.clauses import Clause
 from engine.memory.tracking.quantities import UNKNOWN_CURRENCY, Quantity, find_quantities, find_units, is_currency
-from engine.text.annotation import SpanKind
+from engine.text.annotation import MarkedSpan, SpanKind
 from engine.text.english import amounts as english
 from engine.text.folding import fold
 
@@ -31,20 +31,19 @@ def read_figures(clauses: Sequence[Clause]) -> Iterator[Figure]:
         is_list_number = clause.head.start == 0 and _LIST_NUMBER.match(clause.text)
         if is_list_number or clause.head.kind not in (SpanKind.PAID, SpanKind.REFUND, SpanKind.MEASURED):
             continue
-        text, quantity = fold(clause.sentence.sincere_words), _find_quantity(clause)
+        text = fold(clause.sentence.sincere_words)
+        quantity = _find_quantity(text, clause.head)
         if quantity is None and clause.head.kind is SpanKind.REFUND:
             yield Figure(clause, Quantity(clause.head.start, clause.head.end, 0, UNKNOWN_CURRENCY))
         if quantity is None or (last and (quantity.start < last.end or _is_conversion(text, last, quantity))):
             continue
-        if last := (_complete_measurement if clause.head.kind is SpanKind.MEASURED else _complete_price)(
-            clause, quantity
-        ):
+        complete = _complete_measurement if clause.head.kind is SpanKind.MEASURED else _complete_price
+        if last := complete(clause, quantity):
             yield Figure(clause, last)
 
 
-def _find_quantity(clause: Clause) -> Quantity | None:
+def _find_quantity(text: str, head: MarkedSpan) -> Quantity | None:
     """Return the quantity at a clause's head. The words before it may hide it, as "at" does in "came in at 12"."""
-    text, head = fold(clause.sentence.sincere_words), clause.head
     quantities = (each for words in (text, text[head.start :].rjust(len(text))) for each in find_quantities(words))
     return next((each for each in quantities if each.start < head.end and head.start < each.end), None)
 
@@ -78,10 +77,10 @@ def _are_cents(part: Quantity, price: Quantity) -> bool:
 
 def _complete_measurement(clause: Clause, quantity: Quantity) -> Quantity | None:
     """Return the quantity with the unit that its clause implies."""
+    if quantity.unit == "GBP":
+        return replace(quantity, unit="lb")
     if quantity.unit:
-        return (
-            replace(quantity, unit="lb") if quantity.unit == "GBP" else None if is_currency(quantity.unit) else quantity
-        )
+        return None if is_currency(quantity.unit) else quantity
     if len(units := [each for each in find_units(clause.words) if not is_currency(each)]) == 1 and units != ["minutes"]:
         return replace(quantity, unit=units[0])
     if clause.text[quantity.end - 1] == "k" and quantity.value <= _MAX_RUN:

@@ -4,14 +4,14 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
-from typing import cast
+from typing import Literal, cast
 from weakref import WeakKeyDictionary
 
 from engine.memory.tracking.amounts.amount import Period, Target, TrackedGoal
 from engine.memory.tracking.amounts.kinds import (
     EXPENSE_KINDS,
-    add_parents,
     find_content_words,
+    find_fitting_kinds,
     find_kinds,
     find_topic,
     find_unit_kinds,
@@ -35,7 +35,6 @@ from engine.memory.tracking.work import belongs_to_work
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import SpanKind
 from engine.text.english import amounts as english
-from engine.text.english.amount_words import MEASURED_KINDS
 from engine.text.folding import fold
 from engine.text.labels.labels import Act
 from engine.text.time_expressions import find_time_expressions, to_datetime
@@ -60,7 +59,7 @@ def may_concern_goals(turn: Turn, model: PhraseModel) -> bool:
     )
 
 
-def track_goals(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedGoal]:
+def track_goals(turns: Sequence[Turn]) -> list[TrackedGoal]:
     """Return the goals of one person's turns, which are in order of time."""
     goals: list[TrackedGoal] = []
     for turn in turns:
@@ -194,9 +193,7 @@ def _read_target(
 
 def _find_aimed_kinds(text: str, unit: str) -> list[str]:
     """Return the kinds of a target. Saving is why there is a budget, not what it is for."""
-    wanted = MEASURED_KINDS.get(unit)
-    kinds = (kind for kind in find_kinds(english.EXCLUSION.sub("", text)) if kind != "savings")
-    return [kind for kind in kinds if not wanted or wanted.intersection(add_parents([kind]))]
+    return [kind for kind in find_fitting_kinds(english.EXCLUSION.sub("", text), unit) if kind != "savings"]
 
 
 def _find_period(text: str) -> Period | None:
@@ -260,15 +257,13 @@ def _revise(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[Trac
     if quantity is None:
         return False
     recent = {each.id for each in turn.iterate_earlier(2)}
-    kinds = [
-        *find_kinds(text),
-        *(each for unit in find_units(text) if not is_currency(unit) for each in (unit, *find_unit_kinds(unit))),
-    ]
+    units = [unit for unit in find_units(text) if not is_currency(unit)]
+    kinds = {*find_kinds(text), *units, *(kind for unit in units for kind in find_unit_kinds(unit))}
     for number, known in reversed(list(enumerate(goals))):
         target = known.target
         if known.status != "open" or not target or (quantity.unit and quantity.unit != target.unit):
             continue
-        is_named = english.GOALS.search(text) and not set(kinds).isdisjoint(target.kinds or [target.unit])
+        is_named = english.GOALS.search(text) and not kinds.isdisjoint(target.kinds or [target.unit])
         if is_named or (not kinds and known.sources[-1].turn.id in recent):
             title = _replace_figure(known.title, target.value, quantity, sentence)
             target = replace(target, value=quantity.value, period=_find_period(text) or target.period)
@@ -287,7 +282,7 @@ def _replace_figure(title: str, old_value: float, quantity: Quantity, sentence: 
     return title[: old.start] + words + title[old.end :]
 
 
-def _read_ending(turn: Turn, sentence: AnnotatedSentence, text: str) -> str | None:
+def _read_ending(turn: Turn, sentence: AnnotatedSentence, text: str) -> Literal["done", "abandoned"] | None:
     """Return the status with which a sentence may end a goal."""
     if sentence.is_question:
         return None
@@ -322,5 +317,4 @@ def _end(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[Tracked
         if len(best) > 1 or not is_named or is_partial or english.UNDECIDED.search(text):
             goals[number] = replace(known, doubts=[*known.doubts, turn.cite(sentence)])
         else:
-            sources = [*known.sources, turn.cite(sentence)]
-            goals[number] = replace(known, status="done" if status == "done" else "abandoned", sources=sources)
+            goals[number] = replace(known, status=status, sources=[*known.sources, turn.cite(sentence)])

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 import numpy as np
 
 from engine.memory.tracking.turns import PhraseModel
-from engine.text.english.amount_words import ACCOUNTING_WORDS, EMPTY_WORDS, KINDS, UNIT_KINDS
+from engine.text.english.amount_words import ACCOUNTING_WORDS, EMPTY_WORDS, KINDS, MEASURED_KINDS, UNIT_KINDS
 from engine.text.labels.labels import Subject
 
 OCCASION_MARK = "for:"
@@ -66,6 +66,12 @@ def find_kinds(text: str) -> list[str]:
     return list(dict.fromkeys(kind for _, kind in _read_phrases(text) if kind))
 
 
+def find_fitting_kinds(text: str, unit: str) -> list[str]:
+    """Return those kinds of a folded text for which amounts in a unit count."""
+    wanted = MEASURED_KINDS.get(unit)
+    return [kind for kind in find_kinds(text) if not wanted or wanted.intersection(add_parents([kind]))]
+
+
 def remove_kinds(text: str) -> str:
     """Return the words of a folded text that name no kind."""
     return " ".join(word for word, kind in _read_phrases(text) if not kind)
@@ -73,8 +79,7 @@ def remove_kinds(text: str) -> str:
 
 def guess_kinds(purpose: str, model: PhraseModel) -> list[str]:
     """Return the kind that is nearest in meaning, if one is near."""
-    vector = model.embed_one(purpose)
-    if not vector.size:
+    if not purpose or not (vector := model.embed_one(purpose)).size:
         return []
     labels = model.classify(purpose)
     subjects = np.array([labels[Subject(each)] if (each := KINDS[name].subject) else 0 for name in _GUESSED])

@@ -11,6 +11,7 @@ from engine.memory.tracking.amounts.kinds import (
     EXPENSE_KINDS,
     add_parents,
     find_content_words,
+    find_fitting_kinds,
     find_kinds,
     find_unit_kinds,
     guess_kinds,
@@ -64,10 +65,10 @@ class Mention:
     day: date | None
     span: tuple[int, int]
     is_new: bool
-    is_reference: bool
-    is_another: bool
-    is_correction: bool
-    old_value: float | None
+    is_reference: bool = False
+    is_another: bool = False
+    is_correction: bool = False
+    old_value: float | None = None
     is_possible: bool = False
     is_price: bool = False
     is_measured: bool = False
@@ -86,7 +87,7 @@ def read_mentions(turn: Turn, model: PhraseModel) -> Sequence[Mention]:
         return [
             Mention(
                 it.value, it.unit, it.purpose, it.kinds, it.day, (it.start, it.end), is_new=not it.is_correction,
-                is_reference=False, is_another=it.is_another, is_correction=it.is_correction, old_value=it.old_value,
+                is_another=it.is_another, is_correction=it.is_correction, old_value=it.old_value,
                 is_refund=it.is_refund, is_possible=it.is_refund, changes=it.changes, share=it.share,
             )
             for it in turn.reading.amounts
@@ -120,8 +121,7 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) 
         purpose, last = _shorten(text[: quantities[0].start], sentence), new[-1]
         yield Mention(
             last.value, last.unit or UNKNOWN_CURRENCY, purpose, add_parents(_find_expense_kinds(purpose)), None,
-            (sentence.start, sentence.end), is_new=False, is_reference=False, is_another=False, is_correction=True,
-            old_value=old.value if old else None,
+            (sentence.start, sentence.end), is_new=False, is_correction=True, old_value=old.value if old else None,
         )  # fmt: skip
 
 
@@ -174,11 +174,8 @@ def _read_local_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseM
         return
     for quantity, purpose, day, span in find_payments(sentence, turn.language, turn.time):
         if not day or turn.time.date() - day <= _MAX_AGE:
-            kinds = add_parents(guess_kinds(purpose, model) if purpose else [])
-            yield Mention(
-                quantity.value, quantity.unit, purpose, kinds, day, span, is_new=True, is_reference=False,
-                is_another=False, is_correction=False, old_value=None, is_price=True,
-            )  # fmt: skip
+            kinds = add_parents(guess_kinds(purpose, model))
+            yield Mention(quantity.value, quantity.unit, purpose, kinds, day, span, is_new=True, is_price=True)
 
 
 def _find_purpose(figure: Figure) -> str:
@@ -214,13 +211,11 @@ def _choose_activity(figure: Figure) -> Sequence[str]:
     clause, unit = figure.clause, figure.quantity.unit
     if implied := find_unit_kinds(unit):
         return add_parents(implied)
-    wanted = MEASURED_KINDS.get(unit)
-    for text in (clause.words, clause.text, fold(clause.sentence.message.sincere_words))[
-        : 2 if unit == "minutes" else 3
-    ]:
-        if kinds := [each for each in find_kinds(text) if not wanted or wanted.intersection(add_parents([each]))]:
+    message = "" if unit == "minutes" else fold(clause.sentence.message.sincere_words)
+    for text in (clause.words, clause.text, message):
+        if kinds := find_fitting_kinds(text, unit):
             return add_parents(kinds[:1])
-    return ("weight",) if wanted and unit in READINGS else ()
+    return ("weight",) if unit in MEASURED_KINDS and unit in READINGS else ()
 
 
 def _choose_expense_kinds(turn: Turn, figure: Figure, purpose: str, model: PhraseModel) -> Sequence[str]:
@@ -228,18 +223,13 @@ def _choose_expense_kinds(turn: Turn, figure: Figure, purpose: str, model: Phras
     clause = figure.clause
     if kinds := _find_expense_kinds(purpose) or _find_expense_kinds(clause.words):
         return add_parents(kinds)
-    if purpose:
-        kinds = guess_kinds(purpose, model)
-    if not kinds:
-        texts = [clause.text[slice(*clause.share)]]
-        texts += (
-            []
-            if purpose
-            else [turn.text.sincere_words[max(0, clause.sentence.start - MAX_SENTENCE_LENGTH) : clause.sentence.start]]
-        )
-        if not purpose and _answers_price_question(turn):
+    texts, start = [clause.text[slice(*clause.share)]], clause.sentence.start
+    if not purpose:
+        texts.append(turn.text.sincere_words[max(0, start - MAX_SENTENCE_LENGTH) : start])
+        if _answers_price_question(turn):
             texts += (each.text.sincere_words[:MAX_SENTENCE_LENGTH] for each in turn.iterate_earlier(2))
-        kinds = next(filter(None, (_find_expense_kinds(fold(text)) for text in texts)), [])
+    named = (_find_expense_kinds(fold(text)) for text in texts)
+    kinds = guess_kinds(purpose, model) or next(filter(None, named), [])
     return add_parents(kinds[:1])
 
 

@@ -134,14 +134,11 @@ def _write_parts(name: str, unit: str, amounts: Sequence[StoredAmount]) -> str:
     is_by_kind = len({tuple(each.kinds[:1]) for each in amounts}) > 1 or not is_currency(unit)
     groups = defaultdict(list)
     for each in amounts:
-        part = (
-            next(iter(each.kinds), "no known kind")
-            if is_by_kind
-            else name
-            if name in each.purpose
-            else each.purpose or "unnamed"
-        )
-        groups["other" if is_by_kind and part == name and is_currency(unit) else part].append(each)
+        if is_by_kind:
+            kind = next(iter(each.kinds), "no known kind")
+            groups["other" if kind == name and is_currency(unit) else kind].append(each)
+        else:
+            groups[name if name in each.purpose else each.purpose or "unnamed"].append(each)
     parts = sorted(groups.items(), key=lambda part: -_add(part[1]))
     if len(parts) > MAX_LISTED:
         parts[MAX_LISTED - 1 :] = [("the rest", [each for _, group in parts[MAX_LISTED - 1 :] for each in group])]
@@ -169,10 +166,6 @@ def _split(days: Days, period: Period, start: date | None = None) -> list[tuple[
     return periods[::-1]
 
 
-def _is_met(target: Target, value: float) -> bool:
-    return value <= target.value if target.is_maximum else value >= target.value
-
-
 def _compare(target: Target, value: float, *, is_whole: bool) -> str:
     """Return how a value stands to a target. In a part of a period, only passing the target is final."""
     if target.is_maximum:
@@ -188,8 +181,8 @@ def _write_goal(target: Target, unit: str, amounts: Sequence[StoredAmount], days
         return text
     if target.period == "day":
         totals = [_add(Days(day, day).select(amounts)) for day in {each.day for each in amounts}]
-        met, mean = sum(_is_met(target, total) for total in totals), _add(amounts) / len(totals)
-        verdict = _compare(target, mean, is_whole=True)
+        met = sum(_compare(target, total, is_whole=True) == "met" for total in totals)
+        verdict = _compare(target, _add(amounts) / len(totals), is_whole=True)
         return f"{text}; met on {met} of {_count(len(totals), 'day')} with an amount; by the mean: {verdict}"
     periods = _split(days, target.period) if target.period else [(days, False)]
     is_week = target.period == "week" and len(days) == 7

@@ -70,7 +70,7 @@ def _change_named(mention: Mention, source: Source, amounts: list[TrackedAmount]
     """Correct or refund the amount that a language model has named. One that wasn't paid after all stays as 0, so that
     it keeps both sentences."""
     for number, known in enumerate(amounts):
-        if (known.sources[0].turn.id, known.sources[0].start) == mention.changes:
+        if known.sources[0].place == mention.changes:
             value = mention.value if mention.share is None else round(known.value * mention.share, 2)
             if mention.is_refund:
                 rest = known.value - sum(_list_refunds(known, amounts))

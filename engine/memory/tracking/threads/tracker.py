@@ -48,9 +48,7 @@ def find_related(turn: Turn, archive: Archive) -> list[Turn]:
     return [hit for hit in hits if hit.conversation != turn.conversation]
 
 
-def extend_threads(
-    known: Sequence[TrackedThread], turns: Sequence[Turn], archive: Archive, model: PhraseModel
-) -> list[TrackedThread]:
+def extend_threads(known: Sequence[TrackedThread], turns: Sequence[Turn], archive: Archive) -> list[TrackedThread]:
     """Return the known threads with what these messages add to them, and then those that the messages begin."""
     tracker = _Tracker(archive, [Matter(each.title, each.sources) for each in known])
     for turn in turns:

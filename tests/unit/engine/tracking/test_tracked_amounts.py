@@ -28,7 +28,7 @@ def read_amounts(script, model=None):
 
 def read_goals(script):
     model = load_phrase_model()
-    return track_goals([each for each in read_turns(WEDNESDAY + script) if may_concern_goals(each, model)], model)
+    return track_goals([each for each in read_turns(WEDNESDAY + script) if may_concern_goals(each, model)])
 
 
 @pytest.mark.parametrize(

@@ -98,8 +98,8 @@ def track(script, model):
     turns = read_turns(script, model)
     gated, archive, live = [turn for turn in turns if may_concern_threads(turn, model)], ListArchive(turns), []
     for turn in gated:
-        live = extend_threads(live, [turn], archive, model)
-    assert live == extend_threads([], gated, archive, model)
+        live = extend_threads(live, [turn], archive)
+    assert live == extend_threads([], gated, archive)
     return {thread.title: [source.text for source in thread.sources] for thread in live}
 
 
