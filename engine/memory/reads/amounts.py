@@ -5,9 +5,8 @@ from datetime import date
 from typing import cast, get_args
 
 from engine.database.read.tracked_items import read_tags
-from engine.memory.tracking.amounts.amount import Period, Target
+from engine.memory.tracking.amounts.amount import Period, StoredAmount, Target
 from engine.memory.tracking.amounts.kinds import OCCASION_MARK
-from engine.memory.tracking.amounts.stored import StoredAmount
 from engine.model.state import ItemState
 
 

@@ -13,8 +13,7 @@ import numpy as np
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import list_own_versions, read_tracked_items
 from engine.memory.reads.amounts import read_amounts, read_target
-from engine.memory.tracking.amounts.amount import Period
-from engine.memory.tracking.amounts.stored import StoredAmount, count_towards, find_target_unit
+from engine.memory.tracking.amounts.amount import Period, StoredAmount, count_towards, find_target_unit
 from engine.memory.tracking.quantities import READINGS
 from engine.model.local_time import local_time
 from engine.model.state import ItemState

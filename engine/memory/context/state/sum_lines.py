@@ -9,7 +9,8 @@ from engine.memory.context.state.occasion_sums import find_occasion_lines
 from engine.memory.context.state.own_items import OwnItems, quote_strings
 from engine.memory.context.state_lines import StateLine
 from engine.memory.reads.amounts import read_amounts, read_target
-from engine.memory.tracking.amounts.sums import StoredGoal, Sum, summarize_amounts
+from engine.memory.tracking.amounts.amount import StoredGoal
+from engine.memory.tracking.amounts.sums import Sum, summarize_amounts
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_first_memory

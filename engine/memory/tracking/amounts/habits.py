@@ -6,10 +6,9 @@ from dataclasses import replace
 from datetime import date, timedelta
 from functools import cached_property
 
-from engine.memory.tracking.amounts.amount import TrackedAmount
+from engine.memory.tracking.amounts.amount import StoredAmount, TrackedAmount
 from engine.memory.tracking.amounts.kinds import EXPENSE_KINDS, find_kinds, find_topic
 from engine.memory.tracking.amounts.mentions import Mention
-from engine.memory.tracking.amounts.stored import StoredAmount
 from engine.memory.tracking.quantities import UNKNOWN_CURRENCY, is_currency
 
 _NEWEST = 200

@@ -1,12 +1,12 @@
-"""Read the amounts that one message tells, repeats or corrects, each with its purpose, kinds and day."""
+"""Read the amounts that one message tells, repeats or corrects, each with its value, unit, purpose, kinds and day."""
 
+import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import date, timedelta
 from itertools import islice
 from weakref import WeakKeyDictionary
 
-from engine.memory.tracking.amounts.figures import Figure, read_figures
 from engine.memory.tracking.amounts.kinds import (
     EXPENSE_KINDS,
     add_parents,
@@ -17,7 +17,7 @@ from engine.memory.tracking.amounts.kinds import (
     guess_kinds,
 )
 from engine.memory.tracking.amounts.other_languages import find_payments
-from engine.memory.tracking.clauses import find_clauses
+from engine.memory.tracking.clauses import Clause, find_clauses
 from engine.memory.tracking.quantities import (
     DISTANCES,
     MAX_SENTENCE_LENGTH,
@@ -25,13 +25,14 @@ from engine.memory.tracking.quantities import (
     UNKNOWN_CURRENCY,
     Quantity,
     find_quantities,
+    find_units,
     is_currency,
     may_have_number,
 )
 from engine.memory.tracking.readings import Place
 from engine.memory.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Turn
 from engine.text.annotated_text import AnnotatedSentence
-from engine.text.annotation import SpanKind
+from engine.text.annotation import MarkedSpan, SpanKind
 from engine.text.english import amounts as english
 from engine.text.english.amount_words import MEASURED_KINDS
 from engine.text.english.tasks import PAST
@@ -45,6 +46,9 @@ _MAX_PURPOSE_WORDS, _LIKELY, _SURE = 7, 0.5, 0.95
 _MAX_UNNAMED_DISTANCE = 500
 """In km, miles or yards. More is a mileage, unless the activity is named."""
 _MAX_AGE = timedelta(days=62)
+_LIST_NUMBER = re.compile(r"\d\d?[.)] ")
+_MAX_RUN = 100_000
+"""Metres up to which "5k" is a distance."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +82,14 @@ class Mention:
     share: float | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class Figure:
+    """The quantity of a clause. A bare number has `UNKNOWN_CURRENCY`, and a refund without a figure the value 0."""
+
+    clause: Clause
+    quantity: Quantity
+
+
 _mentions: WeakKeyDictionary[Turn, Sequence[Mention]] = WeakKeyDictionary()
 
 
@@ -105,7 +117,7 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) 
     if len(sentence.text) > MAX_SENTENCE_LENGTH or not sentence.is_prose:
         return
     annotation, text = turn.annotate(sentence), fold(sentence.sincere_words)
-    figures = list(read_figures(find_clauses(turn, sentence)))
+    figures = list(_read_figures(find_clauses(turn, sentence)))
     quantities = list(find_quantities(text)) if may_have_number(text) else []
     is_correction = annotation[Act.CORRECTION] >= _LIKELY or english.CORRECTING.search(text) is not None
     old = _find_old_quantity(quantities, figures, text, is_correction=is_correction)
@@ -114,7 +126,7 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) 
         if not old or figure.quantity.start != old.start:
             # "I paid 30 instead of 50" may be a bargain.
             may_be_new = is_own and (not old or (not is_correction and english.PAYING.search(text) is not None))
-            yield _read_figure(turn, figure, model, old, may_be_new=may_be_new, is_correction=is_correction)
+            yield _create_mention(turn, figure, model, old, may_be_new=may_be_new, is_correction=is_correction)
     is_undecided = sentence.is_question or english.UNDECIDED.search(text)
     if not figures and (is_correction or old) and not is_undecided and (new := [it for it in quantities if it != old]):
         # It needs no mark, since it can only change an amount that fits it.
@@ -139,7 +151,7 @@ def _find_old_quantity(
     return unmarked[0] if is_correction and len(unmarked) == 1 else None
 
 
-def _read_figure(
+def _create_mention(
     turn: Turn, figure: Figure, model: PhraseModel, old: Quantity | None, *, may_be_new: bool, is_correction: bool
 ) -> Mention:
     clause, quantity = figure.clause, figure.quantity
@@ -176,6 +188,79 @@ def _read_local_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseM
         if not day or turn.time.date() - day <= _MAX_AGE:
             kinds = add_parents(guess_kinds(purpose, model))
             yield Mention(quantity.value, quantity.unit, purpose, kinds, day, span, is_new=True, is_price=True)
+
+
+# Values and units
+
+
+def _read_figures(clauses: Sequence[Clause]) -> Iterator[Figure]:
+    """Yield the figures among the clauses of a sentence. A price that is given again in another currency is one."""
+    last: Quantity | None = None
+    for clause in clauses:
+        is_list_number = clause.head.start == 0 and _LIST_NUMBER.match(clause.text)
+        if is_list_number or clause.head.kind not in (SpanKind.PAID, SpanKind.REFUND, SpanKind.MEASURED):
+            continue
+        text = fold(clause.sentence.sincere_words)
+        quantity = _find_quantity(text, clause.head)
+        if quantity is None and clause.head.kind is SpanKind.REFUND:
+            yield Figure(clause, Quantity(clause.head.start, clause.head.end, 0, UNKNOWN_CURRENCY))
+        if quantity is None or (last and (quantity.start < last.end or _is_conversion(text, last, quantity))):
+            continue
+        complete = _complete_measurement if clause.head.kind is SpanKind.MEASURED else _complete_price
+        if last := complete(clause, quantity):
+            yield Figure(clause, last)
+
+
+def _find_quantity(text: str, head: MarkedSpan) -> Quantity | None:
+    """Return the quantity at a clause's head. The words before it may hide it, as "at" does in "came in at 12"."""
+    quantities = (each for words in (text, text[head.start :].rjust(len(text))) for each in find_quantities(words))
+    return next((each for each in quantities if each.start < head.end and head.start < each.end), None)
+
+
+def _is_conversion(text: str, first: Quantity, second: Quantity) -> bool:
+    between = text[first.end : second.start]
+    has_two_currencies = all(map(is_currency, (first.unit, second.unit))) and first.unit != second.unit
+    return has_two_currencies and not (find_content_words(between) or english.JOINT.search(between))
+
+
+def _complete_price(clause: Clause, quantity: Quantity) -> Quantity | None:
+    rest = clause.text[quantity.end : clause.head.end].strip()
+    has_unknown_unit = not quantity.unit and bool(find_content_words(rest)) and not english.AFTER_PRICE.match(rest)
+    if (quantity.unit and not is_currency(quantity.unit)) or has_unknown_unit:
+        return None
+    if english.SPOKEN_PRICE.match(clause.text, quantity.start):
+        return None
+    cents = sum(each.value for each in find_quantities(rest) if _are_cents(each, quantity))
+    value, split = quantity.value + cents / 100, english.SPLIT.search(clause.text, *clause.share)
+    # If the whole bill is named too, the marked figure is the share already.
+    if split and not any(each.value > value for each in find_quantities(clause.text[slice(*clause.share)])):
+        count = split["ways"] or split["people"] or "2"
+        value = round(value / (english.NUMBER_WORDS.get(count) or int(count)), 2)
+    return replace(quantity, value=value, unit=quantity.unit or UNKNOWN_CURRENCY)
+
+
+def _are_cents(part: Quantity, price: Quantity) -> bool:
+    """Return whether a second number in the span of a price is its cents, as in "12 euro 50"."""
+    return bool(price.unit) and not (part.unit or price.has_cents) and part.value in range(1, 100)
+
+
+def _complete_measurement(clause: Clause, quantity: Quantity) -> Quantity | None:
+    """Return the quantity with the unit that its clause implies."""
+    if quantity.unit == "GBP":
+        return replace(quantity, unit="lb")
+    if quantity.unit:
+        return None if is_currency(quantity.unit) else quantity
+    if len(units := [each for each in find_units(clause.words) if not is_currency(each)]) == 1 and units != ["minutes"]:
+        return replace(quantity, unit=units[0])
+    if clause.text[quantity.end - 1] == "k" and quantity.value <= _MAX_RUN:
+        return replace(quantity, value=quantity.value / 1000, unit="km")
+    noun = english.COUNTED_NOUN.match(clause.text, quantity.end)
+    if noun and noun[1] not in english.UNCOUNTED_NOUNS:
+        return replace(quantity, end=noun.end(), unit=noun[1])
+    return replace(quantity, unit=UNKNOWN_CURRENCY)
+
+
+# Purposes, kinds and days
 
 
 def _find_purpose(figure: Figure) -> str:

@@ -6,8 +6,7 @@ from dataclasses import dataclass
 from datetime import date, timedelta
 from math import fsum
 
-from engine.memory.tracking.amounts.amount import Period, Target
-from engine.memory.tracking.amounts.stored import StoredAmount, StoredGoal, has_doubtful_kinds
+from engine.memory.tracking.amounts.amount import Period, StoredAmount, StoredGoal, Target, has_doubtful_kinds
 from engine.memory.tracking.quantities import READINGS, UNKNOWN_CURRENCY, format_amount, format_number, is_currency
 from engine.text.english.times import MONTHS
 

@@ -6,11 +6,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta
 
-from engine.memory.tracking.amounts.amount import TrackedAmount
+from engine.memory.tracking.amounts.amount import StoredAmount, TrackedAmount
 from engine.memory.tracking.amounts.habits import Habits
 from engine.memory.tracking.amounts.kinds import find_topic
 from engine.memory.tracking.amounts.mentions import Mention, read_mentions
-from engine.memory.tracking.amounts.stored import StoredAmount
 from engine.memory.tracking.quantities import UNKNOWN_CURRENCY, is_currency
 from engine.memory.tracking.turns import PhraseModel, Source, Turn
 from engine.text.english.amount_words import RECURRING_KINDS

@@ -4,15 +4,10 @@ from datetime import date
 
 import pytest
 
-from engine.memory.tracking.amounts.amount import Target
+from engine.memory.tracking.amounts.amount import StoredAmount, StoredGoal, Target, count_towards
 from engine.memory.tracking.amounts.kinds import add_parents
-from engine.memory.tracking.amounts.sums import (
-    StoredAmount,
-    StoredGoal,
-    count_towards,
-    format_amount,
-    summarize_amounts,
-)
+from engine.memory.tracking.amounts.sums import summarize_amounts
+from engine.memory.tracking.quantities import format_amount
 from engine.text.labels.classifier import load_word_classifier
 
 SATURDAY = date(2025, 6, 14)
