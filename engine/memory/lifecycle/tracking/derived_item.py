@@ -10,7 +10,7 @@ from typing import NamedTuple
 from engine.memory.tracking.amounts.amount import TrackedAmount, TrackedGoal
 from engine.memory.tracking.quantities import format_amount, is_currency
 from engine.memory.tracking.readings import Place
-from engine.memory.tracking.tasks.task import TrackedTask
+from engine.memory.tracking.tasks.tracker import TrackedTask
 from engine.memory.tracking.threads.thread import TrackedThread
 from engine.memory.tracking.turns import Source
 from engine.model.state import ItemState

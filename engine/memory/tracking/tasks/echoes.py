@@ -23,10 +23,10 @@ _endings: WeakKeyDictionary[Turn, Sequence[tuple[Report, int]]] = WeakKeyDiction
 def find_echoes(turn: Turn) -> Iterator[tuple[Report, Source]]:
     """Iterate over the endings that the reply to a remark confirms, each with the reply's sentence. They have the
     characters of the remark."""
-    remarks = [each for each in turn.text.sentences if each.is_sincere and not each.is_question]
-    if len(turn.text.text) > _MAX_CHARACTERS or all(turn.annotate(each).find_max(Ask) >= LIKELY for each in remarks):
+    if not turn.is_by_person or turn.reading.plans is not None or len(turn.text.text) > _MAX_CHARACTERS:
         return
-    if (reply := turn.read_reply()) is None:
+    remarks = [each for each in turn.text.sentences if each.is_sincere and not each.is_question]
+    if all(turn.annotate(each).find_max(Ask) >= LIKELY for each in remarks) or (reply := turn.read_reply()) is None:
         return
     if reply not in _endings:
         _endings[reply] = list(_read_endings(reply))

@@ -4,7 +4,7 @@ A message changes the tasks only by becoming a source or a doubt of one, and is 
 it and the reply to it. So the sources and doubts of the tasks alone give the same tasks again.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from math import inf
@@ -20,14 +20,32 @@ from engine.memory.tracking.tasks.matters import Matter, read_matter, stem
 from engine.memory.tracking.tasks.mentions import PLAUSIBLE, Outcome, Plan, Report
 from engine.memory.tracking.tasks.other_languages import find_local_mentions
 from engine.memory.tracking.tasks.repetitions import find_next, remove_end
-from engine.memory.tracking.tasks.stored_series import FindStored, keep_stored_rule
-from engine.memory.tracking.tasks.task import TrackedTask
 from engine.memory.tracking.turns import PhraseModel, Source, Turn
+from engine.model.state import ItemState
 from engine.text.english import tasks as english
 from engine.text.folding import fold
 from engine.text.labels.labels import Act
 
 Status: TypeAlias = Literal["open", "done", "abandoned"]
+
+
+@dataclass(frozen=True, slots=True)
+class TrackedTask:
+    """`sources` has the words that added it, and then those that repeated, moved, finished or abandoned it, in order.
+    No two series begin at the same character of a message. `doubts` are later words that may have ended or moved it.
+
+    `due_at` is in the speaker's time zone: the moment if one was named, otherwise the last second of the period.
+    `recurrence` is a rule of RFC 5545. Each `occurrence` of such a series, from 0, begins with the same words."""
+
+    title: str
+    category: Literal["todo", "appointment"]
+    status: Status
+    due_at: datetime | None
+    sources: Sequence[Source]
+    doubts: Sequence[Source] = ()
+    is_reminder: bool = False
+    recurrence: str = ""
+    occurrence: int = 0
 
 
 class Ending(NamedTuple):
@@ -39,6 +57,8 @@ class Ending(NamedTuple):
 
 Endings: TypeAlias = Mapping[tuple[int, int, int], Ending]
 """By the `sequence` of the turn and the character at which a task begins, and its occurrence."""
+FindStored: TypeAlias = Callable[[Source], ItemState | None]
+"""It returns the first version of the first task that these very words have given."""
 
 _MAX_CHARACTERS = 4_000
 """A longer message is a document."""
@@ -54,7 +74,7 @@ _mentions: WeakKeyDictionary[Turn, Sequence[Plan | Report]] = WeakKeyDictionary(
 def may_concern_tasks(turn: Turn, model: PhraseModel) -> bool:
     """Return whether a message may add or change a task, by its stored labels and its words. `track_tasks` ignores the
     others."""
-    return bool(_find_mentions(turn, model) or _find_echoes(turn))
+    return bool(_find_mentions(turn, model)) or any(find_echoes(turn))
 
 
 def track_tasks(
@@ -66,12 +86,12 @@ def track_tasks(
         tasks.end_before(turn.time, endings or {})
         for mention in _find_mentions(turn, model):
             if isinstance(mention, Plan):
-                tasks.add(turn, keep_stored_rule(mention, Source(turn, mention.start, mention.end), find_stored))
+                tasks.add(turn, _keep_stored_rule(mention, Source(turn, mention.start, mention.end), find_stored))
             elif isinstance(mention, PlanEntry):
                 tasks.change(turn, mention)
             elif not (turn.is_undone_plea and mention.outcome is Outcome.ABANDONED):
                 tasks.update(turn, mention)
-        for echo, reply in () if turn.is_undone_plea else _find_echoes(turn):
+        for echo, reply in () if turn.is_undone_plea else find_echoes(turn):
             tasks.confirm(turn, echo, reply)
     tasks.end_before(datetime.max.replace(tzinfo=UTC), endings or {})
     return [
@@ -97,10 +117,6 @@ def _find_mentions(turn: Turn, model: PhraseModel) -> Sequence[Plan | Report | P
     return [each if each.changes else _create_plan(each, marked.get(each.start)) for each in entries]
 
 
-def _find_echoes(turn: Turn) -> list[tuple[Report, Source]]:
-    return list(find_echoes(turn)) if turn.is_by_person and turn.reading.plans is None else []
-
-
 def _create_plan(entry: PlanEntry, marked: Plan | None) -> Plan:
     """Return an entry as a plan, so that later messages can be matched with it. An entry can't say that it repeats or
     is a reminder, so the plan that is `marked` at the same words tells that."""
@@ -112,6 +128,22 @@ def _create_plan(entry: PlanEntry, marked: Plan | None) -> Plan:
     due = marked.due if marked and marked.due.rule else Due(entry.day, entry.clock)
     is_reminder = marked is not None and marked.is_reminder
     return Plan(category, entry.start, entry.end, entry.title, verb, read_matter(entry.title, [verb]), due, is_reminder)
+
+
+def _keep_stored_rule(plan: Plan, source: Source, find_stored: FindStored) -> Plan:
+    """Return a plan with the rule of its stored task, if its own repetition isn't understood.
+
+    An earlier release has read such a rule from only a part of the words. Without it, the open occurrence would be
+    withdrawn, and the reminders would stop without a notice."""
+    if plan.due.rule or not plan.due.words or (task := find_stored(source)) is None:
+        return plan
+    rule, due_at, title, category = map(task.properties.get, ("recurrence", "due_at", "title", "category"))
+    # A task that has had the words from the start has its rule from a later message.
+    if not (isinstance(rule, str) and isinstance(due_at, datetime)) or plan.due.words in str(title):
+        return plan
+    due_at = due_at.astimezone(source.turn.time.tzinfo)
+    due = Due(due_at.date(), due_at.time(), rule=rule)
+    return replace(plan, due=due, category="appointment" if category == "appointment" else "todo")
 
 
 @dataclass(eq=False, slots=True)
