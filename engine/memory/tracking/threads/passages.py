@@ -44,11 +44,12 @@ def read_reference(turn: Turn) -> dict[str, str]:
 
 
 def list_terms(sources: Sequence[Source]) -> set[str]:
-    return {term for each in sources for sentence in list_cited(each) for term in read_wording(sentence).words}
+    return {term for sentence in list_cited(sources) for term in read_wording(sentence).words}
 
 
-def list_cited(source: Source) -> list[AnnotatedSentence]:
-    return [each for each in source.turn.text.sentences[:_MAX_SENTENCES] if source.start <= each.start < source.end]
+def list_cited(sources: Sequence[Source]) -> list[AnnotatedSentence]:
+    sentences = ((source, each) for source in sources for each in source.turn.text.sentences[:_MAX_SENTENCES])
+    return [each for source, each in sentences if source.start <= each.start < source.end]
 
 
 def is_aside(sentence: AnnotatedSentence) -> bool:

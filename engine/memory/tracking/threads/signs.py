@@ -6,8 +6,7 @@ from collections.abc import Mapping
 import numpy as np
 
 from engine.memory.tracking.threads import passages
-from engine.memory.tracking.threads.matter import Matter
-from engine.memory.tracking.threads.thread import Archive
+from engine.memory.tracking.threads.thread import Archive, Matter
 from engine.memory.tracking.threads.wording import MATTER_TERMS, find_words, read_wording
 from engine.memory.tracking.turns import Turn
 from engine.text.english import threads as english

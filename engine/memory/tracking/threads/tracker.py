@@ -8,9 +8,8 @@ from collections.abc import Iterator, Sequence, Set
 from itertools import islice, zip_longest
 
 from engine.memory.tracking.threads import passages
-from engine.memory.tracking.threads.matter import Matter, choose_title, cut_title
 from engine.memory.tracking.threads.signs import score_return
-from engine.memory.tracking.threads.thread import Archive, TrackedThread
+from engine.memory.tracking.threads.thread import Archive, Matter, TrackedThread, choose_title, cut_title
 from engine.memory.tracking.threads.wording import read_wording
 from engine.memory.tracking.turns import PhraseModel, Source, Turn
 from engine.text.english import threads as english
