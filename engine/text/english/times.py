@@ -25,7 +25,7 @@ HOLIDAYS = {
     "thanksgiving": (11, 0),
 }  # fmt: skip
 """Month and day. Thanksgiving is the fourth Thursday."""
-DAY_OFFSETS = {"yesterday": -1, "today": 0, "tomorrow": 1, "tonight": 0}
+DAY_OFFSETS = {"yesterday": -1, "today": 0, "tomorrow": 1, "day before yesterday": -2, "day after tomorrow": 2}
 
 # Phrases
 

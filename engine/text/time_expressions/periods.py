@@ -4,7 +4,8 @@ What people name returns regularly: there is always another Tuesday, June or wee
 moment, and `select_occurrence` chooses the one that is meant, by a word ("last", "next") or by the tense of the verb.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from calendar import monthrange
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Literal, TypeAlias
@@ -54,13 +55,8 @@ def month_period(year: int, month: int, count: int = 1, precision: Precision = "
 def add_months(moment: datetime, count: int) -> datetime:
     """Return the same day of another month, or its last day if it is shorter."""
     year, month = divmod(moment.year * 12 + moment.month - 1 + count, 12)
-    for day in range(moment.day, moment.day - 4, -1):
-        try:
-            return moment.replace(year=year, month=month + 1, day=day)
-        except ValueError:
-            if day <= 28:
-                raise
-    raise AssertionError("every month has 28 days")
+    day = moment.day if moment.day <= 28 else min(moment.day, monthrange(year, month + 1)[1])
+    return moment.replace(year=year, month=month + 1, day=day)
 
 
 # Occurrences
@@ -69,7 +65,13 @@ def add_months(moment: datetime, count: int) -> datetime:
 def occurrences(name: str, moment: datetime) -> list[Period]:
     """Return the occurrences of a period around a moment, in order: at least two before it and two after it. `name` is
     a unit ("week"), a weekday, a month, a season, a holiday, a day of the year as "05-24", or of the month as "24"."""
-    return list(_valid_periods(_period_factory(name, moment), range(-3, 4)))
+    create, periods = _period_factory(name, moment), []
+    for step in range(-3, 4):
+        try:
+            periods.append(create(step))
+        except (ValueError, OverflowError):
+            continue  # 31 June, or a year out of range
+    return periods
 
 
 def _period_factory(name: str, moment: datetime) -> Callable[[int], Period]:
@@ -122,14 +124,6 @@ def _holiday(name: str, year: int) -> datetime:
         return midnight(year, month, day)
     first = midnight(year, month, 1)
     return first + ((3 - first.weekday()) % 7 + 21) * DAY
-
-
-def _valid_periods(create: Callable[[int], Period], steps: Sequence[int]) -> Iterator[Period]:
-    for step in steps:
-        try:
-            yield create(step)
-        except (ValueError, OverflowError):
-            continue  # 31 June, or a year out of range
 
 
 def select_occurrence(periods: Sequence[Period], moment: datetime, selector: Selector) -> Period | None:

@@ -1,11 +1,13 @@
-"""Find the simple time phrases of an English text: a weekday, a date, "last week", "two days ago". `time_expressions`
-combines and resolves them."""
+"""Find the simple time phrases of an English text, such as a weekday, a date, "last week" and "two days ago", and the
+tense in which each stands. `time_expressions` combines and resolves them."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Literal, TypeAlias
 
 from engine.text.english import read_words
+from engine.text.english.grammar import CLAUSE_START
 from engine.text.english.times import (
     HABIT,
     NAMED,
@@ -15,9 +17,15 @@ from engine.text.english.times import (
     PREPOSITION,
     PREPOSITIONS,
     RANGED,
+    TENSE_CUE,
     TIME_CUE,
 )
-from engine.text.tense import split_sentence
+
+Tense: TypeAlias = Literal["past", "perfect", "present", "future"]
+
+_SENTENCE_END = re.compile(r"[.!?;\n](?!\w)")
+_MAX_DISTANCE = 200
+"""Characters on each side of a phrase that are searched for a verb."""
 
 
 def _qualify_groups(kind: str, pattern: str) -> str:
@@ -138,3 +146,23 @@ def is_date(group: Sequence[Phrase], text: str) -> bool:
         and not NAMED.match(text, phrase.end)
         and not is_adjective(text, phrase.end)
     )
+
+
+def find_tense(text: str, start: int, end: int) -> Tense | None:
+    """Return the tense of the verb that a phrase of the text belongs to. The text must be in lower case. This is the
+    last verb before the phrase in its sentence, or the first one after it if the phrase begins a clause. There is no
+    dictionary of all verbs: a clause without a familiar form has no tense."""
+    before, after = split_sentence(text, start, end)
+    verb = next(reversed(list(TENSE_CUE.finditer(before))), None)
+    if verb is None or CLAUSE_START.search(before, verb.end()):
+        following = TENSE_CUE.search(after)
+        if following and (verb is None or not CLAUSE_START.search(after, 0, following.start())):
+            verb = following
+    return verb.lastgroup if verb else None  # type: ignore[return-value]
+
+
+def split_sentence(text: str, start: int, end: int) -> tuple[str, str]:
+    """Return the rest of the sentence before and after a phrase."""
+    before = _SENTENCE_END.split(text[max(0, start - _MAX_DISTANCE) : start])[-1]
+    after = _SENTENCE_END.split(text[end : end + _MAX_DISTANCE], maxsplit=1)[0]
+    return before.replace("’", "'"), after.replace("’", "'")

@@ -19,7 +19,6 @@ from engine.text.english.times import (
     TENSE_CUE,
     WEEKDAYS,
 )
-from engine.text.tense import find_tense, split_sentence
 from engine.text.time_expressions.periods import (
     DAY,
     Period,
@@ -33,7 +32,7 @@ from engine.text.time_expressions.periods import (
     select_occurrence,
     year_period,
 )
-from engine.text.time_expressions.phrases import Phrase
+from engine.text.time_expressions.phrases import Phrase, find_tense, split_sentence
 
 _LEVELS = {
     "clock": 0, "day part": 1, "weekday": 2, "week": 4, "weekend": 4, "month": 5, "quarter": 6, "season": 6, "year": 7,
@@ -157,7 +156,7 @@ class PhraseResolver:
 
     def _resolve_date(self, phrase: Phrase, container: Period | None) -> Period | None:
         groups = phrase.groups
-        month, day, year = _month_number(groups["month"]), int(groups["day"]), groups.get("year")
+        month, day, year = MONTHS.index(_full_name(groups["month"])) + 1, int(groups["day"]), groups.get("year")
         if year:
             period: Period | None = day_period(midnight(int(year), month, day))
         else:
@@ -271,10 +270,6 @@ def _full_name(name: str) -> str:
     return next((full for full in (*MONTHS, *WEEKDAYS) if full.startswith(name) and len(name) >= 3), name)
 
 
-def _month_number(name: str) -> int:
-    return MONTHS.index(_full_name(name)) + 1
-
-
 def _parse_iso(text: str, zone: tzinfo) -> Period:
     if len(text) == 7:
         return month_period(int(text[:4]), int(text[5:]))
@@ -297,14 +292,10 @@ def _parse_numeric(text: str) -> Period | None:
 
 def _resolve_day_word(word: str, today: Period) -> Period:
     if word in ("tonight", "last night", "late last night"):
-        return _day_part("night", _shift(today, 0 if word == "tonight" else -1))
+        return _day_part("night", today if word == "tonight" else day_period(today.start - DAY))
     if word == "other day":
         return Period(today.start - 4 * DAY, today.start, "day")
-    return _shift(today, DAY_OFFSETS.get(word) or (-2 if "before" in word else 2 if "after" in word else 0))
-
-
-def _shift(day: Period, days: int) -> Period:
-    return Period(day.start + days * DAY, day.end + days * DAY, "day")
+    return day_period(today.start + DAY_OFFSETS[word] * DAY)
 
 
 def _day_part(name: str, day: Period) -> Period:
