@@ -7,9 +7,8 @@ import pytest
 
 from engine.memory.tracking.amounts.amount import StoredAmount, Target
 from engine.memory.tracking.amounts.goals import may_concern_goals, track_goals
-from engine.memory.tracking.amounts.habits import Habits
 from engine.memory.tracking.amounts.mentions import read_mentions
-from engine.memory.tracking.amounts.tracker import may_concern_amounts, track_amounts
+from engine.memory.tracking.amounts.tracker import Habits, may_concern_amounts, track_amounts
 from engine.memory.tracking.readings import AmountEntry, Reading
 from tests.harness.minilm_model import needs_model
 from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
