@@ -29,7 +29,7 @@ from engine.memory.tracking.quantities import (
 )
 from engine.memory.tracking.readings import DoubtEntry, PlanEntry
 from engine.memory.tracking.spans import read_spans
-from engine.memory.tracking.tasks.dates import Due
+from engine.memory.tracking.tasks.due import Due
 from engine.memory.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Source, Turn
 from engine.memory.tracking.work import belongs_to_work
 from engine.text.annotated_text import AnnotatedSentence

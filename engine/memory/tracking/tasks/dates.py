@@ -2,13 +2,13 @@
 it to the 12th"), and a loose number beside it is an hour."""
 
 import re
-from dataclasses import dataclass, replace
-from datetime import UTC, date, datetime, time, timedelta, tzinfo
+from dataclasses import replace
+from datetime import datetime, timedelta
 
 from engine.memory.tracking.quantities import find_quantities
 from engine.memory.tracking.series_phrases import find_whole_run
-from engine.memory.tracking.tasks.clocks import END_OF_DAY, read_clock, read_zone
-from engine.memory.tracking.tasks.repetitions import find_occurrence, read_step
+from engine.memory.tracking.tasks.clocks import read_clock, read_zone
+from engine.memory.tracking.tasks.due import Due, find_day_of_month
 from engine.memory.tracking.tasks.series_grammar import read_series
 from engine.text.english import tasks as english
 from engine.text.english.series import CUE
@@ -18,53 +18,7 @@ from engine.text.time_expressions import find_time_expressions, to_datetime
 
 _NIGHT = timedelta(hours=6)
 """How far "tonight" reaches into the next day."""
-_HALF_DAY, _DAY, _MONTH = timedelta(hours=12), timedelta(days=1), timedelta(days=31)
 _MAX_DELAY = timedelta(days=366)
-
-
-@dataclass(frozen=True, slots=True)
-class Due:
-    """A day, an hour in a `zone`, a `delay` from now, or a `rule` of repetition. `spans` are their characters in the
-    text. `lacks_month`: the day is "the 12th". `is_vague`: it is the last one of a longer period, or a deadline.
-    `may_be_evening`: nothing says that "at 8" is in the morning. `words` of a repetition that no rule expresses
-    belong in the title."""
-
-    day: date | None = None
-    clock: time | None = None
-    spans: tuple[tuple[int, int], ...] = ()
-    lacks_month: bool = False
-    is_vague: bool = False
-    keeps_clock: bool = False
-    may_be_evening: bool = False
-    zone: tzinfo | None = None
-    delay: timedelta | None = None
-    rule: str = ""
-    words: str = ""
-
-    def __bool__(self) -> bool:
-        return self.day is not None or self.clock is not None or bool(self.delay or self.rule)
-
-    def resolve(self, said_at: datetime, former: datetime | None = None) -> datetime | None:
-        """Return the moment in the speaker's zone. What wasn't named is taken from the `former` one, if something is
-        moved. Otherwise an hour without a day is the next one."""
-        if self.delay:
-            return (said_at.astimezone(UTC) + self.delay).astimezone(said_at.tzinfo)
-        if not self:
-            return former
-        now = said_at.astimezone(self.zone or said_at.tzinfo)
-        day = self.day or (former if former and not self.rule else now).date()
-        if former and self.lacks_month:
-            day = _find_day_of_month(day.day, max(said_at, former - _MONTH / 2).date()) or day
-        keeps_clock = former is not None and (self.keeps_clock or former.date() == day)
-        clock = self.clock or (former.time() if former and keeps_clock else END_OF_DAY)
-        moment = datetime.combine(day, clock, now.tzinfo)
-        if self.rule:
-            first = now if read_step(self.rule) and not self.clock else moment
-            moment = find_occurrence(self.rule, first, now) or moment
-        elif self.clock and moment <= now and not former:
-            later = [moment + _HALF_DAY] * self.may_be_evening + [moment + _DAY] * (not self.day)
-            moment = next((each for each in later if each > now), moment)
-        return moment.astimezone(said_at.tzinfo)
 
 
 def read_time(words: str, said_at: datetime, sentence: str) -> Due:
@@ -72,7 +26,7 @@ def read_time(words: str, said_at: datetime, sentence: str) -> Due:
     if CUE.search(words):
         run = find_whole_run(words)
         series = read_series(run.phrases, said_at, sentence, is_reminder=False) if run else None
-        return Due(series.day, series.clock, zone=series.zone, rule=series.rule) if series else Due(words=words)
+        return series[0] if series else Due(words=words)
     return find_due(english.BARE_DAY.sub(r"\g<0>th", english.BARE_HOUR.sub(r"at \1", words)), said_at, sentence)
 
 
@@ -114,7 +68,7 @@ def _find_days(text: str, said_at: datetime) -> list[Due]:
     if ahead := english.DAYS_AHEAD.search(text):  # In other texts, "in two weeks" is a rough time.
         word = ahead["count"]
         if count := int(word) if word.isdecimal() else english.NUMBERS.get(word, word == "a"):
-            return [Due(today + count * (7 if ahead["unit"] == "week" else 1) * _DAY, spans=(ahead.span(),))]
+            return [Due(today + timedelta(days=count * (7 if ahead["unit"] == "week" else 1)), spans=(ahead.span(),))]
     capitalized = english.MONTH_OF_DATE.sub(lambda month: month[0].title(), text)
     for each in find_time_expressions(capitalized, said_at, selector="future"):
         first = to_datetime(each.time_span.start).astimezone(said_at.tzinfo)
@@ -130,17 +84,12 @@ def _find_days(text: str, said_at: datetime) -> list[Due]:
         overlapping = [each for each in days if each.spans[0][0] < match.end() and match.start() < each.spans[0][1]]
         if all(match.start() <= each.spans[0][0] and each.spans[0][1] <= match.end() for each in overlapping):
             days = [each for each in days if each not in overlapping]
-            days.append(Due(_find_day_of_month(int(match["day"]), today), spans=(match.span(),), lacks_month=True))
+            days.append(Due(find_day_of_month(int(match["day"]), today), spans=(match.span(),), lacks_month=True))
     if not days and (short := english.SHORT_DAY.search(text)):
         weekday = next((n for n, name in enumerate(WEEKDAYS) if name[:3] == (short["weekday"] or "")[:3]), None)
         distance = 1 if weekday is None else (weekday - today.weekday() - 1) % 7 + 1
         days.append(Due(today + timedelta(days=distance), spans=(short.span(),)))
     return days
-
-
-def _find_day_of_month(number: int, earliest: date) -> date | None:
-    days = (earliest + timedelta(days=distance) for distance in range(2 * _MONTH.days))
-    return next((day for day in days if day.day == number), None)
 
 
 def _is_clock(match: re.Match[str], text: str) -> bool:

@@ -8,7 +8,8 @@ from itertools import islice
 from engine.memory.tracking.clauses import Clause, find_clauses
 from engine.memory.tracking.plain_forms import split_at_separators
 from engine.memory.tracking.spans import LONG_LIST, is_further_object, read_spans
-from engine.memory.tracking.tasks.dates import Due, find_due, read_time
+from engine.memory.tracking.tasks.dates import find_due, read_time
+from engine.memory.tracking.tasks.due import Due
 from engine.memory.tracking.tasks.matters import Matter, read_matter, stem, stem_all
 from engine.memory.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Outcome, Plan, Report
 from engine.memory.tracking.tasks.series_words import find_lone_series, find_series, list_afterthoughts

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Literal
 
-from engine.memory.tracking.tasks.dates import Due
+from engine.memory.tracking.tasks.due import Due
 from engine.memory.tracking.tasks.matters import Matter
 
 CONCEIVABLE = 0.02

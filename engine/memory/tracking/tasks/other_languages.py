@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, time
 
-from engine.memory.tracking.tasks.dates import Due
+from engine.memory.tracking.tasks.due import Due
 from engine.memory.tracking.tasks.matters import Matter
 from engine.memory.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Outcome, Plan, Report
 from engine.memory.tracking.turns import PhraseModel, Turn

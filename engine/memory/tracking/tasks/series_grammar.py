@@ -3,7 +3,6 @@ reminder at a wrong time is worse than none."""
 
 import re
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta, tzinfo
 from itertools import groupby, pairwise, product
 from typing import TypeAlias
@@ -12,14 +11,17 @@ from dateutil.relativedelta import relativedelta
 
 from engine.memory.tracking.series_phrases import Phrase
 from engine.memory.tracking.tasks.clocks import END_OF_DAY, read_clock, read_zone
-from engine.memory.tracking.tasks.repetitions import SHORT_STEPS, end_rule, find_occurrence, list_occurrences
+from engine.memory.tracking.tasks.due import SHORT_STEPS, Due, end_rule, find_occurrence, list_occurrences
 from engine.text.english import series as english
 from engine.text.english import tasks as task_words
 from engine.text.english.series import Part
 from engine.text.english.times import MONTHS, WEEKDAYS
+from engine.text.passages import Span
 from engine.text.time_expressions import find_time_expressions, to_datetime
 
 _Rule: TypeAlias = dict[str, str | Sequence[int] | Sequence[str]]
+Series: TypeAlias = tuple[Due, list[Span]]
+"""A rule that holds from a day on, and the words of time that change no occurrence, such as "after lunch"."""
 
 _STEPS = {
     "YEARLY": relativedelta(years=1), "MONTHLY": relativedelta(months=1), "WEEKLY": relativedelta(weeks=1),
@@ -32,18 +34,6 @@ _EARLY_AFTERNOON = range(12, 17)
 """What "at 1" usually means, but not at night."""
 _MAX_CLOCKS, _MAX_YEARS = 48, 100
 _DAY, _SECOND = timedelta(days=1), timedelta(seconds=1)
-
-
-@dataclass(frozen=True, slots=True)
-class Series:
-    """A rule that holds from a `day` on, at an hour in a `zone`. `remarks` are words of time that change no occurrence,
-    such as "after lunch"."""
-
-    rule: str
-    day: date | None
-    clock: time | None
-    zone: tzinfo | None
-    remarks: Sequence[re.Match[str]]
 
 
 class _NotUnderstoodError(Exception):
@@ -94,7 +84,7 @@ class _SeriesReader:
         self._add_clocks(clocks)
         rule = self._add_end(self._format_rule(), anchor, last_day)
         _require(not self._unread)
-        return Series(rule, day, clock, zone, remarks)
+        return Due(day, clock, zone=zone, rule=rule), remarks
 
     def _find(self, *parts: Part) -> list[re.Match[str]]:
         return [each.match for each in self._phrases if each.part in parts]
@@ -108,7 +98,7 @@ class _SeriesReader:
         _require(len(matches := self._take(part)) <= 1)
         return matches[0] if matches else None
 
-    def _take_remarks(self) -> list[re.Match[str]]:
+    def _take_remarks(self) -> list[Span]:
         if self._frequency in SHORT_STEPS:  # "Every hour after lunch" is a limit.
             return []
         # "Every day for ten minutes" tells how long it takes.
@@ -117,7 +107,7 @@ class _SeriesReader:
         if remark := self._take_one(Part.REMARK):  # "At 8 and before bed" is twice a day.
             before, after = remark.string[: remark.start()].split(), remark.string[remark.end() :].split()
             _require("and" not in (*before[-1:], *after[:1]))
-        return [*(each.match for each in lengths), *filter(None, [remark])]
+        return [each.match.span() for each in lengths] + ([remark.span()] if remark else [])
 
     # How often
 

@@ -12,9 +12,9 @@ from engine.memory.tracking.clauses import Clause
 from engine.memory.tracking.plain_forms import split_at_separators
 from engine.memory.tracking.series_phrases import PhraseRun, find_runs, find_whole_run
 from engine.memory.tracking.tasks.clocks import list_zones
-from engine.memory.tracking.tasks.dates import Due, find_due
-from engine.memory.tracking.tasks.repetitions import read_step
-from engine.memory.tracking.tasks.series_grammar import Series, read_series
+from engine.memory.tracking.tasks.dates import find_due
+from engine.memory.tracking.tasks.due import Due, read_step
+from engine.memory.tracking.tasks.series_grammar import read_series
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import MarkedSpan, SpanKind
@@ -46,14 +46,14 @@ def find_series(clause: Clause, said_at: datetime) -> tuple[Due, Clause] | None:
     series = None if unread else read_series(phrases, said_at, clause.words, is_reminder=is_reminder)
     head, *purposes = names
     tails = list(_find_tails(text, runs, head))
-    if series is None or not all(_is_circumstance(text[slice(*each)], series) for each in tails):
+    if series is None or not all(_is_circumstance(text[slice(*each)], series[0]) for each in tails):
         due = _read_leading_day(clause, cues, said_at)
         words = _quote_times(clause, text, head, [it for it in (*places, *unread) if not due or it[0] > head.start])
         topics = [each for each in purposes if each.start < head.start]
         return replace(due, words=words), replace(clause, head=head, details=topics)
-    words = " ".join(clause.quote(*each) for each in sorted([*(each.span() for each in series.remarks), *tails]))
-    due = Due(series.day, series.clock, zone=series.zone, rule=series.rule, words=words)
-    return due, replace(clause, head=head, details=purposes)
+    due, remarks = series
+    words = " ".join(clause.quote(*each) for each in sorted([*remarks, *tails]))
+    return replace(due, words=words), replace(clause, head=head, details=purposes)
 
 
 def find_lone_series(sentence: AnnotatedSentence, times: Sequence[MarkedSpan], said_at: datetime) -> Due | None:
@@ -167,10 +167,10 @@ def _find_tails(text: str, runs: Sequence[PhraseRun], head: MarkedSpan) -> Itera
             yield run.end + len(words) - len(words.lstrip()), run.end + len(words)
 
 
-def _is_circumstance(words: str, series: Series) -> bool:
+def _is_circumstance(words: str, due: Due) -> bool:
     """Return whether such words leave a rule as it is. Those of "every hour at work" or "at 5 in Tokyo" don't."""
     match = english.CIRCUMSTANCE.match(words)
-    return match is not None and not read_step(series.rule) and not (series.clock and match["place"] in list_zones())
+    return match is not None and not read_step(due.rule) and not (due.clock and match["place"] in list_zones())
 
 
 def _read_leading_day(clause: Clause, cues: Sequence[Span], said_at: datetime) -> Due:

@@ -12,14 +12,13 @@ from typing import Literal, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary
 
 from engine.memory.tracking.readings import DoubtEntry, PlanEntry
-from engine.memory.tracking.tasks.dates import Due
 from engine.memory.tracking.tasks.detection import detect_mentions
+from engine.memory.tracking.tasks.due import Due, find_next, remove_end
 from engine.memory.tracking.tasks.echoes import find_echoes
 from engine.memory.tracking.tasks.matching import Certainty, is_repetition, match_report
 from engine.memory.tracking.tasks.matters import Matter, read_matter, stem
 from engine.memory.tracking.tasks.mentions import PLAUSIBLE, Outcome, Plan, Report
 from engine.memory.tracking.tasks.other_languages import find_local_mentions
-from engine.memory.tracking.tasks.repetitions import find_next, remove_end
 from engine.memory.tracking.turns import PhraseModel, Source, Turn
 from engine.model.state import ItemState
 from engine.text.english import tasks as english

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 import pytest
 
 from engine.memory.tracking.tasks.dates import read_time
-from engine.memory.tracking.tasks.repetitions import find_next
+from engine.memory.tracking.tasks.due import find_next
 from memql.types.temporal.zones import load_zone
 
 SAID_AT = datetime(2026, 6, 1, 17, tzinfo=load_zone("Europe/Berlin"))
