@@ -8,7 +8,8 @@ from itertools import islice
 from engine.memory.tracking.clauses import Clause, find_clauses
 from engine.memory.tracking.plain_forms import split_at_separators
 from engine.memory.tracking.spans import LONG_LIST, is_further_object, read_spans
-from engine.memory.tracking.tasks.dates import Due, find_due, read_time
+from engine.memory.tracking.tasks.dates import find_due, read_time
+from engine.memory.tracking.tasks.due import Due
 from engine.memory.tracking.tasks.matters import Matter, read_matter, stem, stem_all
 from engine.memory.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Outcome, Plan, Report
 from engine.memory.tracking.tasks.series_words import find_lone_series, find_series, list_afterthoughts
@@ -22,6 +23,7 @@ from engine.text.english.plain_forms import DEED, UNREAL
 from engine.text.english.series import CUE
 from engine.text.english.sincerity import CONDITION
 from engine.text.folding import fold
+from engine.text.label_matching import blank_spans
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.text.sentences import MAX_SENTENCE_CHARACTERS
 
@@ -44,7 +46,9 @@ def detect_mentions(turn: Turn) -> list[Plan | Report]:
         if chores := [each for each in clauses if each.head.kind in CHORES]:
             mentions += _read_chores(turn, chores)
         elif not clauses and (due := _find_lone_time(turn, sentence)):
-            span, is_uncertain = (sentence.start, sentence.end), not _answers_or_changes(turn, sentence)
+            # Only an answer or a change is surely meant for the task of an earlier message.
+            is_change = turn.annotate(sentence).find_max((Act.CHANGE, Act.CORRECTION)) >= LIKELY
+            span, is_uncertain = (sentence.start, sentence.end), not (turn.question or is_change)
             mentions.append(Report(Outcome.MOVED, *span, (), True, frozenset(), 0, due, is_uncertain))
         else:
             mentions += _read_events(turn, sentence)
@@ -301,13 +305,6 @@ def _find_lone_time(turn: Turn, sentence: AnnotatedSentence) -> Due:
     return read_time(" ".join(_extend_by_zone(text, each) for each in times), turn.time, text)
 
 
-def _answers_or_changes(turn: Turn, sentence: AnnotatedSentence) -> bool:
-    """Return whether a time is meant for the task of an earlier message."""
-    questions = turn.previous.text.sentences[-1:] if turn.previous and not turn.previous.is_by_person else ()
-    is_change = turn.annotate(sentence).find_max((Act.CHANGE, Act.CORRECTION)) >= LIKELY
-    return is_change or any(each.is_question for each in questions)
-
-
 def _apply_later_times(mentions: Sequence[Plan | Report]) -> list[Plan | Report]:
     """Give a plan or a move the time that the words just after it name: "Booked a lesson. Thursday at 9."."""
     result: list[Plan | Report] = []
@@ -350,11 +347,11 @@ def read_report(clause: Clause, said_at: datetime) -> Report:
         due = series[0]
     elif kind is SpanKind.MOVE and not due:  # "They moved it, the 12th at 9."
         rest = clause.text[clause.bounds[1] : clause.share[1]]
-        due = due if read_matter((later := find_due(rest, said_at)).remove_from(rest)) else later
+        later = find_due(rest, said_at)
+        due = due if read_matter(blank_spans(rest, later.spans)) else later
     verbs = stem_all([*english.PAST.findall(words), *(english.SEND for _ in english.DISPATCH.finditer(words))])
     times = (*find_due(fold(name), said_at).spans, *(each.span() for each in CUE.finditer(fold(name))))
-    untimed = Due(spans=times).remove_from(name)
-    matter = replace(read_matter(untimed, verbs | _REPORTING), text=name)
+    matter = replace(read_matter(blank_spans(name, times), verbs | _REPORTING), text=name)
     is_reference = not matter or english.ON_PRONOUN.match(fold(name)) is not None
     matters = [matter]
     if is_reference or clause.select(SpanKind.PURPOSE):

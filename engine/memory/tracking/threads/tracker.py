@@ -8,9 +8,8 @@ from collections.abc import Iterator, Sequence, Set
 from itertools import islice, zip_longest
 
 from engine.memory.tracking.threads import passages
-from engine.memory.tracking.threads.matter import Matter, choose_title, cut_title
 from engine.memory.tracking.threads.signs import score_return
-from engine.memory.tracking.threads.thread import Archive, TrackedThread
+from engine.memory.tracking.threads.thread import Archive, Matter, TrackedThread, choose_title, cut_title
 from engine.memory.tracking.threads.wording import read_wording
 from engine.memory.tracking.turns import PhraseModel, Source, Turn
 from engine.text.english import threads as english
@@ -48,9 +47,7 @@ def find_related(turn: Turn, archive: Archive) -> list[Turn]:
     return [hit for hit in hits if hit.conversation != turn.conversation]
 
 
-def extend_threads(
-    known: Sequence[TrackedThread], turns: Sequence[Turn], archive: Archive, model: PhraseModel
-) -> list[TrackedThread]:
+def extend_threads(known: Sequence[TrackedThread], turns: Sequence[Turn], archive: Archive) -> list[TrackedThread]:
     """Return the known threads with what these messages add to them, and then those that the messages begin."""
     tracker = _Tracker(archive, [Matter(each.title, each.sources) for each in known])
     for turn in turns:
@@ -137,9 +134,8 @@ class _Tracker:
 
 def _list_previous(turn: Turn) -> Iterator[Turn]:
     """Yield the person's messages just before one, the nearest first."""
-    each: Turn | None = turn
-    for _ in range(2 * _REACH):
-        if (each := each and each.previous) and each.is_by_person and each.text.author == turn.text.author:
+    for each in turn.iterate_earlier(2 * _REACH):
+        if each.is_by_person and each.text.author == turn.text.author:
             yield each
 
 

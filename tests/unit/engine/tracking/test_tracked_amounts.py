@@ -5,12 +5,10 @@ from datetime import date
 
 import pytest
 
-from engine.memory.tracking.amounts.amount import Target
+from engine.memory.tracking.amounts.amount import StoredAmount, Target
 from engine.memory.tracking.amounts.goals import may_concern_goals, track_goals
-from engine.memory.tracking.amounts.habits import Habits
 from engine.memory.tracking.amounts.mentions import read_mentions
-from engine.memory.tracking.amounts.stored import StoredAmount
-from engine.memory.tracking.amounts.tracker import may_concern_amounts, track_amounts
+from engine.memory.tracking.amounts.tracker import Habits, may_concern_amounts, track_amounts
 from engine.memory.tracking.readings import AmountEntry, Reading
 from tests.harness.minilm_model import needs_model
 from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
@@ -28,7 +26,7 @@ def read_amounts(script, model=None):
 
 def read_goals(script):
     model = load_phrase_model()
-    return track_goals([each for each in read_turns(WEDNESDAY + script) if may_concern_goals(each, model)], model)
+    return track_goals([each for each in read_turns(WEDNESDAY + script) if may_concern_goals(each, model)])
 
 
 @pytest.mark.parametrize(
