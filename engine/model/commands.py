@@ -417,10 +417,6 @@ class RateAnswer(Command):
     feedback: Literal["helpful", "wrong"] | None = None
     reason: str | None = None
 
-    @property
-    def reference(self) -> ItemReference:
-        return ItemReference(id=self.id)
-
 
 # Sharing
 

@@ -19,6 +19,7 @@ from engine.database.write.decide.external_keys import check_restored_keys
 from engine.database.write.decide.items import check_reason
 from engine.database.write.decide.own_items import check_own_items
 from engine.database.write.decide.staged_view import StagedView
+from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.undone_records import select_records, unknown_record
 from engine.model.commands import CONSOLIDATION_ID, Principal, Undo
@@ -50,8 +51,6 @@ _ChangeEvent: TypeAlias = ItemRecorded | ItemRetired | RelationRecorded | Relati
 
 _COMPUTED_RELATIONS = ("FOLLOWS", "SIMILAR_TO", "RETRIEVED_WITH")
 """Relations that consolidation computes. They don't keep an item from being undone."""
-_MAX_PROBLEMS = 20
-"""Later changes that a refusal lists."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +80,7 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
     remaining_changes = {id_: change for id_, change in changes.items() if not change.is_undone}
     problems = [*_later_changes(remaining_changes.values()), *_later_uses(view, data, remaining_changes, principal)]
     if problems:
-        raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:_MAX_PROBLEMS])))
+        raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:MAX_PROBLEMS])))
     if not remaining_changes:
         return Decision(())
     result = StagedView(view)
@@ -132,7 +131,7 @@ def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Ch
                 earlier_change.start if earlier_change else record.position, event, record.position, current,
             )  # fmt: skip
     if problems:
-        raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:_MAX_PROBLEMS])))
+        raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:MAX_PROBLEMS])))
     return changes
 
 
@@ -140,8 +139,7 @@ def _read_items(data: StoredItems, record: Record) -> tuple[dict[int, ItemState]
     """Return the versions that a record ended by dense id, and the newest versions of its items by root."""
     events = [event for event in record.events if isinstance(event, ItemRecorded | ItemRetired)]
     ended = data.index.items(each.previous if isinstance(each, ItemRecorded) else each.dense for each in events)
-    newest = data.columns.newest_versions(np.array([each.root for each in events], np.int64), data.columns.position)
-    return ended, {item.root: item for item in data.index.items(newest).values()}
+    return ended, data.items(each.root for each in events)
 
 
 def _changes_between(change: _Change, previous: VersionState | None, position: int) -> Iterator[Problem]:

@@ -8,8 +8,7 @@ can still be changed, since only a version that takes a key is checked.
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
-from engine.database.write.decide.decision import Decision, DecisionView
-from engine.database.write.decide.statements import with_step_number
+from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
 from engine.database.write.unique_keys import GroupKeys, Key, read_unique_key
 from engine.model.commands import CommandRequest, Curate, Principal
 from engine.model.events import IndexDeclared, ItemRecorded, ItemRetired

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from engine.database.write.decide.copied_words import AnswerWords
-from engine.database.write.decide.decision import Decision, DecisionView, find_owner, neighbours
+from engine.database.write.decide.decision import Decision, DecisionView, find_owner, may_read, neighbours
 from engine.database.write.decide.declarations import check_built_in
 from engine.database.write.decide.dependents import find_quoted_event
 from engine.database.write.decide.items import find_editable_item, revise_item
@@ -14,6 +14,7 @@ from engine.model.commands import GivenItem, Principal, RateAnswer, RecordAnswer
 from engine.model.events import Event, ItemRecorded, RelationRecorded, RelationRetired
 from engine.model.grant import ORGANIZATION
 from engine.model.reference_resolution import ReferenceContext
+from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.citations import find_citations
@@ -54,7 +55,7 @@ def record_answer(view: DecisionView, command: RecordAnswer, principal: Principa
         properties["unknown_citations"] = [*unknown_citations]
     owner = find_owner(command.owner, principal, "owner")
     properties["recipient"] = recipient = stream.owner if stream and stream.domain != "organization" else owner
-    if command.owner is None and all(_may_read(view, source.item, Principal(recipient)) for source in sources):
+    if command.owner is None and all(may_read(view, source.item, Principal(recipient)) for source in sources):
         owner = recipient
 
     creation = [stream.creation] if stream and stream.creation else []
@@ -82,7 +83,7 @@ def _find_sources(
     for index, entry in enumerate(entries):
         place = f"given_items[{index}]"
         item = view.item(entry.id)
-        if item is None or not _may_read(view, item, principal):
+        if item is None or not may_read(view, item, principal):
             raise RefusedError(not_found("item", entry.id, f"{place}.id"))
         is_cited = entry.label in citations if entry.cited is None else entry.cited
         version = item.version if entry.version is None else entry.version
@@ -95,14 +96,10 @@ def _find_sources(
                 given = sources[places[fact.root]]
                 cited = source.properties["cited"]
                 sources[places[fact.root]] = _Source(given.item, {**given.properties, "cited": cited})
-            elif _may_read(view, fact, principal):
+            elif may_read(view, fact, principal):
                 places[fact.root] = len(sources)
                 sources.append(_Source(fact, {**source.properties, "given_version": fact.version, "implied": True}))
     return sources
-
-
-def _may_read(view: DecisionView, version: ItemState, principal: Principal) -> bool:
-    return principal.can_see(version.owner, version.domain) or view.is_granted(version, principal)
 
 
 def _find_told_facts(view: DecisionView, memory: ItemState) -> Iterator[ItemState]:
@@ -119,7 +116,7 @@ def _find_told_facts(view: DecisionView, memory: ItemState) -> Iterator[ItemStat
 def rate_answer(view: DecisionView, command: RateAnswer, principal: Principal) -> Decision:
     check_built_in(view, ANSWER_KIND)
     context = ReferenceContext("id", (ANSWER_KIND,), is_change=True)
-    answer = find_editable_item(view, command.reference, principal, context)
+    answer = find_editable_item(view, ItemReference(id=command.id), principal, context)
     revision = ReviseItem(id=answer.id, set={"feedback": command.feedback}, reason=command.reason)
     return revise_item(view, revision, principal)
 
@@ -242,10 +239,10 @@ def _complete_relation(
         message = f"`{source.id}` has no version {version}"
         raise RefusedError(invalid("INVALID_VALUE", message, f"{place}.version", f"from 1 to {source.version}"))
     reader = Principal(ORGANIZATION if answer.domain == "organization" else answer.owner)
-    if not _may_read(view, source, reader) and (answer.domain == "organization" or answer.owner != principal.id):
+    if not may_read(view, source, reader) and (answer.domain == "organization" or answer.owner != principal.id):
         message = f"`{source.id}` is private, and the answer would be visible to others than its owner"
         raise RefusedError(forbidden("PRIVATE_SOURCE", message, place, "leave out `owner` and `domain`"))
-    if version < source.version and not _may_read(view, view.recorded_versions(source.root)[version - 1], principal):
+    if version < source.version and not may_read(view, view.recorded_versions(source.root)[version - 1], principal):
         message = f"version {version} of `{source.id}` is not shared with you"
         raise RefusedError(forbidden("PRIVATE_SOURCE", message, f"{place}.version", "answer again from a new context"))
     if relation.properties.get("left_unused") is True:

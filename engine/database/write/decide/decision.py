@@ -1,7 +1,7 @@
 """The data that a decision may read (`DecisionView`), and the resulting `Decision`."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Literal, Protocol
 
 from engine.limits import Limits
@@ -10,11 +10,13 @@ from engine.model.events import Event, ItemRecorded, Vector
 from engine.model.grant import GrantResponse
 from engine.model.item_names import NameQuery
 from engine.model.record_format import Record, SkippedEvent
+from engine.model.reference_resolution import ReferenceContext, resolve_reference
+from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import RefusedError
 from engine.text.annotation import keep_annotation
 from memql.catalog.catalog import Catalog
-from memql.errors import not_found
+from memql.errors import Refusal, not_found
 
 
 class DecisionView(Protocol):
@@ -138,3 +140,22 @@ def find_owner(owner: str | None, principal: Principal, place: str) -> str:
         return owner or principal.id
     hint = "only an administrator may name any owner; use such a key, or make the request as this owner"
     raise RefusedError(not_found("owner", owner, place, hint))
+
+
+def require_item(
+    view: DecisionView, reference: ItemReference, principal: Principal, context: ReferenceContext, noun: str = "item"
+) -> ItemState:
+    """Return the item that a reference names. Raise `RefusedError` if the principal sees none."""
+    if (item := resolve_reference(view, reference, principal, context)) is None:
+        raise RefusedError(not_found(noun, reference.text, context.place))
+    return item
+
+
+def may_read(view: DecisionView, version: ItemState, principal: Principal) -> bool:
+    return principal.can_see(version.owner, version.domain) or view.is_granted(version, principal)
+
+
+def with_step_number(refusal: Refusal, number: int) -> Refusal:
+    """Return the refusal of a step with its number in the place of each problem."""
+    problems = (replace(problem, place=f"steps[{number}].{problem.place}".rstrip(".")) for problem in refusal.problems)
+    return replace(refusal, problems=tuple(problems))

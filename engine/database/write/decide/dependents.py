@@ -13,6 +13,7 @@ from functools import partial
 
 from engine.database.write.decide.decision import Decision, DecisionView, create_version, neighbours
 from engine.database.write.decide.fact_lifetime import shorten_fact
+from engine.database.write.decide.fact_validity import read_sources
 from engine.database.write.decide.reopened_facts import reopen_facts
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import (
@@ -44,7 +45,7 @@ from memql.catalog.catalog import POSSIBLY_OUTDATED_BY, WORK_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict
 
 SUMMARY_METHOD = "model_summary"
-QUOTING_METHODS = ("extractive", SUMMARY_METHOD)
+_QUOTING_METHODS = ("extractive", SUMMARY_METHOD)
 """The methods of the server's insights, whose texts may repeat any of their sources."""
 VERDICT_CATEGORY = "verdict"
 """The category of the proposals that record a language model's verdicts."""
@@ -194,7 +195,7 @@ class _Cascade:
         """End the facts that only a memory tells when its validity ends, unless its successor tells them too."""
         event = find_quoted_event(self.after, memory)
         for fact in self._read_derived(event) if event else ():
-            relations = self._read_source_relations(fact)
+            relations = read_sources(self.after, fact)
             if fact.kind != "Fact" or len(relations) > 1 or (fact.valid_to <= memory.valid_to and not memory.retired):
                 continue
             assert event
@@ -235,11 +236,11 @@ class _Cascade:
             return True
         if item.kind == "Fact":
             self._checked_facts.add(item.root)
-        relations = self._read_source_relations(item)
+        relations = read_sources(self.after, item)
         is_essential = any(
             it.target == changed_source.root and it.properties.get("essential") is True for it in relations
         )
-        if is_essential or _is_quotation(item) or item.properties.get("external_key") == changed_source.id:
+        if is_essential or is_quotation(item) or item.properties.get("external_key") == changed_source.id:
             relations = [relation for relation in relations if relation.target == changed_source.root]
         return any(self._supports(relation, item) for relation in relations)
 
@@ -252,10 +253,6 @@ class _Cascade:
         return request.retired and any(
             not (each.retired or self.after.item_by_root(each.stream or each.root).retired) for each in targets
         )
-
-    def _read_source_relations(self, item: ItemState) -> list[RelationState]:
-        relations = self.after.relations_at(item.root)
-        return [each for each in relations if each.kind == "DERIVED_FROM" and each.source == item.root]
 
     def _supports(self, relation: RelationState, item: ItemState) -> bool:
         source, span = self.after.item_by_root(relation.target), _span(relation)
@@ -299,16 +296,16 @@ def _agrees_with_correction(item: ItemState, original: str, correction: str, spa
     return has_phrase(correction, object_text) and not (span and has_phrase(original[slice(*span)], object_text))
 
 
-def _is_quotation(item: ItemState) -> bool:
+def is_quotation(item: ItemState) -> bool:
     """Return whether the item is an insight of the server, which repeats the words of all its sources."""
-    return item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS
+    return item.kind == "Insight" and item.properties.get("method") in _QUOTING_METHODS
 
 
 def restates_event(item: ItemState) -> bool:
     """Return whether the item restates a sentence of its event, as the event's memory does."""
     is_open_proposal = item.kind == "Proposal" and not item.properties.get("decision")
     is_verdict = item.kind == "Proposal" and item.properties.get("category") == VERDICT_CATEGORY
-    return item.kind == "Fact" or is_open_proposal or is_verdict or _is_quotation(item)
+    return item.kind == "Fact" or is_open_proposal or is_verdict or is_quotation(item)
 
 
 def find_memory(view: DecisionView, event: ItemState) -> ItemState | None:

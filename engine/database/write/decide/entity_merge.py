@@ -75,12 +75,7 @@ def _move_relation(view: StagedView, relation: RelationState, old: int, new: int
         return
     if (kind := view.catalog.relation(relation.kind)) and kind.acyclic:
         check_cycle(view, kind.name, view.item_by_root(source), view.item_by_root(target), "by")
-    row = view.next_row
-    moved_relation = RelationRecorded(
-        view.generate_id("rel"), row, row, 1, 0, relation.kind, source, target, relation.weight,
-        relation.valid_from, relation.valid_to, read_version=relation.read_version, properties=relation.properties,
-    )  # fmt: skip
-    view.add_events([moved_relation])
+    view.copy_relation(replace(relation, source=source, target=target))
 
 
 def _move_fact(

@@ -5,13 +5,14 @@ fact (`asserted_at`). If an older message arrives that ends the fact, it continu
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime
 
 from engine.database.write.decide.decision import DecisionView, create_version, neighbours
 from engine.database.write.decide.fact_rivals import Claim, object_key, read_facts
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import EndedFact
-from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
+from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
 from engine.model.instruction_scope import SCOPED_PREDICATES, holds_elsewhere
 from engine.model.item_names import fact_endings, fact_topic, normalize_name
 from engine.model.local_time import known_from
@@ -79,7 +80,7 @@ def _continue_fact(view: StagedView, fact: ItemState, start: int, *, has_earlier
         if is_later:
             view.add_events([RelationRetired(relation.id, relation.root, relation.row)])
         if is_later or has_earlier_sources or relation.kind != "DERIVED_FROM":
-            _copy_relation(view, relation, continuation.root)
+            view.copy_relation(replace(relation, source=continuation.root, weight=1.0, valid_to=FOREVER))
 
 
 def end_doubts(view: StagedView, fact: ItemState, asserted_at: int) -> None:
@@ -96,18 +97,9 @@ def change_validity(view: StagedView, fact: ItemState, valid_from: int, valid_to
     view.add_events([version])
 
 
-def _copy_relation(view: StagedView, original: RelationState, source: int) -> None:
-    row = view.next_row
-    relation = RelationRecorded(
-        view.generate_id("rel"), row, row, 1, 0, original.kind, source, original.target, 1.0, original.valid_from,
-        read_version=original.read_version, properties=original.properties,
-    )  # fmt: skip
-    view.add_events([relation])
-
-
-def read_sources(view: DecisionView, fact: ItemState) -> list[RelationState]:
-    """Return the relations from a fact to its sources."""
-    return [each for each in view.relations_at(fact.root) if each.kind == "DERIVED_FROM" and each.source == fact.root]
+def read_sources(view: DecisionView, item: ItemState) -> list[RelationState]:
+    """Return the relations from an item to its sources."""
+    return [each for each in view.relations_at(item.root) if each.kind == "DERIVED_FROM" and each.source == item.root]
 
 
 # Events that end facts with another predicate

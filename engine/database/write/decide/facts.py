@@ -6,7 +6,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from engine.database.write.decide import items
-from engine.database.write.decide.decision import Decision, DecisionView, find_owner, neighbours
+from engine.database.write.decide.decision import Decision, DecisionView, find_owner, neighbours, require_item
 from engine.database.write.decide.fact_lifetime import outlast_rivals
 from engine.database.write.decide.fact_rivals import Claim, ends, find_exclusive_rivals, find_rivals, says_same
 from engine.database.write.decide.fact_text import describe_fact
@@ -28,13 +28,13 @@ from engine.model.commands import Link, Principal, RememberFact, SupersedeItem
 from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded
 from engine.model.instruction_scope import SCOPED_PREDICATES, holds_elsewhere
 from engine.model.label_changes import is_label_change
-from engine.model.reference_resolution import ReferenceContext, resolve_reference
+from engine.model.reference_resolution import ReferenceContext
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import PROPERTY_NAME
 from memql.catalog.predicates import FACT_CATEGORIES, Predicate
-from memql.errors import conflict, invalid, not_found, suggest_name
+from memql.errors import conflict, invalid, suggest_name
 from memql.types.values import FOREVER, Value, instant, micros
 
 _OWN_FIELDS = ("predicate", "object", "qualifier", "negated", "text", "ends")
@@ -157,10 +157,10 @@ def _find_successor(
         if rival.valid_to > after and ends(view, rival.properties, claim):
             candidates += [(time, rival) for time in (rival.valid_from, *find_assertions(view, rival)) if time > after]
     for time, event in endings:
-        happened = event.properties.get("happened_to")
         if time > after:
-            is_dated = isinstance(happened, datetime) and after < micros(happened) < time
-            candidates.append((micros(happened) if isinstance(happened, datetime) and is_dated else time, event))
+            happened = event.properties.get("happened_to")
+            end = micros(happened) if isinstance(happened, datetime) else time
+            candidates.append((end if after < end < time else time, event))
     return min(candidates, key=lambda candidate: candidate[0])
 
 
@@ -192,12 +192,8 @@ def _find_predicate(validator: Validator, command: RememberFact) -> Predicate | 
 
 
 def _find_entity(view: DecisionView, command: RememberFact, place: str, owner: str, principal: Principal) -> ItemState:
-    reference: ItemReference = getattr(command, place)
-    entity = resolve_reference(
-        view, reference, principal, ReferenceContext(place, ("Entity",), owner, command.domain)
-    )  # fmt: skip
-    if entity is None:
-        raise RefusedError(not_found("entity", reference.text, place))
+    context = ReferenceContext(place, ("Entity",), owner, command.domain)
+    entity = require_item(view, getattr(command, place), principal, context, "entity")
     if entity.kind != "Entity":
         raise RefusedError(invalid("NO_ENTITY", f"`{entity.id}` is not an entity", place, "name an entity"))
     items.check_current(view, entity, place, is_timed=command.valid_from is not None)

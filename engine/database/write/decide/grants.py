@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from engine.database.write.decide.decision import Decision, DecisionView, find_owner
+from engine.database.write.decide.decision import Decision, DecisionView, find_owner, may_read, require_item
 from engine.database.write.decide.declarations import check_built_in
 from engine.database.write.decide.grant_responses import block_sharer
 from engine.database.write.decide.items import check_reason, create_item
@@ -12,7 +12,7 @@ from engine.database.write.decide.validation import Validator
 from engine.model.commands import AddItem, BlockSharer, CreateGrant, Principal, RevokeGrant
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.grant import Grant, read_grant
-from engine.model.reference_resolution import ReferenceContext, resolve_reference
+from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import GRANT_KIND, SHAREABLE_KINDS
@@ -30,9 +30,7 @@ def create_grant(view: DecisionView, command: CreateGrant, principal: Principal)
     owner = find_owner(command.owner, principal, "owner")
     stream = None
     if command.stream:
-        stream = resolve_reference(view, command.stream, principal, ReferenceContext("stream", ("Stream",), owner))
-        if stream is None:
-            raise RefusedError(not_found("stream", command.stream.text, "stream"))
+        stream = require_item(view, command.stream, principal, ReferenceContext("stream", ("Stream",), owner), "stream")
     item_ids = [*dict.fromkeys([*(command.item_ids or ()), *_list_query_results(command)])]
     validator = Validator(view.catalog, view.limits)
     validator.check_limit("list_members", len(item_ids), "query" if command.query else "item_ids")
@@ -177,11 +175,7 @@ def _check_named_item(
     view: DecisionView, id_: str, kinds: Sequence[str], owner: str, principal: Principal, place: str
 ) -> None:
     item = view.item(id_)
-    if (
-        item is None
-        or item.id != id_
-        or not (principal.can_see(item.owner, item.domain) or view.is_granted(item, principal))
-    ):
+    if item is None or item.id != id_ or not may_read(view, item, principal):
         raise RefusedError(not_found("item", id_, place))
     if item.kind not in kinds:
         message = f"`{id_}` is of the kind {item.kind}"

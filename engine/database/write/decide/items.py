@@ -5,7 +5,14 @@ from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
-from engine.database.write.decide.decision import Decision, DecisionView, create_version, find_owner, neighbours
+from engine.database.write.decide.decision import (
+    Decision,
+    DecisionView,
+    create_version,
+    find_owner,
+    neighbours,
+    require_item,
+)
 from engine.database.write.decide.external_keys import find_key_holder
 from engine.database.write.decide.fact_text import adapt_fact_text
 from engine.database.write.decide.replacement import replace_item
@@ -273,12 +280,13 @@ def create_relations(
     validator.check_limit("relations_per_command", len(links), "links")
     relations: list[RelationRecorded] = []
     sources: list[ItemState] = []
-    for requested_link in links:
-        link, target_place = requested_link.link, requested_link.place
+    for link, target_place, kinds in links:
         place = target_place.removesuffix("target")
         if (kind := find_relation_kind(validator, link.kind, f"{place}kind")) is None:
             continue
-        target = _find_target(view, item, requested_link, principal)
+        target_kinds = () if link.target.id or link.target.kind else kinds
+        context = ReferenceContext(target_place, target_kinds, item.owner, item.domain)
+        target = require_item(view, link.target, principal, context)
         if not kind.lasting:
             check_current(view, target, target_place, is_timed=link.valid_from is not None)
         if kind.name == "DERIVED_FROM":
@@ -305,17 +313,6 @@ def create_relations(
         )  # fmt: skip
     validator.raise_problems()
     return relations, sources
-
-
-def _find_target(
-    view: DecisionView, item: ItemRecorded, requested_link: RequestedLink, principal: Principal
-) -> ItemState:
-    reference, place = requested_link.link.target, requested_link.place
-    kinds = () if reference.id or reference.kind else requested_link.kinds
-    target = resolve_reference(view, reference, principal, ReferenceContext(place, kinds, item.owner, item.domain))
-    if target is None:
-        raise RefusedError(not_found("item", reference.text, place))
-    return target
 
 
 def find_relation_kind(validator: Validator, name: str, place: str, *, is_plain: bool = False) -> RelationKind | None:
@@ -433,7 +430,8 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
 
 def retire_item(view: DecisionView, command: RetireItem, principal: Principal) -> Decision:
     item = find_changed_item(view, command, principal, command.if_version, is_timed=True)
-    return _create_retirement(view, item, command.reason)
+    check_reason(view, command.reason)
+    return Decision((ItemRetired(item.id, item.root, item.dense, 0, command.reason or ""),), (item.id,))
 
 
 def check_reason(view: DecisionView, reason: str | None) -> None:
@@ -441,15 +439,6 @@ def check_reason(view: DecisionView, reason: str | None) -> None:
         validator = Validator(view.catalog, view.limits)
         validator.check_text(reason, "reason")
         validator.raise_problems()
-
-
-def _create_retirement(
-    view: DecisionView, item: ItemState, reason: str | None, successor: int = 0, *further_events: Event
-) -> Decision:
-    """Return the event that retires an item, followed by the events in `further_events`. `successor` is the root of its
-    replacement (0: none)."""
-    check_reason(view, reason)
-    return Decision((ItemRetired(item.id, item.root, item.dense, successor, reason or ""), *further_events), (item.id,))
 
 
 def supersede_item(view: DecisionView, command: SupersedeItem, principal: Principal) -> Decision:
@@ -475,9 +464,10 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
         for row, (kind, source, target) in enumerate(new_relations, view.next_row)
     ]  # fmt: skip
     valid_to = min(old.valid_to, new.valid_from if new.valid_from > old.valid_from else view.recorded_at)
-    if valid_to <= old.valid_from or old.kind in ("Event", "Stream"):
-        return _create_retirement(view, old, command.reason, new.root, *relations)
     check_reason(view, command.reason)
+    if valid_to <= old.valid_from or old.kind in ("Event", "Stream"):
+        retirement = ItemRetired(old.id, old.root, old.dense, new.root, command.reason or "")
+        return Decision((retirement, *relations), (old.id,))
     version = create_version(view, old, view.vector(old), valid_to=valid_to, reason=command.reason or "", by=new.root)
     return Decision((version, *relations), (old.id,))
 

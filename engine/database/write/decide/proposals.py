@@ -1,12 +1,20 @@
 """Decide proposals: changes that somebody accepts or rejects."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from engine.database.write.decide import items, relations
-from engine.database.write.decide.decision import Decision, DecisionView, create_version, find_owner, neighbours
+from engine.database.write.decide.decision import (
+    Decision,
+    DecisionView,
+    create_version,
+    find_owner,
+    neighbours,
+    require_item,
+)
 from engine.database.write.decide.dependents import VERDICT_CATEGORY, find_memory
 from engine.database.write.decide.staged_view import StagedView
+from engine.database.write.decide.statements import DecideStep
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
     CONSOLIDATION_ID,
@@ -15,7 +23,6 @@ from engine.model.commands import (
     Command,
     DeriveInsight,
     Embedding,
-    ItemCommand,
     NameEntity,
     NewItem,
     Principal,
@@ -39,13 +46,11 @@ from engine.model.reference_resolution import ReferenceContext, resolve_referenc
 from engine.model.references import FrozenModel, ItemReference
 from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
-from engine.runtime.refusals import RefusedError
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.analyzer import STOP_WORDS, separate_words
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
-from memql.errors import Refusal, conflict, invalid, not_found, suggest_name
+from memql.errors import conflict, invalid, suggest_name
 from memql.types.values import Value, to_json
-
-DecideCommand = Callable[[DecisionView, Command, Principal], Decision]
 
 PROPOSABLE = {
     command.__name__: command
@@ -108,10 +113,8 @@ def _check_references(view: DecisionView, command: Command, principal: Principal
         relations.find_visible_relation(view, command.id, principal, "input.id")
     for reference in _find_references(command):
         is_foreign = reference.owner is not None and not principal.owns(reference.owner)
-        if (reference.id or is_foreign) and not resolve_reference(
-            view, reference, principal, ReferenceContext("input")
-        ):
-            raise RefusedError(not_found("item", reference.text, "input"))
+        if reference.id or is_foreign:
+            require_item(view, reference, principal, ReferenceContext("input"))
 
 
 def _find_references(value: object) -> Iterator[ItemReference]:
@@ -130,18 +133,13 @@ def _parse_proposed_command(name: str, fields: object) -> Command:
     if name not in PROPOSABLE:
         hint = suggest_name(name, PROPOSABLE) or f"one of {', '.join(PROPOSABLE)}"
         raise RefusedError(invalid("UNKNOWN_COMMAND", f"`{name[:80]}` can't be proposed", "command", hint))
-    command = parse_command(name, fields)
-    if isinstance(command, Refusal):
-        raise RefusedError(command)
-    return command
+    return unwrap(parse_command(name, fields))
 
 
-def accept_proposal(
-    view: DecisionView, command: AcceptProposal, principal: Principal, decide: DecideCommand
-) -> Decision:
+def accept_proposal(view: DecisionView, command: AcceptProposal, principal: Principal, decide: DecideStep) -> Decision:
     """Carry out the proposed command with the permissions of the principal. The ids are those of the proposal and of
     what the command returns."""
-    proposal = _find_open_proposal(view, command, command.if_version, principal)
+    proposal = _find_open_proposal(view, command, principal)
     if is_erasure_proposal(proposal.properties):
         message = f"`{proposal.id}` proposes an erasure, which can't be part of a record with other writes"
         raise RefusedError(invalid("OWN_COMMAND", message, "id", "accept it alone, with the mutation `acceptProposal`"))
@@ -168,7 +166,7 @@ def accept_proposal(
 
 
 def _accept_goal(
-    view: StagedView, proposal: ItemState, command: SetGoal | AddTask, principal: Principal, decide: DecideCommand
+    view: StagedView, proposal: ItemState, command: SetGoal | AddTask, principal: Principal, decide: DecideStep
 ) -> Command:
     """Return a step that consolidation has proposed with its goal in place of the goal's proposal, which is accepted
     too if it is open. If the goal was rejected or is gone, the step is part of nothing."""
@@ -205,7 +203,7 @@ def _name_stream_owner(command: Command, owner: str) -> Command:
 
 
 def reject_proposal(view: DecisionView, command: RejectProposal, principal: Principal) -> Decision:
-    proposal = _find_open_proposal(view, command, command.if_version, principal)
+    proposal = _find_open_proposal(view, command, principal)
     staged_view = StagedView(view)
     _record_decision(staged_view, proposal, "rejected", command.reason, ())
     staged_view.add_events([*_dismiss_doubts(view, proposal), *_retire_tracked_work(view, proposal)])
@@ -243,9 +241,9 @@ def _dismiss_doubts(view: DecisionView, proposal: ItemState) -> Iterator[Relatio
 
 
 def _find_open_proposal(
-    view: DecisionView, command: ItemCommand, if_version: int | None, principal: Principal
+    view: DecisionView, command: AcceptProposal | RejectProposal, principal: Principal
 ) -> ItemState:
-    proposal = items.find_changed_item(view, command, principal, if_version)
+    proposal = items.find_changed_item(view, command, principal, command.if_version)
     if proposal.kind != "Proposal":
         raise RefusedError(invalid("NO_PROPOSAL", f"`{proposal.id}` is not a proposal", "id", "name a proposal"))
     if decision := proposal.properties.get("decision"):

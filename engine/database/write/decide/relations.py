@@ -3,7 +3,7 @@
 from contextlib import suppress
 
 from engine.database.write.decide.cycles import check_cycle
-from engine.database.write.decide.decision import Decision, DecisionView
+from engine.database.write.decide.decision import Decision, DecisionView, require_item
 from engine.database.write.decide.items import check_current, check_reason, find_editable_item, find_relation_kind
 from engine.database.write.decide.validation import Validator
 from engine.model.commands import Principal, Relate, RetireRelation, ReviseRelation
@@ -38,7 +38,7 @@ def create_relation(view: DecisionView, command: Relate, principal: Principal) -
     assert kind, "an unknown kind is reported as a problem"
     is_timed = command.valid_from is not None
     source = find_editable_item(view, command.source, principal, ReferenceContext("source"), is_timed=is_timed)
-    target = target or _find_target(view, command.target, principal)
+    target = target or require_item(view, command.target, principal, ReferenceContext("target"))
     if not kind.lasting:
         check_current(view, target, "target", is_timed=is_timed)
     if kind.acyclic:
@@ -58,13 +58,6 @@ def _find_end(view: DecisionView, reference: ItemReference, principal: Principal
     with suppress(RefusedError):
         return resolve_reference(view, reference, principal, ReferenceContext(""))
     return None
-
-
-def _find_target(view: DecisionView, reference: ItemReference, principal: Principal) -> ItemState:
-    item = resolve_reference(view, reference, principal, ReferenceContext("target"))
-    if item is None:
-        raise RefusedError(not_found("item", reference.text, "target"))
-    return item
 
 
 def find_visible_relation(view: DecisionView, id_: str, principal: Principal, place: str) -> RelationState:

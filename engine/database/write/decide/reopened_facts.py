@@ -32,7 +32,7 @@ def reopen_facts(
             and rival.root != root
             and (says_same(rival.properties, fact.properties) or ends(view, rival.properties, fact.properties))
         ]
-        following = min((rival for rival in rivals if rival.valid_from >= fact.valid_to), key=_start, default=None)
+        following = next((rival for rival in rivals if rival.valid_from >= fact.valid_to), None)
         valid_to, successor = remaining.valid_to, _successor(view, remaining)
         if following and following.valid_from < valid_to:
             valid_to, successor = following.valid_from, following.root
@@ -49,10 +49,6 @@ def reopen_unlinked_facts(view: DecisionView, events: Sequence[Event]) -> list[E
         if isinstance(event, RelationRetired) and (link := view.relation(event.id)) and link.kind == "SUPERSEDES":
             after.add_events([*reopen_facts(after, [link.target], {link.source}, after.next_dense, event.reason)])
     return after.events[len(events) :]
-
-
-def _start(fact: ItemState) -> int:
-    return fact.valid_from
 
 
 def _successor(view: DecisionView, version: ItemState) -> int:

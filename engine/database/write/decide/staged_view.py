@@ -70,6 +70,15 @@ class StagedView:
         id_, row = self.generate_id("rel"), self.next_row
         self.add_events([RelationRecorded(id_, row, row, 1, 0, kind, source, target, 1.0, valid_from)])
 
+    def copy_relation(self, original: RelationState) -> None:
+        """Add a new relation with the ends and the values of another one, without any check."""
+        row = self.next_row
+        relation = RelationRecorded(
+            self.generate_id("rel"), row, row, 1, 0, original.kind, original.source, original.target, original.weight,
+            original.valid_from, original.valid_to, original.read_version, original.properties,
+        )  # fmt: skip
+        self.add_events([relation])
+
     def _add_item(self, event: ItemRecorded) -> None:
         state = create_item_state(event, _UNCOMMITTED, self.recorded_at)
         self._items[event.root], self._roots[event.id] = state, event.root

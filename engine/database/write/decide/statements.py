@@ -1,11 +1,10 @@
 """Decide MemQL statements: their steps are decided one after the other, and recorded together or not at all."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import replace
 
 from engine.database.projections.columns.key_index import read_key
 from engine.database.write.decide import items
-from engine.database.write.decide.decision import Decision, DecisionView
+from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import (
     Absences,
@@ -24,7 +23,7 @@ from engine.model.reference_resolution import ReferenceContext, resolve_referenc
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
 from engine.runtime.refusals import RefusedError
-from memql.errors import Refusal, conflict, over_limit
+from memql.errors import conflict, over_limit
 from memql.types.values import Value
 
 DecideStep = Callable[[DecisionView, Command, Principal], Decision]
@@ -96,12 +95,6 @@ def _has_appeared(view: DecisionView, absences: Absences, since: int, principal:
         ):
             return True
     return False
-
-
-def with_step_number(refusal: Refusal, number: int) -> Refusal:
-    """Return the refusal of a step with its number in the place of each problem."""
-    problems = (replace(problem, place=f"steps[{number}].{problem.place}".rstrip(".")) for problem in refusal.problems)
-    return replace(refusal, problems=tuple(problems))
 
 
 def _meet_entity(view: StagedView, step: MeetEntity, principal: Principal) -> Decision:

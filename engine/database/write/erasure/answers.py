@@ -33,8 +33,7 @@ def find_quoting_answers(data: StoredItems, erased: Numbers, entities: Iterable[
 
 def _find_given_answers(data: StoredItems, roots: Numbers) -> Iterable[tuple[int, int]]:
     """Return the answers that were given these items, each with the item, unless it is a shared one left unused."""
-    rows = data.relation_rows(roots)
-    rows = rows[data.relation_column("kind")[rows] == data.columns.codes.get(ANSWERED_FROM, -1)]
+    rows = data.relation_rows(roots, ANSWERED_FROM)
     answers, items = data.relation_column("source")[rows], data.relation_column("target")[rows]
     is_included = np.isin(items, roots) & data.are_of_kind(answers, ANSWER_KIND)
     owners = data.columns.column("owner")

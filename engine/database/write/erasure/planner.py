@@ -14,7 +14,7 @@ from functools import partial
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
-from engine.database.write.decide.dependents import QUOTING_METHODS, restates_event
+from engine.database.write.decide.dependents import is_quotation, restates_event
 from engine.database.write.erasure.accepted_changes import (
     AcceptedChange,
     find_accepted_changes,
@@ -194,8 +194,7 @@ class _Planner:
     def _find_undone(self, roots: Numbers) -> dict[int, int]:
         """Return the items whose derivation from one of these was undone, each with it. An undo retires the item with
         its relations, or takes back a version of an insight, and leaves the words in the history."""
-        column, rows = self._data.relation_column, self._data.relation_rows(roots)
-        rows = rows[column("kind")[rows] == self._data.columns.codes.get("DERIVED_FROM", -1)]
+        column, rows = self._data.relation_column, self._data.relation_rows(roots, "DERIVED_FROM")
         rows = rows[np.isin(column("target")[rows], roots) & (column("died")[rows] != NEVER)]
         items = self._data.items(column("source")[rows])
         return {
@@ -236,7 +235,7 @@ class _Planner:
     def _quotes_erased_item(self, item: ItemState) -> bool:
         """Return whether an item that was derived from an erased one repeats its words: a theme or a tracked item may
         quote any of its sources, and the memory that quotes an event has that one's id as its external key."""
-        if (item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS) or is_tracked(item):
+        if is_quotation(item) or is_tracked(item):
             return True
         key = item.properties.get("external_key")
         event = self._data.index.item(key) if item.kind == "Memory" and isinstance(key, str) else None

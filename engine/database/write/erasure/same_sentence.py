@@ -3,8 +3,6 @@ the event, which stays unless it is selected too."""
 
 from collections.abc import Iterator
 
-import numpy as np
-
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.key_scopes import item_scope
@@ -41,7 +39,6 @@ def find_restating_facts(data: StoredItems, roots: Numbers, is_erased: Mask) -> 
 
 def _find_sentences(data: StoredItems, fact: int) -> set[tuple[int, object]]:
     """Return the sources of a fact, each with the character at which its sentence begins."""
-    rows = data.current_relation_rows([fact])
-    is_source = data.relation_column("kind")[rows] == data.columns.codes.get("DERIVED_FROM", -1)
-    rows = rows[np.logical_and(is_source, data.relation_column("source")[rows] == fact)]
+    rows = data.current_relation_rows([fact], "DERIVED_FROM")
+    rows = rows[data.relation_column("source")[rows] == fact]
     return {(each.target, each.properties.get("start")) for each in data.index.relations(rows.tolist()).values()}

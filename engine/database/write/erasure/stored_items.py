@@ -68,9 +68,11 @@ class StoredItems:
 
     # Relations
 
-    def relation_rows(self, roots: Iterable[int]) -> Numbers:
-        """Return all versions of the relations that start or end at these identities, without erased ones."""
+    def relation_rows(self, roots: Iterable[int], kind: str | None = None) -> Numbers:
+        """Return all versions of the relations at these identities, of one kind or of all, without erased ones."""
         rows = self._adjacency.rows_at(np.fromiter(roots, np.int64))
+        if kind is not None:
+            rows = rows[self.relation_column("kind")[rows] == self.columns.codes.get(kind, -1)]
         ends = np.stack([self.relation_column(name)[rows] for name in ("source", "target")])
         included_rows: Numbers = rows[(ends < self._count).all(axis=0)]
         return included_rows
@@ -79,16 +81,14 @@ class StoredItems:
         column: Numbers = self._adjacency.column(name)
         return column
 
-    def current_relation_rows(self, roots: Iterable[int]) -> Numbers:
-        rows = self.relation_rows(roots)
+    def current_relation_rows(self, roots: Iterable[int], kind: str | None = None) -> Numbers:
+        rows = self.relation_rows(roots, kind)
         current_rows: Numbers = rows[self.relation_column("died")[rows] == NEVER]
         return current_rows
 
     def current_relations(self, roots: Iterable[int], kind: str | None = None) -> tuple[Numbers, Numbers]:
         """Return sources and targets of the current relations at these identities, of one kind or of all."""
-        rows = self.current_relation_rows(roots)
-        if kind is not None:
-            rows = rows[self.relation_column("kind")[rows] == self.columns.codes.get(kind, -1)]
+        rows = self.current_relation_rows(roots, kind)
         return self.relation_column("source")[rows], self.relation_column("target")[rows]
 
     def relation_positions(self, roots: Numbers) -> tuple[int, ...]:
