@@ -292,7 +292,5 @@ def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, 
             if kind and kind.acyclic:
                 check_cycle(result, event.kind, source, target)
     check_restored_keys(view, result.events, "position")
-    if refusal := check_own_items(view, result.events, principal):
-        raise RefusedError(refusal)
-    if violation := tasks.find_violation(view, result.events, principal):
-        raise RefusedError(violation[1])
+    check_own_items(view, result.events, principal)
+    tasks.check_work(view, result.events, principal)

@@ -110,14 +110,10 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         answers.complete_answers(view, decision.events, principal)
         grants.check_grants(view, decision.events, principal)
         grant_responses.check_responses(view, decision.events)
+        check_own_items(view, decision.events, principal)
+        tasks.check_work(view, decision.events, principal, decision.ids if isinstance(command, Curate) else ())
     except RefusedError as error:
         return error.refusal
-    if refusal := check_own_items(view, decision.events, principal):
-        return refusal
-    if violation := tasks.find_violation(view, decision.events, principal):
-        id_, refusal = violation
-        is_step = isinstance(command, Curate) and id_ in decision.ids
-        return statements.with_step_number(refusal, decision.ids.index(id_)) if is_step else refusal
     return streams.index_fiction(decision)
 
 

@@ -12,22 +12,28 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.state import ItemState, RelationState
-from memql.errors import Refusal, forbidden
+from engine.runtime.refusals import RefusedError
+from memql.errors import forbidden
 
 
-def check_own_items(view: DecisionView, events: Sequence[Event], principal: Principal) -> Refusal | None:
-    """Return a refusal if the principal is an end user, and the events change what is not theirs alone."""
+def check_own_items(view: DecisionView, events: Sequence[Event], principal: Principal) -> None:
+    """Refuse the events of an end user if they change what is not theirs alone."""
     if not principal.is_end_user:
-        return None
+        return
     result = StagedView(view, events)
     for event in events:
         for item in _find_changed_items(result, event):
             is_declined = isinstance(event, ItemRetired) and is_grant_to(item, principal)
             if not principal.can_change(item.owner, item.domain) and not is_declined:
-                message = f"the role `user` writes only private items of its own, and this {_describe(item, principal)}"
+                is_visible = principal.can_see(item.owner, item.domain)
+                effect = (
+                    f"writes to the organization ({item.kind})"
+                    if is_visible
+                    else "changes an item that you may not see"
+                )
+                message = f"the role `user` writes only private items of its own, and this {effect}"
                 hint = "use the domain USER, or suggest the change with the mutation `propose`"
-                return forbidden("NOT_YOURS", message, "", hint)
-    return None
+                raise RefusedError(forbidden("NOT_YOURS", message, "", hint))
 
 
 def _find_changed_items(view: DecisionView, event: Event) -> Iterator[ItemState]:
@@ -44,9 +50,3 @@ def _find_changed_items(view: DecisionView, event: Event) -> Iterator[ItemState]
         yield view.item_by_root(relation.source)
         if relation.kind == "SUPERSEDES":
             yield view.item_by_root(relation.target)
-
-
-def _describe(item: ItemState, principal: Principal) -> str:
-    if not principal.can_see(item.owner, item.domain):
-        return "changes an item that you may not see"
-    return f"writes to the organization ({item.kind})"

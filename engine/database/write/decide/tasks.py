@@ -8,14 +8,14 @@ from collections.abc import Iterator, Sequence
 from typing import Literal
 
 from engine.database.write.decide.cycles import check_cycle
-from engine.database.write.decide.decision import DecisionView, neighbours
+from engine.database.write.decide.decision import DecisionView, neighbours, with_step_number
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, RelationRecorded
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import FINISHED_STATUSES, STATUSES, WORK_KINDS
-from memql.errors import Refusal, conflict
+from memql.errors import conflict
 
 _IMPOSSIBLE_CHANGES = frozenset(
     {("blocked", "done"), ("done", "blocked"), ("done", "abandoned"), ("abandoned", "done")}
@@ -25,22 +25,25 @@ _MAX_LISTED = 10
 """Goals and tasks that an error lists."""
 
 
-def find_violation(view: DecisionView, events: Sequence[Event], principal: Principal) -> tuple[str, Refusal] | None:
-    """Return the first item or relation that would break a rule after these events, by its id, and the refusal; None if
-    there is none. `view` is the state before them."""
+def check_work(view: DecisionView, events: Sequence[Event], principal: Principal, step_ids: Sequence[str] = ()) -> None:
+    """Refuse events after which an item or relation would break a rule. `view` is the state before them. The refusal of
+    a statement has the number of the step, given the id that each has written."""
     items = {event.root: event for event in events if isinstance(event, ItemRecorded) and event.kind in WORK_KINDS}
     dependencies = [event for event in events if isinstance(event, RelationRecorded) and event.kind == "DEPENDS_ON"]
     if not items and not dependencies:
-        return None
-    result = StagedView(view, events)
-    checks = _Checks(view, result, principal)
+        return
+    checks = _Checks(view, StagedView(view, events), principal)
     changes: list[ItemRecorded | RelationRecorded] = [*items.values(), *dependencies]
     for event in changes:
         try:
-            checks.check(event)
+            if isinstance(event, ItemRecorded):
+                checks.check_status(event.root)
+            else:
+                checks.check_dependency(event)
         except RefusedError as error:
-            return event.id, error.refusal
-    return None
+            if event.id in step_ids:
+                raise RefusedError(with_step_number(error.refusal, step_ids.index(event.id))) from error
+            raise
 
 
 class _Checks:
@@ -49,15 +52,9 @@ class _Checks:
     def __init__(self, before: DecisionView, after: DecisionView, principal: Principal) -> None:
         self._before, self._after, self._principal = before, after, principal
 
-    def check(self, event: ItemRecorded | RelationRecorded) -> None:
-        """Raise `RefusedError` if the item or relation of the event breaks a rule."""
-        if isinstance(event, ItemRecorded):
-            self._check_status(self._after.item_by_root(event.root))
-        else:
-            self._check_dependency(event)
-
-    def _check_status(self, item: ItemState) -> None:
+    def check_status(self, root: int) -> None:
         """Refuse a status that can't follow the previous one, or that contradicts that of a related item."""
+        item = self._after.item_by_root(root)
         previous = self._before.item(item.id)
         old_status = previous.properties.get("status") if previous and not previous.retired else None
         status = item.properties.get("status")
@@ -78,7 +75,7 @@ class _Checks:
                 message = f"`{item.id}` cannot become {status}: {self._list(dependents)} depend on it and are done"
                 raise RefusedError(conflict("DEPENDENTS_DONE", message, "status", "reopen those first"))
 
-    def _check_dependency(self, event: RelationRecorded) -> None:
+    def check_dependency(self, event: RelationRecorded) -> None:
         """Refuse a new dependency of a finished item on an unfinished one."""
         old, new = self._before.relation(event.id), self._after.relation(event.id)
         if (new is None or new.retired) or (old and not old.retired and old.valid_to > self._after.recorded_at):
