@@ -100,17 +100,13 @@ def _value_of(expected: str, *types: type) -> ValueFormat:
     return ValueFormat(expected, read)
 
 
-def _list_of(
-    expected: str, member: ValueFormat, write_member: Callable[[Any, ExportedIds], Any] | None = None
-) -> ValueFormat:
-    write_member = write_member or member.write
-
+def _list_of(expected: str, member: ValueFormat) -> ValueFormat:
     def read(data: Any, find_root: RootLookup) -> tuple[Any, ...]:
         if not isinstance(data, list):
             raise TypeError
         return tuple(member.read(each, find_root) for each in data)
 
-    return ValueFormat(expected, read, lambda values, ids: [write_member(value, ids) for value in values])
+    return ValueFormat(expected, read, lambda values, ids: [member.write(value, ids) for value in values])
 
 
 def _one_of(choices: tuple[str, ...]) -> ValueFormat:
@@ -134,10 +130,6 @@ def _read_properties(data: Any, find_root: RootLookup) -> Mapping[str, Any]:
     if isinstance(mismatch, ValueMismatch):
         raise invalid_data("INVALID_VALUE", mismatch.message, mismatch.place.removeprefix("."))
     return properties
-
-
-def _write_properties(properties: Mapping[str, Any], ids: ExportedIds) -> dict[str, Any]:
-    return properties_to_json(properties)
 
 
 def _read_vector(data: Any, find_root: RootLookup) -> Vector:
@@ -177,12 +169,12 @@ _LABELS = _list_of("a list of labels of sentences", _one_of(tuple(map(str, CONTE
 INDEX_TYPE = _one_of(get_args(IndexType))
 TIME = ValueFormat("a time such as 2026-03-14T09:26:53Z", _read_time, lambda time, ids: iso(time))
 ITEM = ValueFormat("the id of an item", _read_item, lambda root, ids: ids.items.get(root))
-PROPERTIES = ValueFormat("a map of properties", _read_properties, _write_properties)
+PROPERTIES = ValueFormat("a map of properties", _read_properties, lambda values, ids: properties_to_json(values))
 VECTOR = ValueFormat("a map with `model` and `numbers`", _read_vector, _write_vector)
 STATE = ValueFormat("a map from names to maps from items to numbers", _read_state, _write_state)
 TEXTS = _list_of("a list of texts", TEXT)
 POSITIONS = _list_of("a list of positions", INTEGER)
-VERSIONS = _list_of("a list of version numbers", INTEGER, lambda dense, ids: ids.versions[dense])
+VERSIONS = _list_of("a list of version numbers", replace(INTEGER, write=lambda dense, ids: ids.versions[dense]))
 RELATIONS = ValueFormat(
     "a list of the ids of relations",
     lambda data, find_root: tuple(map(find_root, data)),

@@ -133,7 +133,7 @@ def complete_answers(view: DecisionView, events: Sequence[Event], principal: Pri
     new_answers: dict[int, ItemRecorded] = {}
     relations: dict[int, list[RelationRecorded]] = {}
     for event in events:
-        if isinstance(event, ItemRecorded) and event.kind == ANSWER_KIND and _is_built_in(view):
+        if isinstance(event, ItemRecorded) and event.kind == ANSWER_KIND and not view.catalog.is_declared(ANSWER_KIND):
             _check_version(view, event, new_answers.get(event.root))
             if event.version == 1:
                 new_answers[event.root] = event
@@ -151,12 +151,8 @@ def complete_answers(view: DecisionView, events: Sequence[Event], principal: Pri
         for index, relation in enumerate(own_relations):
             _complete_relation(view, answer, relation, f"given_items[{index}]", principal)
             relation.weight = float(not cites_any or bool(relation.properties["cited"]))
-        if _can_mark_unused(view):
+        if not (view.catalog.is_declared(ANSWERED_FROM) or view.catalog.is_redeclared(ANSWERED_FROM, "left_unused")):
             _mark_unused(view, answer, own_relations, principal)
-
-
-def _can_mark_unused(view: DecisionView) -> bool:
-    return not (view.catalog.is_declared(ANSWERED_FROM) or view.catalog.is_redeclared(ANSWERED_FROM, "left_unused"))
 
 
 def _mark_unused(
@@ -195,10 +191,6 @@ def _mark_unused(
                 relation.weight, relation.properties = 0.0, {**relation.properties, "left_unused": True}
 
 
-def _is_built_in(view: DecisionView) -> bool:
-    return not view.catalog.is_declared(ANSWER_KIND)
-
-
 def _check_version(view: DecisionView, event: ItemRecorded, first_version: ItemRecorded | None) -> None:
     properties = event.properties
     if not isinstance(content := properties.get("content"), str) or not content.strip():
@@ -219,7 +211,11 @@ def _fixed_properties(properties: Mapping[str, Value]) -> Mapping[str, Value]:
 
 def _check_unchanged(view: DecisionView, source: int) -> None:
     """Refuse a change of an ANSWERED_FROM relation that starts at this item, if it is an answer."""
-    if source < view.next_dense and view.item_by_root(source).kind == ANSWER_KIND and _is_built_in(view):
+    if (
+        source < view.next_dense
+        and view.item_by_root(source).kind == ANSWER_KIND
+        and not view.catalog.is_declared(ANSWER_KIND)
+    ):
         message = "the items that an answer was given cannot be changed"
         raise RefusedError(invalid("ANSWERS_ARE_FINAL", message, "", "record them together with the answer"))
 

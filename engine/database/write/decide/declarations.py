@@ -1,7 +1,7 @@
 """Decide changes to the catalog, and batches of state values."""
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import asdict, replace
 
 from engine.database.write.decide.decision import Decision, DecisionView
@@ -16,7 +16,7 @@ from engine.model.catalog_commands import (
     PropertyInput,
     SetCatalog,
 )
-from engine.model.commands import FoldState, Principal, Values
+from engine.model.commands import FoldState, Principal
 from engine.model.events import (
     CatalogSet,
     KindDeclared,
@@ -165,9 +165,8 @@ def declare_property(view: DecisionView, command: DeclareProperty) -> Decision:
                 conflict("PROPERTY_EXISTS", message, "type", "a property's type cannot change; use another name")
             )
     validator.check_limit("properties_per_kind", len(declared_properties) + 1, "name")
-    event = PropertyDeclared(command.kind, command.name, command.type, command.description)
     validator.raise_problems()
-    return Decision((event,))
+    return Decision((PropertyDeclared(command.kind, command.name, command.type, command.description),))
 
 
 def declare_label(view: DecisionView, command: DeclareLabel) -> Decision:
@@ -258,23 +257,17 @@ def fold_state(view: DecisionView, command: FoldState, principal: Principal) -> 
         if item is None or not principal.can_see(item.owner, item.domain):
             raise RefusedError(not_found("item", entry.id, f"items[{index}].id"))
         for operation, values in (("set", entry.set), ("add", entry.add)):
-            _collect_state(validator, values, item.root, changes[operation], f"items[{index}].{operation}.")
+            for name, value in values.items():
+                place = f"items[{index}].{operation}.{name}"
+                if name not in STATE:
+                    validator.add_problem("UNKNOWN_STATE", f"no state `{name[:80]}`", place, suggest_name(name, STATE))
+                elif isinstance(value, bool) or not isinstance(value, int | float) or not math.isfinite(value):
+                    validator.add_problem("INVALID_TYPE", "a finite number is expected", place)
+                else:
+                    pairs = changes[operation].setdefault(name, {})
+                    pairs[item.root] = pairs.get(item.root, 0.0) + float(value) if operation == "add" else float(value)
     validator.raise_problems()
     values_to_set, values_to_add = (
         {name: tuple(pairs.items()) for name, pairs in changes[operation].items()} for operation in ("set", "add")
     )
     return Decision((StateFolded(values_to_set, values_to_add),))
-
-
-def _collect_state(
-    validator: Validator, values: Values, root: int, changes: Mapping[str, dict[int, float]], place: str
-) -> None:
-    """Check the state values of one item and add them to `changes`: name → root → number."""
-    for name, value in values.items():
-        if name not in STATE:
-            validator.add_problem("UNKNOWN_STATE", f"no state `{name[:80]}`", place + name, suggest_name(name, STATE))
-        elif isinstance(value, bool) or not isinstance(value, int | float) or not math.isfinite(value):
-            validator.add_problem("INVALID_TYPE", "a finite number is expected", place + name)
-        else:
-            pairs = changes.setdefault(name, {})  # type: ignore[attr-defined]
-            pairs[root] = pairs.get(root, 0.0) + float(value) if place.endswith(".add.") else float(value)

@@ -52,11 +52,8 @@ class _StoredSection:
     def current_memory(self) -> ItemState | None:
         """The memory, unless somebody has forgotten, ended or erased it. It stays so while its text is unchanged."""
         memory = self.memory
-        return (
-            memory
-            if memory and not (memory.retired or memory.erased or memory.valid_to < self.event.valid_to)
-            else None
-        )
+        is_gone = memory is None or memory.retired or memory.erased or memory.valid_to < self.event.valid_to
+        return None if is_gone else memory
 
 
 def remove_document(view: DecisionView, command: RemoveDocument, principal: Principal, decide: DecideStep) -> Decision:
@@ -303,11 +300,8 @@ class _SectionWriter:
             is_users = fact.kind == "Fact" and str(fact.properties.get("text")).lower().startswith(THE_USER)
             is_own = (fact.owner, fact.domain) == (event.owner, event.domain) and not fact.retired
             if is_users and is_own and set(neighbours(view, "DERIVED_FROM", fact.root)) == {event.root}:
-                view.add_events(
-                    items.retire_item(
-                        view, RetireItem(id=fact.id, reason="a document has told it"), self._principal
-                    ).events
-                )
+                retirement = RetireItem(id=fact.id, reason="a document has told it")
+                view.add_events(items.retire_item(view, retirement, self._principal).events)
 
     def link(self, memories: Sequence[ItemState]) -> None:
         """Let each memory follow the one before it, and no other of the document."""
@@ -315,10 +309,9 @@ class _SectionWriter:
         for previous, memory in zip([None, *memories], memories, strict=False):
             wanted, followed = [previous.root] if previous else [], neighbours(view, "FOLLOWS", memory.root)
             for relation in view.relations_at(memory.root) if followed and followed != wanted else ():
-                is_order = (relation.kind, relation.source) == (
-                    "FOLLOWS",
-                    memory.root,
-                ) and relation.target not in wanted
+                is_order = (
+                    relation.kind == "FOLLOWS" and relation.source == memory.root and relation.target not in wanted
+                )
                 if is_order and view.item_by_root(relation.target).stream == memory.stream:
                     view.add_events([RelationRetired(relation.id, relation.root, relation.row)])
             if previous and previous.root not in followed:

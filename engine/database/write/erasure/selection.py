@@ -56,7 +56,8 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
     ids = command.ids or ((command.id,) if command.id else ())
     earlier_lives: dict[int, int] = {}
     if ids:
-        named_items = [_find_item(data, id_, principal, _place(command, index)) for index, id_ in enumerate(ids)]
+        places = [f"ids[{index}]" for index in range(len(ids))] if command.ids else ["id"]
+        named_items = [_find_item(data, id_, principal, place) for id_, place in zip(ids, places, strict=True)]
         if principal.id != RETENTION_ID:  # Each life has its own period of grace.
             earlier_lives = EarlierLives(data).find(named_items)
         roots = np.array([*(item.root for item in named_items), *earlier_lives], np.int64)
@@ -70,10 +71,6 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
         roots[~is_erased & is_permitted], roots[is_erased], roots[~is_erased & ~is_permitted],
         frozenset(events.tolist()) if ids else frozenset(), earlier_lives,
     )  # fmt: skip
-
-
-def _place(command: EraseItem, index: int) -> str:
-    return f"ids[{index}]" if command.ids else "id"
 
 
 def _find_item(data: StoredItems, id_: str, principal: Principal, place: str) -> ItemState:
