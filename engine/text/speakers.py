@@ -26,7 +26,7 @@ _MIN_ACCOUNT_DIGITS = 3
 _IS_USER_FIELD = "memql_is_user"
 """See memql/client/messages.py."""
 GROUP_MEMBER_KEY = "memql_group_member"
-"""The key in a message's metadata that says so: see engine/database/write/decide/group_members.py."""
+"""The key in a message's metadata that says so: see engine/database/write/decide/earlier_events.py."""
 _UNNAMED = re.compile(rf"{THE_USER}(?: \(.+\))?", re.IGNORECASE)
 
 

@@ -1,9 +1,8 @@
 """Decide answers of agents: what was answered from which versions of items, and what people think of it."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from engine.database.write.decide.copied_words import AnswerWords
 from engine.database.write.decide.decision import Decision, DecisionView, find_owner, may_read, neighbours
 from engine.database.write.decide.declarations import check_built_in
 from engine.database.write.decide.dependents import find_quoted_event
@@ -17,13 +16,17 @@ from engine.model.reference_resolution import ReferenceContext
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
-from engine.text.citations import find_citations
+from engine.text.analyzer import STOP_WORDS, separate_words
+from engine.text.citations import find_citations, remove_unknown_citations
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, FEEDBACK
 from memql.errors import conflict, forbidden, invalid, not_found
 from memql.types.values import Value
 
 _OWN_FIELDS = ("content", "question", "author", "model", "input_tokens", "output_tokens", "metadata")
 _CHANGEABLE_PROPERTIES = frozenset({"feedback", "metadata"})
+_ITEM_TEXTS = ("text", "content", "object", "name", "author", "payload", "metadata", "tags")
+_STEM_LETTERS = 5
+"""Words that begin with as many equal letters count as one: "allergy" repeats "allergic"."""
 
 
 class _Source(NamedTuple):
@@ -181,11 +184,11 @@ def _mark_unused(
     if not uncited:
         return
     cites_any = any(relation.properties["cited"] for relation in relations)
-    if not cites_any and not any(map(AnswerWords(answer.properties, ()).shares_words, used)):
+    if not cites_any and not any(map(_AnswerWords(answer.properties, ()).shares_words, used)):
         return
     for owner, sources in uncited.items():
         # A cited memory doesn't account for the words of its fact: their owner may take back either.
-        words = AnswerWords(answer.properties, (item for item in used if item.owner != owner))
+        words = _AnswerWords(answer.properties, (item for item in used if item.owner != owner))
         for relation, item in sources:
             if not words.may_copy(item):
                 relation.weight, relation.properties = 0.0, {**relation.properties, "left_unused": True}
@@ -247,3 +250,53 @@ def _complete_relation(
     relation.properties = {"cited": False, **relation.properties, "given_version": version}
     if not principal.can_change(source.owner, source.domain):
         relation.properties = {**relation.properties, "read_only": True}
+
+
+# Words that an answer has copied
+
+
+class _AnswerWords:
+    """The words of an answer that neither its question nor the items `others` account for.
+
+    One word shows that it may have taken something from an item, since a name or a number can be the whole secret. A
+    paraphrase in other words is not found.
+    """
+
+    def __init__(self, answer: Mapping[str, Value], others: Iterable[ItemState]) -> None:
+        content = remove_unknown_citations(str(answer["content"]), ())
+        self._content = _join_words([content, answer.get("metadata")])
+        self._question = _join_words(answer.get("question"))
+        self._others = "".join(map(_read_words, others))
+        self._stems = _find_stems(self._content) - _find_stems(self._question + self._others)
+
+    def shares_words(self, item: ItemState) -> bool:
+        """Return whether the text of the item has one of these words. Its author's name shows no use of it."""
+        words = _find_stems(_join_words([item.properties.get(name) for name in ("text", "content")]))
+        return not self._stems.isdisjoint(words - _find_stems(_join_words([item.owner, item.properties.get("author")])))
+
+    def may_copy(self, item: ItemState) -> bool:
+        """Return whether the item has one of these words, or the answer or its question quotes it in full."""
+        if not self._stems.isdisjoint(_find_stems(_read_words(item))):
+            return True
+        text = str(item.properties.get("text") or item.properties.get("content") or "")
+        words = _join_words(text)
+        # Two people may ask the same.
+        is_quoted = words in self._content or (words in self._question and not text.rstrip().endswith("?"))
+        return bool(words.strip()) and is_quoted and words not in self._others
+
+
+def _read_words(item: ItemState) -> str:
+    return _join_words([item.owner, *(item.properties.get(name) for name in _ITEM_TEXTS)])
+
+
+def _join_words(value: object) -> str:
+    """Return the folded words of a value and of all values in it, with a space before and after each."""
+    if isinstance(value, Mapping | list):
+        return "".join(map(_join_words, value.values() if isinstance(value, Mapping) else value))
+    return "" if value is None else f" {' '.join(separate_words(str(value)).split())} "
+
+
+def _find_stems(words: str) -> set[str]:
+    return {
+        word.removesuffix("s")[:_STEM_LETTERS] if word.isalpha() else word for word in set(words.split()) - STOP_WORDS
+    }

@@ -12,9 +12,7 @@ from collections.abc import Iterator, Sequence, Set
 from functools import partial
 
 from engine.database.write.decide.decision import Decision, DecisionView, create_version, neighbours
-from engine.database.write.decide.fact_lifetime import shorten_fact
-from engine.database.write.decide.fact_validity import read_sources
-from engine.database.write.decide.reopened_facts import reopen_facts
+from engine.database.write.decide.fact_validity import read_sources, reopen_facts, shorten_fact
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import (
     Command,
@@ -39,9 +37,10 @@ from engine.model.events import (
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import is_erasure_proposal, read_target_ids
 from engine.model.state import ItemState, RelationState
+from engine.model.tracked_items import read_sort
 from engine.runtime.refusals import RefusedError
 from engine.text.corrections import has_phrase, still_says
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY, WORK_KINDS
+from memql.catalog.catalog import PINNED, POSSIBLY_OUTDATED_BY, WORK_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict
 
 SUMMARY_METHOD = "model_summary"
@@ -327,3 +326,23 @@ def _text(view: DecisionView, item: ItemState) -> str:
 def _span(relation: RelationState | Link) -> tuple[int, int] | None:
     start, end = relation.properties.get("start"), relation.properties.get("end")
     return (start, end) if isinstance(start, int) and isinstance(end, int) else None
+
+
+def unpin_derived(view: DecisionView, command: ReviseItem, decision: Decision, principal: Principal) -> Decision:
+    """Complete a decision that unpins a memory with new versions of its owner's facts and statements from it: a line of
+    a context has the ID of the memory."""
+    memory = view.item(decision.ids[0]) if command.set.get(PINNED) is False else None
+    if memory is None or memory.kind != "Memory":
+        return decision
+    staged = StagedView(view, decision.events)
+    sources = filter(None, (memory, find_quoted_event(view, memory)))
+    roots = {root for source in sources for root in neighbours(view, "DERIVED_FROM", source.root, "in")}
+    for item in map(view.item_by_root, sorted(roots)):
+        is_line = item.kind == "Fact" or read_sort(item) == "statement"
+        is_current = not (item.retired or item.erased) and item.valid_to > view.recorded_at
+        is_own = item.owner == memory.owner and principal.can_change(item.owner, item.domain)
+        may_be_pinned = item.properties.get(PINNED) is not False and not view.catalog.is_redeclared(item.kind, PINNED)
+        if is_line and is_current and is_own and may_be_pinned:
+            changes = {"properties": {**item.properties, PINNED: False}, "reason": command.reason or ""}
+            staged.add_events([create_version(staged, item, view.vector(item), **changes)])
+    return Decision(tuple(staged.events), decision.ids)

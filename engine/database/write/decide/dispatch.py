@@ -12,11 +12,8 @@ from engine.database.write.decide import (
     entity_merge,
     fact_corrections,
     facts,
-    grant_responses,
     grants,
-    indexes,
     items,
-    pins,
     proposals,
     relations,
     statements,
@@ -25,8 +22,8 @@ from engine.database.write.decide import (
 )
 from engine.database.write.decide.decision import Decision, DecisionView
 from engine.database.write.decide.external_keys import check_restored_keys
+from engine.database.write.decide.fact_validity import reopen_unlinked_facts
 from engine.database.write.decide.own_items import check_own_items
-from engine.database.write.decide.reopened_facts import reopen_unlinked_facts
 from engine.database.write.decide.sentence_removals import check_sentence, remove_statements, went_with_statement
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.catalog_commands import (
@@ -109,7 +106,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         check_restored_keys(view, decision.events, "valid_to")
         answers.complete_answers(view, decision.events, principal)
         grants.check_grants(view, decision.events, principal)
-        grant_responses.check_responses(view, decision.events)
+        grants.check_responses(view, decision.events)
         check_own_items(view, decision.events, principal)
         tasks.check_work(view, decision.events, principal, decision.ids if isinstance(command, Curate) else ())
     except RefusedError as error:
@@ -155,7 +152,7 @@ def _decide_command(
             facts.check_revision(view, decision)
             decision = fact_corrections.complete_correction(view, command, decision, principal)
             # With a new text, the facts of the old one have to follow it instead.
-            return decision if "text" in command.set else pins.unpin_derived(view, command, decision, principal)
+            return decision if "text" in command.set else dependents.unpin_derived(view, command, decision, principal)
         case RetireItem(sentence=str()):
             return check_sentence(view, command, principal)
         case RetireItem() if went_with_statement(view, command, principal):
@@ -181,9 +178,9 @@ def _decide_command(
         case DeclarePredicate():
             return declarations.declare_predicate(view, command)
         case DeclareIndex():
-            return indexes.declare_index(view, command, principal)
+            return declarations.declare_index(view, command, principal)
         case DropIndex():
-            return indexes.drop_index(view, command, principal)
+            return declarations.drop_index(view, command, principal)
         case ConfigureTenant():
             return declarations.configure_tenant(view, command, principal)
         case SetCatalog():
@@ -197,11 +194,11 @@ def _decide_command(
         case RevokeGrant():
             return grants.revoke_grant(view, command, principal)
         case AcceptGrant():
-            return grant_responses.accept_grant(view, command, principal)
+            return grants.accept_grant(view, command, principal)
         case BlockSharer():
-            return grant_responses.block_sharer(view, command, principal)
+            return grants.block_sharer(view, command, principal)
         case UnblockSharer():
-            return grant_responses.unblock_sharer(view, command, principal)
+            return grants.unblock_sharer(view, command, principal)
         case RecordUse():
             return _record_use(view, command, principal)
         case FoldState():

@@ -4,23 +4,26 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from engine.database.write.decide.decision import Decision, DecisionView
-from engine.database.write.decide.fact_entities import FactEntities, is_name, list_names
+from engine.database.write.decide import items
+from engine.database.write.decide.decision import Decision, DecisionView, neighbours
 from engine.database.write.decide.facts import check_contradictions
 from engine.database.write.decide.staged_view import StagedView
-from engine.model.commands import Principal, ReviseItem
-from engine.model.events import ItemRecorded
+from engine.model.commands import Link, NameEntity, Principal, ReviseItem
+from engine.model.events import ItemRecorded, RelationRetired
+from engine.model.item_names import NameQuery, normalize_name
 from engine.model.state import ItemState
 from engine.text.corrections import has_phrase
+from engine.text.english import read_words
 from engine.text.english.grammar import NEGATION, OBJECT_END, OPTIONAL_NOT
-from engine.text.entity_patterns import find_mentions
+from engine.text.entity_patterns import MAX_NAME_LENGTH, find_mentions
 from engine.text.gazetteer import is_ordinary_word
 from engine.text.speakers import is_unnamed_speaker
-from memql.types.values import Value
+from memql.types.values import Value, instant
 
 _MAX_SENTENCE_CHARACTERS = 1_000
 """How much of an object is searched for names, while other writers wait."""
 _WORD = re.compile(r"[\w'’-]+")
+_NO_NAMES = read_words("words.entity_patterns.no_names") | read_words("words.verb_groups.adverbs")
 
 
 def complete_correction(view: DecisionView, command: ReviseItem, decision: Decision, principal: Principal) -> Decision:
@@ -36,7 +39,7 @@ def complete_correction(view: DecisionView, command: ReviseItem, decision: Decis
         properties = {name: value for name, value in fact.properties.items() if name != "negated"}
         fact = replace(fact, properties=properties | {"object": object_} | ({"negated": True} if is_negated else {}))
     staged = StagedView(view, [fact])
-    entities = FactEntities(staged, fact, principal)
+    entities = _FactEntities(staged, fact, principal)
     subject, old_entity = entities.read_linked("SUBJECT"), entities.read_linked("OBJECT")
     if subject and len(subjects := _find_subjects(entities, subject, str(old.get("text")), text)) == 1:
         entities.link("SUBJECT", subjects)
@@ -50,45 +53,7 @@ def complete_correction(view: DecisionView, command: ReviseItem, decision: Decis
     return Decision((fact, *staged.events[1:]), decision.ids)
 
 
-def _find_subjects(entities: FactEntities, subject: ItemState, old_text: str, text: str) -> list[ItemState]:
-    """Return who is named in the place of the subject: at the start of the text, before the same word as it was."""
-    names = list_names(subject)
-    start = re.match(rf"(?:{'|'.join(map(re.escape, names))})((?:['’]s)? \w+)", old_text, re.IGNORECASE)
-    end = start and re.search(rf"{re.escape(start[1])}(?!\w)", text)
-    if not start or not end or (name := text[: end.start()]) == old_text[: start.start(1)]:
-        return []
-    if known := entities.find(name, subject):
-        return [] if subject in known else known
-    # "Ann Berg" for "Ann", or "Ann" for "The user", is the same person.
-    is_same = any(has_phrase(name, each) or has_phrase(each, name) for each in names)
-    is_same |= is_unnamed_speaker(old_text[: start.start(1)])
-    is_other = is_name(name) and not is_same and not is_ordinary_word(name)  # Any first word has a capital.
-    holder, _, role = name.partition("'s ")
-    return entities.create(name, subject) if is_other or (holder in names and role.isalpha()) else []
-
-
-def _find_objects(view: DecisionView, entities: FactEntities, fact: ItemRecorded, old_object: str) -> list[ItemState]:
-    """Return the entities that the new object may mean. A new name gets one if an earlier object had one."""
-    name, old = str(fact.properties.get("object", "")).strip(), entities.read_linked("OBJECT")
-    if known := entities.find(name, old):
-        return known
-    old_name = next((each for each in list_names(old) if has_phrase(old_object, each)), "") if old else ""
-    is_sentence = fact.properties.get("object") == fact.properties.get("text")
-    if old_name and not has_phrase(old_name, old_object) and not is_sentence:  # It was a part: "a trip to Porto".
-        name, _ = read_correction({"text": old_object, "object": old_name}, name)
-        if known := entities.find(name, old):
-            return known
-    earlier_objects = {str(each.properties.get("object", "")): None for each in view.recorded_versions(fact.root)}
-    like = old or next((entity for each in earlier_objects for entity in entities.find(each)), None)
-    if like is None:
-        return []
-    if not is_sentence and (is_name(name) or old_name.islower()):
-        return entities.create(name, like)
-    # A phrase or a whole sentence leads to its only name beside the subject's, whose category is unknown.
-    subject = entities.read_linked("SUBJECT")
-    names = [each.name for each in find_mentions(name[:_MAX_SENTENCE_CHARACTERS]) if each.start]
-    names = [each for each in names if not (subject and each in list_names(subject))]
-    return entities.find(names[0], old) or entities.create(names[0], None) if len(names) == 1 else []
+# The object in a new text
 
 
 def read_correction(fact: Mapping[str, Value], text: str) -> tuple[str, bool]:
@@ -144,4 +109,143 @@ def _find_new_name(old_text: str, text: str) -> str:
     """Return the words that a text has gained, if they are one name: "Dev is Ann's boss" after "Ann's boss is Mia"."""
     old_words = set(_WORD.findall(old_text))
     name = " ".join(word for word in _WORD.findall(text) if word not in old_words)
-    return name if is_name(name) and name in text and not is_ordinary_word(name) else ""
+    return name if _is_name(name) and name in text and not is_ordinary_word(name) else ""
+
+
+# The entities that a corrected fact names
+
+
+def _is_name(text: str) -> bool:
+    """Return whether a text is written like a name: "Rio de Janeiro", but not "A small town" or "Nobody"."""
+    words = text.split()
+    if not words or is_unnamed_speaker(f"the {text.lower().removeprefix('the ')}"):
+        return False
+    if text.lower() in _NO_NAMES:
+        return False
+    return any(map(str.isalpha, text)) and not words[0].islower() and not words[-1].islower()
+
+
+def _list_names(entity: ItemState) -> list[str]:
+    """Return the name and the aliases of an entity, the longest first."""
+    return sorted([str(entity.properties.get("name")), *_read_aliases(entity)], key=len, reverse=True)
+
+
+class _FactEntities:
+    """Adds the changes for one version of a fact to `view`, which has that version."""
+
+    def __init__(self, view: StagedView, fact: ItemRecorded, principal: Principal) -> None:
+        self._view, self._fact = view, fact
+        # An entity for a colleague's fact of the organization has the owner of that fact.
+        self._principal = replace(principal, owners=principal.owners | {fact.owner})
+        self._can_see = principal.can_see
+
+    def read_linked(self, kind: str) -> ItemState | None:
+        entities = map(self._view.item_by_root, neighbours(self._view, kind, self._fact.root))
+        return next((each for each in entities if self._can_see(each.owner, each.domain)), None)
+
+    def find(self, name: str, like: ItemState | None = None) -> list[ItemState]:
+        """Return the entities that fit a name best, of those that every reader of the fact sees: by the category of
+        `like`, then the fact's own domain, then a name before an alias."""
+        fact, key = self._fact, normalize_name(name)
+        query = NameQuery(key, ("Entity",), frozenset([fact.owner]), includes_organization=True, limit=None)
+        entities = [
+            each
+            for each in self._view.items_named(query)
+            if each.domain in (fact.domain, "organization")
+            and each.valid_to > self._view.recorded_at
+            and not (each.retired or each.erased)
+            and key in map(normalize_name, _list_names(each))
+        ]
+
+        def rank(entity: ItemState) -> tuple[bool, ...]:
+            is_alike = like is not None and like.properties.get("category") == entity.properties.get("category")
+            return is_alike, entity.domain == fact.domain, normalize_name(str(entity.properties.get("name"))) == key
+
+        best = max(map(rank, entities), default=())
+        return [each for each in entities if rank(each) == best]
+
+    def create(self, name: str, like: ItemState | None) -> list[ItemState]:
+        """Create an entity with the category of `like`, unless the name is unfit. It is derived from the fact, so that
+        an erasure of the fact takes its name along."""
+        if not name.strip() or len(name) > MAX_NAME_LENGTH or not name.isprintable():
+            return []
+        fact, start, root = self._fact, instant(self._fact.valid_from), self._view.next_dense
+        entity = NameEntity.model_validate({
+            "name": name, "category": like and like.properties.get("category"), "owner": fact.owner,
+            "domain": fact.domain, "valid_from": min(start, instant(self._view.recorded_at)),
+            "links": (Link(kind="DERIVED_FROM", target=fact.id, valid_from=start),),
+        })  # fmt: skip
+        self._view.add_events(items.create_item(self._view, entity, self._principal).events)
+        return [self._view.item_by_root(root)]
+
+    def link(self, kind: str, candidates: list[ItemState]) -> None:
+        """Replace the fact's relations of this kind, unless one leads to a candidate. Several get no relation."""
+        view, fact = self._view, self._fact
+        relations = [each for each in view.relations_at(fact.root) if (each.kind, each.source) == (kind, fact.root)]
+        if {each.target for each in relations} & {each.root for each in candidates}:
+            return
+        view.add_events([RelationRetired(each.id, each.root, each.row) for each in relations])
+        if len(candidates) == 1:
+            view.relate(fact.root, kind, candidates[0].root, fact.valid_from)
+
+    def move_role(self, subject: ItemState, old: ItemState, new: ItemState | None) -> None:
+        """Give an alias such as "Ann's manager" to the new object: later messages find the person by it."""
+        view, fact = self._view, self._fact
+        roles = {f"{name}'s {fact.properties.get('qualifier')}" for name in _list_names(subject)}
+        moved = [alias for alias in _read_aliases(old) if alias in roles]
+        for entity, added in ((old, []), (new, moved)) if moved else ():
+            if entity is None or (entity.owner, entity.domain) != (fact.owner, fact.domain):
+                continue
+            if entity.retired or entity.erased or entity.valid_to <= view.recorded_at:
+                continue
+            aliases = [alias for alias in _read_aliases(entity) if alias not in moved] + added
+            change = ReviseItem(id=entity.id, set={"aliases": aliases or None})
+            view.add_events(items.revise_item(view, change, self._principal).events)
+            if added and fact.root not in neighbours(view, "DERIVED_FROM", entity.root):
+                view.relate(entity.root, "DERIVED_FROM", fact.root, fact.valid_from)
+
+
+def _read_aliases(entity: ItemState) -> list[str]:
+    aliases = entity.properties.get("aliases")
+    return list(map(str, aliases)) if isinstance(aliases, list) else []
+
+
+def _find_subjects(entities: _FactEntities, subject: ItemState, old_text: str, text: str) -> list[ItemState]:
+    """Return who is named in the place of the subject: at the start of the text, before the same word as it was."""
+    names = _list_names(subject)
+    start = re.match(rf"(?:{'|'.join(map(re.escape, names))})((?:['’]s)? \w+)", old_text, re.IGNORECASE)
+    end = start and re.search(rf"{re.escape(start[1])}(?!\w)", text)
+    if not start or not end or (name := text[: end.start()]) == old_text[: start.start(1)]:
+        return []
+    if known := entities.find(name, subject):
+        return [] if subject in known else known
+    # "Ann Berg" for "Ann", or "Ann" for "The user", is the same person.
+    is_same = any(has_phrase(name, each) or has_phrase(each, name) for each in names)
+    is_same |= is_unnamed_speaker(old_text[: start.start(1)])
+    is_other = _is_name(name) and not is_same and not is_ordinary_word(name)  # Any first word has a capital.
+    holder, _, role = name.partition("'s ")
+    return entities.create(name, subject) if is_other or (holder in names and role.isalpha()) else []
+
+
+def _find_objects(view: DecisionView, entities: _FactEntities, fact: ItemRecorded, old_object: str) -> list[ItemState]:
+    """Return the entities that the new object may mean. A new name gets one if an earlier object had one."""
+    name, old = str(fact.properties.get("object", "")).strip(), entities.read_linked("OBJECT")
+    if known := entities.find(name, old):
+        return known
+    old_name = next((each for each in _list_names(old) if has_phrase(old_object, each)), "") if old else ""
+    is_sentence = fact.properties.get("object") == fact.properties.get("text")
+    if old_name and not has_phrase(old_name, old_object) and not is_sentence:  # It was a part: "a trip to Porto".
+        name, _ = read_correction({"text": old_object, "object": old_name}, name)
+        if known := entities.find(name, old):
+            return known
+    earlier_objects = {str(each.properties.get("object", "")): None for each in view.recorded_versions(fact.root)}
+    like = old or next((entity for each in earlier_objects for entity in entities.find(each)), None)
+    if like is None:
+        return []
+    if not is_sentence and (_is_name(name) or old_name.islower()):
+        return entities.create(name, like)
+    # A phrase or a whole sentence leads to its only name beside the subject's, whose category is unknown.
+    subject = entities.read_linked("SUBJECT")
+    names = [each.name for each in find_mentions(name[:_MAX_SENTENCE_CHARACTERS]) if each.start]
+    names = [each for each in names if not (subject and each in _list_names(subject))]
+    return entities.find(names[0], old) or entities.create(names[0], None) if len(names) == 1 else []

@@ -1,18 +1,23 @@
-"""End the validity of facts, with the same result in whatever order they were told.
+"""End, extend and reopen the validity of facts, with the same result in whatever order they were told.
 
 A fact that is told again only gets another source. So the relation to each source says at which time it asserts the
 fact (`asserted_at`). If an older message arrives that ends the fact, it continues from its next assertion.
+
+A fact lasts as long as the longest of its sources, if all of them are events with an end. What it has ended continues
+after it, since nothing says otherwise by then. So does what only removed facts have ended: without "I moved to Lisbon",
+nothing says that Ada has left Porto.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
+from itertools import dropwhile
 
 from engine.database.write.decide.decision import DecisionView, create_version, neighbours
-from engine.database.write.decide.fact_rivals import Claim, object_key, read_facts
+from engine.database.write.decide.fact_rivals import Claim, ends, find_rivals, object_key, read_facts, says_same
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import EndedFact
-from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
+from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRetired
 from engine.model.instruction_scope import SCOPED_PREDICATES, holds_elsewhere
 from engine.model.item_names import fact_endings, fact_topic, normalize_name
 from engine.model.local_time import known_from
@@ -23,6 +28,8 @@ from memql.types.values import FOREVER, Value, micros
 
 _QUALIFIERS: Mapping[str, Sequence[str]] = {"partner": PARTNER_ROLES}
 """The qualifiers of predicates whose facts an event can end."""
+_SourceTest = Callable[[RelationState], bool]
+"""Returns whether the source to which a relation leads still supports the fact."""
 
 
 def read_assertion(properties: Mapping[str, Value]) -> int | None:
@@ -168,3 +175,102 @@ def _is_meant(ending: str, claim: Claim) -> bool:
     if is_measure and words and f" {words} " in f" {claim.get('qualifier')} ":  # "metformin twice a day"
         return is_affirmed
     return is_affirmed and (f" {object_key(claim)}".endswith(f" {words}") if words else has_usual_qualifier)
+
+
+# Facts that end with their events
+
+
+def _find_lifetime(view: DecisionView, fact: ItemState, supports: _SourceTest | None = None) -> int:
+    """Return when the last source of a fact ends; FOREVER if one of them is no event, or if there is none."""
+    lifetime = None
+    for relation in read_sources(view, fact):
+        source = view.item_by_root(relation.target)
+        if source.retired or (supports and not supports(relation)):
+            continue
+        if source.kind != "Event" or source.valid_to == FOREVER:
+            return FOREVER
+        lifetime = source.valid_to if lifetime is None else max(lifetime, source.valid_to)
+    return FOREVER if lifetime is None else lifetime
+
+
+def shorten_fact(
+    view: DecisionView, fact: ItemState, supports: _SourceTest, dense: int, reason: str
+) -> ItemRecorded | ItemRetired | None:
+    """Return the event that ends a fact with the sources that it has left; None if it doesn't outlast them. `dense` is
+    the number of a new version."""
+    lifetime = _find_lifetime(view, fact, supports)
+    if lifetime >= fact.valid_to:
+        return None
+    if lifetime <= fact.valid_from:
+        return ItemRetired(fact.id, fact.root, fact.dense, 0, reason)
+    return create_version(view, fact, view.vector(fact), dense=dense, valid_to=lifetime, reason=reason)
+
+
+def outlast_rivals(view: StagedView, claim: Claim, rivals: Sequence[ItemState], asserted_at: int, end: int) -> bool:
+    """Prepare for a claim that lasts until `end`, longer than a fact that ends with its events: extend that fact if it
+    says the same, and postpone what was to continue after it. Return whether any fact has changed."""
+    event_count = len(view.events)
+    for fact in rivals:
+        if not (fact.valid_from <= asserted_at < fact.valid_to < end and fact.valid_to == _find_lifetime(view, fact)):
+            continue
+        interrupted = [view.item_by_root(root) for root in neighbours(view, "SUPERSEDES", fact.root)]
+        for rival in (view.item_by_root(each.root) for each in rivals):
+            is_continuation = any(says_same(rival.properties, each.properties) for each in interrupted)
+            if rival.retired or rival.valid_from != fact.valid_to or not is_continuation:
+                continue
+            if ends(view, claim, rival.properties) and end < rival.valid_to:
+                change_validity(view, rival, end, rival.valid_to)
+            elif ends(view, claim, rival.properties):
+                view.add_events([ItemRetired(rival.id, rival.root, rival.dense)])
+        if says_same(fact.properties, claim):
+            change_validity(view, view.item_by_root(fact.root), fact.valid_from, end)
+    return len(view.events) > event_count
+
+
+# Facts that only removed facts have ended
+
+
+def reopen_facts(
+    view: DecisionView, ended: Iterable[int], removed: Collection[int], next_dense: int, reason: str
+) -> Iterator[ItemRecorded]:
+    """Yield new versions of the facts that lose their end with the `removed` items, which supersede the `ended` ones.
+    Both are given by their roots. A fact then ends when the next one begins that contradicts it."""
+    for root in sorted(set(ended)):
+        fact = view.item_by_root(root)
+        if root in removed or fact.kind != "Fact" or fact.retired or fact.erased:
+            continue
+        versions = view.recorded_versions(root)
+        if not versions or versions[-1].dense != fact.dense:  # The same command has changed it.
+            continue
+        lasting = dropwhile(lambda version: _successor(view, version) in removed, reversed(versions))
+        remaining = next(lasting, versions[0])
+        rivals = [
+            rival
+            for rival in find_rivals(view, fact.properties, fact.owner, fact.domain)
+            if rival.root not in removed
+            and rival.root != root
+            and (says_same(rival.properties, fact.properties) or ends(view, rival.properties, fact.properties))
+        ]
+        following = next((rival for rival in rivals if rival.valid_from >= fact.valid_to), None)
+        valid_to, successor = remaining.valid_to, _successor(view, remaining)
+        if following and following.valid_from < valid_to:
+            valid_to, successor = following.valid_from, following.root
+        if valid_to > fact.valid_to:
+            changes = {"valid_to": valid_to, "by": successor, "dense": next_dense, "reason": reason}
+            yield create_version(view, fact, view.vector(fact), **changes)
+            next_dense += 1
+
+
+def reopen_unlinked_facts(view: DecisionView, events: Sequence[Event]) -> list[Event]:
+    """Return new versions of the facts whose SUPERSEDES relations the events retire. `view` is the state before."""
+    after = StagedView(view, events)
+    for event in events:
+        if isinstance(event, RelationRetired) and (link := view.relation(event.id)) and link.kind == "SUPERSEDES":
+            after.add_events([*reopen_facts(after, [link.target], {link.source}, after.next_dense, event.reason)])
+    return after.events[len(events) :]
+
+
+def _successor(view: DecisionView, version: ItemState) -> int:
+    """Return the root of the item for which a version was made, to end there; 0 if it was made for another reason."""
+    events = view.record(version.born).events
+    return next(event.by for event in events if isinstance(event, ItemRecorded) and event.dense == version.dense)

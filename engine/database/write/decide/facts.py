@@ -7,7 +7,6 @@ from datetime import datetime
 
 from engine.database.write.decide import items
 from engine.database.write.decide.decision import Decision, DecisionView, find_owner, neighbours, require_item
-from engine.database.write.decide.fact_lifetime import outlast_rivals
 from engine.database.write.decide.fact_rivals import Claim, ends, find_exclusive_rivals, find_rivals, says_same
 from engine.database.write.decide.fact_text import describe_fact
 from engine.database.write.decide.fact_validity import (
@@ -19,6 +18,7 @@ from engine.database.write.decide.fact_validity import (
     find_ending_events,
     format_ending,
     is_of_other_scope,
+    outlast_rivals,
     read_assertion,
     read_sources,
 )

@@ -1,23 +1,26 @@
-"""Decide grants: an owner lets a principal or the organization read some private memories and facts."""
+"""Decide grants: an owner lets a principal or the organization read some private memories and facts.
+
+A recipient may accept one, or block all of an owner. Such a response is a private item of the recipient, so the sharer
+doesn't learn of it. Reads apply it, and it therefore holds for a grant however that was written.
+"""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from engine.database.write.decide.decision import Decision, DecisionView, find_owner, may_read, require_item
 from engine.database.write.decide.declarations import check_built_in
-from engine.database.write.decide.grant_responses import block_sharer
 from engine.database.write.decide.items import check_reason, create_item
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import Validator
-from engine.model.commands import AddItem, BlockSharer, CreateGrant, Principal, RevokeGrant
+from engine.model.commands import AcceptGrant, AddItem, BlockSharer, CreateGrant, Principal, RevokeGrant, UnblockSharer
 from engine.model.events import Event, ItemRecorded, ItemRetired
-from engine.model.grant import Grant, read_grant
+from engine.model.grant import Grant, GrantResponse, read_grant, read_response
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import GRANT_KIND, SHAREABLE_KINDS
+from memql.catalog.catalog import GRANT_KIND, RESPONSE_KIND, SHAREABLE_KINDS
 from memql.errors import conflict, forbidden, invalid, not_found, over_limit
-from memql.types.values import Value
+from memql.types.values import FOREVER, Value
 
 _SELECTORS = ("stream_id", "shared_labels", "shared_kinds", "item_ids")
 _PLACES = {"stream_id": "stream", "shared_labels": "labels", "shared_kinds": "kinds"}
@@ -98,13 +101,7 @@ def is_grant_to(item: ItemState, principal: Principal) -> bool:
 
 def check_grants(view: DecisionView, events: Sequence[Event], principal: Principal) -> None:
     """Check the grants of a record, whichever command wrote them. `view` is the state before the events."""
-    versions = [
-        event
-        for event in events
-        if isinstance(event, ItemRecorded)
-        and event.kind == GRANT_KIND
-        and view.catalog.is_built_in(event.kind, event.id)
-    ]
+    versions = _list_versions(view, events, GRANT_KIND)
     if not versions:
         return
     result = StagedView(view, events)
@@ -116,6 +113,12 @@ def check_grants(view: DecisionView, events: Sequence[Event], principal: Princip
     for owner, count in Counter(version.owner for version in versions).items():
         if (total := view.count_grants(owner) + count) > view.limits.grants_per_owner:
             raise RefusedError(over_limit("grants_per_owner", view.limits.grants_per_owner, total, "owner"))
+
+
+def _list_versions(view: DecisionView, events: Sequence[Event], kind: str) -> list[ItemRecorded]:
+    """Return the versions of a built-in kind, without those of a kind that the tenant has declared under its name."""
+    versions = (event for event in events if isinstance(event, ItemRecorded) and event.kind == kind)
+    return [version for version in versions if view.catalog.is_built_in(kind, version.id)]
 
 
 def _check_version(view: DecisionView, version: ItemRecorded) -> None:
@@ -188,3 +191,78 @@ def _check_named_item(
         raise RefusedError(forbidden("NOT_YOURS", message, place, "give `owner`, if you act for them"))
     if item.retired or item.erased:
         raise RefusedError(conflict("RETIRED", f"`{id_}` was forgotten", place, "leave it out"))
+
+
+# What recipients say to grants
+
+
+def accept_grant(view: DecisionView, command: AcceptGrant, principal: Principal) -> Decision:
+    """Accept a grant for its recipient; one to the organization, for the principal alone."""
+    item = view.item(command.id)
+    if item is None or item.kind != GRANT_KIND or item.erased or not view.catalog.is_built_in(item.kind, item.id):
+        raise RefusedError(not_found("grant", command.id, "id"))
+    recipient = read_grant(item, item.born).recipient or principal.id
+    if not (principal.admin or principal.owns(recipient)):
+        if not principal.owns(item.owner):
+            raise RefusedError(not_found("grant", command.id, "id"))
+        raise RefusedError(forbidden("NOT_YOURS", f"only `{recipient}` can accept this grant", "id", "ask them"))
+    if item.retired or item.valid_to <= view.recorded_at:
+        raise RefusedError(conflict("RETIRED", "this grant has ended", "id", "ask its owner for another one"))
+    if _find_current_responses(view, GrantResponse(recipient, blocked_owner=item.owner)):
+        raise RefusedError(invalid("INVALID_VALUE", f"`{item.owner}` is blocked", "id", "unblock them first"))
+    return Decision(
+        _record_response(view, GrantResponse(recipient, accepted_grant=item.id), principal).events, (item.id,)
+    )
+
+
+def block_sharer(view: DecisionView, command: BlockSharer, principal: Principal) -> Decision:
+    validator = Validator(view.catalog, view.limits)
+    validator.check_name(command.sharer, "sharer")
+    validator.raise_problems()
+    recipient = find_owner(command.recipient, principal, "recipient")
+    if recipient == command.sharer:
+        raise RefusedError(invalid("ITSELF", "nobody can block themselves", "sharer", "name the owner of a grant"))
+    return _record_response(view, GrantResponse(recipient, blocked_owner=command.sharer), principal)
+
+
+def unblock_sharer(view: DecisionView, command: UnblockSharer, principal: Principal) -> Decision:
+    recipient = find_owner(command.recipient, principal, "recipient")
+    blocks = (
+        _find_current_responses(view, GrantResponse(recipient, blocked_owner=command.sharer)) if command.sharer else []
+    )
+    if not blocks:
+        raise RefusedError(not_found("blocked sharer", command.sharer, "sharer"))
+    return Decision(tuple(ItemRetired(each.id, each.root, each.dense, 0, "") for each in blocks), (blocks[0].id,))
+
+
+def _record_response(view: DecisionView, response: GrantResponse, principal: Principal) -> Decision:
+    """Record a response, unless it exists."""
+    check_built_in(view, RESPONSE_KIND)
+    if existing := _find_current_responses(view, response):
+        return Decision((), (existing[0].id,))
+    name = "accepted_grant" if response.accepted_grant else "blocked_owner"
+    item = AddItem(kind=RESPONSE_KIND, owner=response.recipient, properties={name: getattr(response, name)})
+    return create_item(view, item, principal)
+
+
+def _find_current_responses(view: DecisionView, response: GrantResponse) -> list[ItemState]:
+    items = map(view.item_by_root, sorted(view.find_responses(response)))
+    return [item for item in items if not item.retired and read_response(item) == response]
+
+
+def check_responses(view: DecisionView, events: Sequence[Event]) -> None:
+    """Check the responses of a record, whichever command wrote them."""
+    for version in _list_versions(view, events, RESPONSE_KIND):
+        _check_response(view, version)
+
+
+def _check_response(view: DecisionView, version: ItemRecorded) -> None:
+    response = read_response(version)
+    if bool(response.accepted_grant) == bool(response.blocked_owner):
+        message = "a response has either `accepted_grant` or `blocked_owner`"
+        raise RefusedError(invalid("ONE_OF", message, "properties", "give the ID of a grant, or the name of an owner"))
+    if version.domain == "organization":
+        raise RefusedError(invalid("INVALID_VALUE", "a response is a private item", "domain", "leave it out"))
+    if version.valid_from > view.recorded_at or version.valid_to != FOREVER:
+        message = "a response holds from now until it is forgotten"
+        raise RefusedError(invalid("INVALID_VALUE", message, "valid_to", "leave out the valid time"))

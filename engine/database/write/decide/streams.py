@@ -3,14 +3,12 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from engine.database.write.decide.copied_messages import mark_copies
 from engine.database.write.decide.decision import Decision, DecisionView, find_owner
+from engine.database.write.decide.earlier_events import inherits_transcript_only, mark_group_member
 from engine.database.write.decide.external_keys import find_key_holder
-from engine.database.write.decide.group_members import mark_group_member
 from engine.database.write.decide.items import revise_item
 from engine.database.write.decide.message_versions import find_earlier_version, is_withdrawn, replace_versions
-from engine.database.write.decide.resent_messages import ResentMessages
-from engine.database.write.decide.transcript_only import inherits_transcript_only
+from engine.database.write.decide.resent_messages import ResentMessages, mark_copies
 from engine.database.write.decide.validation import MAX_PROBLEMS, Validator
 from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents, ReviseItem
 from engine.model.events import ItemRecorded, StateFolded

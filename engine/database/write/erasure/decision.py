@@ -6,9 +6,8 @@ import numpy as np
 
 from engine.database.write.decide.decision import Decision, DecisionView, create_version
 from engine.database.write.decide.dependents import follow_sources
-from engine.database.write.decide.fact_lifetime import shorten_fact
+from engine.database.write.decide.fact_validity import reopen_facts, shorten_fact
 from engine.database.write.decide.items import check_reason
-from engine.database.write.decide.reopened_facts import reopen_facts
 from engine.database.write.decide.sentence_removals import remove_statements
 from engine.database.write.erasure.plan import ErasurePlan, ReducedItem
 from engine.database.write.erasure.planner import plan_erasure
