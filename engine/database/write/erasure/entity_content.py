@@ -4,13 +4,20 @@ Each value of an entity was first set by one of its versions. If that version to
 lost, except for names that a remaining text contains too. An entity without any name left is erased.
 """
 
+import re
 from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 
+import numpy as np
 import orjson
 
+from engine.database.projections.columns.visibility import Mask
+from engine.database.write.erasure.origins import find_origins
 from engine.database.write.erasure.plan import ReducedItem
+from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
+from engine.model.commands import CONSOLIDATION_ID, SupersedeItem
 from engine.model.state import ItemState
-from engine.text.gazetteer import external_key
+from engine.text.analyzer import compose, fold, whole_words_pattern
+from engine.text.gazetteer import external_key, fold_for_lookup
 from memql.types.values import Value, to_json
 
 EntityValue = tuple[str, str]
@@ -18,6 +25,8 @@ EntityValue = tuple[str, str]
 _NAME_PROPERTIES = ("name", "aliases")
 QUOTING_PROPERTIES = frozenset({*_NAME_PROPERTIES, "external_key"})
 """The properties that repeat words of the text in which consolidation found the entity."""
+_REFERENCES = frozenset({"external_key", "reply_to"})
+"""Properties that refer to other items or systems, and are not text."""
 
 
 def reduce_entity(
@@ -94,3 +103,76 @@ def _remaining_properties(newest: ItemState, lost_values: set[EntityValue]) -> d
     if not properties.get("aliases"):
         properties.pop("aliases", None)
     return properties
+
+
+class RemainingNames:
+    """The names that a tenant has without the items for which `is_erased` is true, by root: those in texts that
+    mention an entity, those of authors, and the name of an entity to which somebody has linked an item."""
+
+    def __init__(self, data: StoredItems, is_erased: Mask) -> None:
+        self._data = data
+        self._is_erased = is_erased
+        self._authors: Set[str] | None = None
+
+    def forget_authors(self) -> None:
+        """Read the names of authors again when they are next needed, since more items are erased."""
+        self._authors = None
+
+    def find(self, entity: ItemState, names: Iterable[str]) -> set[str]:
+        """Return those of an entity's names that remain."""
+        missing_names = set(names)
+        remaining_names = {name for name in missing_names if fold_for_lookup(name) in self._author_names()}
+        for text in self._texts_about(entity.root):
+            missing_names -= remaining_names
+            if not missing_names:
+                return remaining_names
+            remaining_names |= {name for name in missing_names if _contains_name(text, name)}
+        name = entity.properties.get("name")
+        if name in missing_names - remaining_names and self._is_linked_by_somebody(entity.root):
+            remaining_names.add(str(name))
+        return remaining_names
+
+    def _author_names(self) -> Set[str]:
+        """Return the names of all remaining authors, and their first names, which are aliases of their entities."""
+        if self._authors is None:
+            columns = self._data.columns
+            codes = np.unique(columns.column("author")[~self._is_erased[columns.column("root")]])
+            full_names = [fold_for_lookup(columns.names[code]) for code in codes.tolist() if code]
+            self._authors = {name for full_name in full_names for name in (full_name, full_name.partition(" ")[0])}
+        return self._authors
+
+    def _texts_about(self, entity: int) -> Iterator[str]:
+        """Yield the texts of the remaining items that are related to the entity, in all versions, newest items
+        first."""
+        roots = remaining_roots(np.concatenate(self._data.current_relations([entity])), self._is_erased)
+        for root in roots[~self._data.are_of_kind(roots, "Entity")][::-1].tolist():
+            for version in self._data.index.read_versions(root):
+                yield from _texts_of(version)
+
+    def _is_linked_by_somebody(self, entity: int) -> bool:
+        """Return whether somebody has linked a remaining item to the entity. Links of consolidation don't count: it
+        found the name in a text. Nor do those that an item took over from the one that it supersedes: only the link of
+        that one does."""
+        rows = self._data.current_relation_rows([entity])
+        ends = np.stack([self._data.relation_column(name)[rows] for name in ("source", "target")])
+        positions = np.unique(self._data.relation_column("born")[rows[~self._is_erased[ends].any(axis=0)]])
+        for position in self._data.positions_of_others(positions, CONSOLIDATION_ID):
+            record = self._data.record(position)
+            if record.command == SupersedeItem.__name__:
+                continue
+            origins = find_origins(record, [entity])
+            if not origins or not all(self._is_erased[origin] for origin in origins):
+                return True
+        return False
+
+
+def _texts_of(version: ItemState) -> Iterator[str]:
+    for name, value in version.properties.items():
+        if name not in _REFERENCES:
+            yield from (member for member in (value if isinstance(value, list) else [value]) if isinstance(member, str))
+
+
+def _contains_name(text: str, name: str) -> bool:
+    """Return whether the text contains the name as separate words, as folded by the gazetteer."""
+    words = fold_for_lookup(name)
+    return bool(words) and re.search(whole_words_pattern(words), fold(compose(text)).text) is not None

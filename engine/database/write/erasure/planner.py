@@ -22,12 +22,10 @@ from engine.database.write.erasure.accepted_changes import (
     reduce_work,
 )
 from engine.database.write.erasure.answers import find_quoting_answers
-from engine.database.write.erasure.entity_content import QUOTING_PROPERTIES, reduce_entity
-from engine.database.write.erasure.message_copies import find_remaining_copies
+from engine.database.write.erasure.entity_content import QUOTING_PROPERTIES, RemainingNames, reduce_entity
 from engine.database.write.erasure.origins import find_origins
 from engine.database.write.erasure.plan import ErasedItem, ErasurePlan, ReducedItem, RetainedItem, RetentionCause
-from engine.database.write.erasure.remaining_names import RemainingNames
-from engine.database.write.erasure.same_sentence import find_restating_facts, find_unquoted_events
+from engine.database.write.erasure.repetitions import find_remaining_copies, find_restating_facts, find_unquoted_events
 from engine.database.write.erasure.selection import ErasureSelection, select_items
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo

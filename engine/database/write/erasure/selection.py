@@ -1,16 +1,19 @@
 """Find the items that a command selects for erasure, and check that its principal may erase them."""
 
-from collections.abc import Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
-from engine.database.write.erasure.earlier_lives import EarlierLives
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.commands import RETENTION_ID, EraseItem, Principal
+from engine.model.documents import is_section, read_body, read_document_details
+from engine.model.item_names import NameQuery
 from engine.model.references import DOMAINS
-from engine.model.state import ItemState
+from engine.model.state import NEVER, ItemState
 from engine.runtime.refusals import RefusedError
 from memql.errors import forbidden, invalid, not_found
 
@@ -59,7 +62,7 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
         places = [f"ids[{index}]" for index in range(len(ids))] if command.ids else ["id"]
         named_items = [_find_item(data, id_, principal, place) for id_, place in zip(ids, places, strict=True)]
         if principal.id != RETENTION_ID:  # Each life has its own period of grace.
-            earlier_lives = EarlierLives(data).find(named_items)
+            earlier_lives = _EarlierLives(data).find(named_items)
         roots = np.array([*(item.root for item in named_items), *earlier_lives], np.int64)
     else:
         scope, roots = data.columns.scope(data.columns.position, principal, None), _matching_roots(data, command)
@@ -102,3 +105,115 @@ def _permitted_mask(data: StoredItems, roots: Numbers, principal: Principal) -> 
         codes = [code for code in np.unique(owners).tolist() if principal.can_erase(names[code], domain)]
         is_permitted |= isin_codes(owners, codes) & (data.columns.column("domain")[roots] == number)
     return is_permitted
+
+
+# Earlier lives
+
+
+class _EarlierLives:
+    """Finds the earlier lives of items. What is removed and written again under its key gets a new id, but for its
+    owner it is the same document, memory or message, and its history has the same words.
+
+    They are in the same domain, and of the same owner unless they are documents of the organization.
+    """
+
+    def __init__(self, data: StoredItems) -> None:
+        self._data = data
+
+    def find(self, items: Sequence[ItemState]) -> dict[int, int]:
+        """Return the roots of the earlier lives of these items, oldest first, each with the root of its item."""
+        origins: dict[int, int] = {}
+        sections: defaultdict[int, list[ItemState]] = defaultdict(list)
+        messages: defaultdict[int, list[ItemState]] = defaultdict(list)
+        for item in items:
+            if is_section(item) and item.stream:
+                sections[item.stream].append(item)
+            elif item.kind != "Event":
+                origins |= dict.fromkeys(self._find_predecessors(item), item.root)
+            else:
+                messages[item.stream].append(item)
+        for root, stream in self._data.items(messages).items():
+            origins |= self._find_ended_messages(messages[root], [root, *self._find_predecessors(stream)])
+        for root, stream in self._data.items(sections).items():
+            origins.update(self._find_copies(sections[root], [root, *self._find_predecessors(stream)]))
+        return {root: origins[root] for root in sorted(origins.keys() - {item.root for item in items})}
+
+    def _find_predecessors(self, item: ItemState) -> set[int]:
+        """Return the ended items that had the key of this one or, of a document, its file under another key."""
+        roots, keys, pending = set[int](), set[object](), [item]
+        while pending:
+            later = pending.pop()
+            candidates = self._find_moved_documents(later)
+            if isinstance(key := later.properties.get("external_key"), str) and key not in keys:
+                keys.add(key)
+                query = NameQuery(key, (later.kind,), frozenset([later.owner]), _is_shared_document(later), limit=None)
+                candidates += (
+                    it for it in self._data.index.items_named(query) if it.properties.get("external_key") == key
+                )
+            for candidate in candidates:
+                if candidate.root not in roots and _precedes(candidate, later):
+                    roots.add(candidate.root)
+                    pending.append(candidate)
+        return roots
+
+    def _find_moved_documents(self, stream: ItemState) -> list[ItemState]:
+        """Return the removed documents whose last file was the first one of this. A sync takes a file for a new one
+        if an earlier sync has missed it."""
+        file = _identify_file(stream) and _identify_file(self._data.index.read_versions(stream.root)[0])
+        return list(self._removed_documents[file]) if file else []
+
+    @cached_property
+    def _removed_documents(self) -> defaultdict[tuple[str, str] | None, list[ItemState]]:
+        columns = self._data.columns
+        documents: defaultdict[tuple[str, str] | None, list[ItemState]] = defaultdict(list)
+        for stream in self._read_retired(np.flatnonzero(columns.column("kind") == columns.codes["Stream"])):
+            documents[_identify_file(stream)].append(stream)
+        return documents
+
+    def _find_copies(self, sections: Sequence[ItemState], streams: list[int]) -> Iterator[tuple[int, int]]:
+        """Yield the ended events of these streams that have the text of one of the sections, each with that one."""
+        first_versions = self._data.index.items(section.root for section in sections).values()
+        by_text = {read_body(section).strip(): section for section in first_versions}
+        versions = self._data.columns.by_stream.find(sorted(streams), self._data.columns.count)
+        for event in self._read_retired(versions[self._data.are_of_kind(versions, "Event")]):
+            if (section := by_text.get(read_body(event).strip())) and event.born < section.born:
+                yield event.root, section.root
+
+    def _find_ended_messages(self, messages: Sequence[ItemState], streams: list[int]) -> dict[int, int]:
+        """Return the ended events of these streams that are a version of one of the messages, or have the words of such
+        a version, each with that message."""
+        ended = list(self._read_retired(self._data.stream_events(streams)))
+        origins: dict[int, int] = {}
+        for name in ("message_id", "content"):
+            known = (*messages, *(each for each in ended if each.root in origins))
+            roots = {
+                _identify_message(it, name): origins.get(it.root, it.root) for it in known if it.properties.get(name)
+            }
+            origins |= {it.root: roots[key] for it in ended if (key := _identify_message(it, name)) in roots}
+        return origins
+
+    def _read_retired(self, versions: Numbers) -> Iterable[ItemState]:
+        column = self._data.columns.column
+        items = self._data.items(np.unique(column("root")[versions[column("died")[versions] != NEVER]]))
+        return (item for item in items.values() if item.retired and not item.erased)
+
+
+def _identify_message(event: ItemState, name: str) -> tuple[object, ...]:
+    """The ID of a message means nothing in a conversation that had the same key before."""
+    return event.stream * (name == "message_id"), *(event.properties.get(each) for each in (name, "role", "author"))
+
+
+def _precedes(earlier: ItemState, later: ItemState) -> bool:
+    has_ended = earlier.retired or earlier.valid_to <= later.recorded_at
+    is_same_type = bool(read_document_details(earlier)) == bool(read_document_details(later))
+    has_same_owner = earlier.domain == later.domain and (earlier.owner == later.owner or _is_shared_document(later))
+    return earlier.root < later.root and has_ended and is_same_type and has_same_owner
+
+
+def _is_shared_document(item: ItemState) -> bool:
+    return item.kind == "Stream" and item.domain == "organization" and bool(read_document_details(item))
+
+
+def _identify_file(item: ItemState) -> tuple[str, str] | None:
+    collection, digest = map(read_document_details(item).get, ("collection", "digest"))
+    return (str(collection), str(digest)) if item.kind == "Stream" and collection and digest else None
