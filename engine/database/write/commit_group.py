@@ -1,10 +1,12 @@
 """The records of one commit while they are decided, and the tenant as the next command sees it."""
 
+import hashlib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
 import numpy as np
+import orjson
 
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal, JournalError, require_intact
@@ -16,18 +18,15 @@ from engine.database.projections.columns.visibility import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.decide.decision import Decision
 from engine.database.write.decide.dispatch import decide, find_skipped_events
+from engine.database.write.decide.staged_view import RelationChanges
 from engine.database.write.erasure.decision import decide_erasure
 from engine.database.write.erasure.stored_items import StoredItems
-from engine.database.write.link_targets import read_link_targets
 from engine.database.write.prepared_decision import PreparedDecision
 from engine.database.write.recorded_vectors import RecordedVectors, decide_vectors
-from engine.database.write.relation_changes import RelationChanges
-from engine.database.write.request_digest import digest_request
 from engine.database.write.undo import decide_undo
-from engine.database.write.unique_keys import GroupKeys
-from engine.database.write.uniqueness import check_uniqueness
+from engine.database.write.uniqueness import GroupKeys, check_uniqueness
 from engine.limits import Limits
-from engine.model.commands import CommandRequest, EraseItem, Principal, RecordVectors, Undo
+from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, Principal, RecordVectors, Undo
 from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.item_names import NameQuery
@@ -236,7 +235,7 @@ class CommitGroup:
     def _decide_events(self, request: CommandRequest) -> Decision | Refusal:
         command = request.command
         if not isinstance(command, EXCLUSIVE_COMMANDS):
-            self.read_items = dict(read_link_targets(self.index, command, self._read_newest))
+            self.read_items = self._read_link_targets(command)
             return decide(self, request)
         data = StoredItems(self.index, self.columns, self.adjacency, self.record)
         match command:
@@ -246,6 +245,18 @@ class CommitGroup:
                 return decide_undo(self, data, command, request.principal)
             case RecordVectors():
                 return decide_vectors(self, data, command, self.position + 1)
+
+    def _read_link_targets(self, command: Command) -> dict[str, ItemState]:
+        """Read the items that the links of a command name, or that a statement has read, in one query. Return them by
+        their ids. Retired ones are left out, and items that are named by a key."""
+        links: Sequence[Link] = getattr(command, "links", ())
+        ids = [link.target.id for link in links if link.target.id and not link.target.id.startswith("rel_")]
+        ids += [id_ for id_ in command.read if not id_.startswith("rel_")] if isinstance(command, Curate) else []
+        if len(ids) < 2:
+            return {}
+        query = "SELECT current FROM ids WHERE id IN (SELECT value FROM json_each(?))"
+        versions = [dense for (dense,) in self.index.db.execute(query, (orjson.dumps(ids).decode(),))]
+        return {item.id: item for item in self._read_newest(versions) if not item.retired}
 
     def _read_newest(self, dense_ids: Sequence[int]) -> Iterable[ItemState]:
         """Return these versions, each the newest of its item, if they exist."""
@@ -329,3 +340,14 @@ class CommitGroup:
 def _record_too_large(size: int, maximum: int) -> Refusal:
     message = f"this write needs a record of {size:,} bytes; the log of the cluster accepts {maximum:,}"
     return Refusal(Reason.LIMIT, (Problem("LIMIT_EXCEEDED", message, "", "send less at once"),))
+
+
+def digest_request(request: CommandRequest) -> tuple[bytes, bytes]:
+    """Return digests of the principal's idempotency key and of the request. Neither can be reversed."""
+    assert request.key is not None
+    key = hashlib.sha256(f"{request.principal.id}\0{request.key}".encode()).digest()[:16]
+    # The embedding is left out: a second embedding of the same text differs in its last bits, or uses another model.
+    # Default values are left out: a field added by a later version then does not change the digest of old requests.
+    command_json = request.command.model_dump_json(exclude={"embedding"}, exclude_defaults=True)
+    body = f"{type(request.command).__name__}\0{command_json}"
+    return key, hashlib.sha256(body.encode()).digest()[:16]

@@ -39,7 +39,7 @@ from engine.database.write.decide.staged_view import ViewAfterForgetting
 from engine.database.write.pending_command import PendingCommand, deliver_results, refuse_all
 from engine.database.write.prepared_decision import FIRST_PROVISIONAL, OUTDATED, PreparedDecision, ReadSet
 from engine.database.write.tracking_view import TrackingView
-from engine.database.write.unique_keys import CommittedKeys, GroupKeys
+from engine.database.write.uniqueness import CommittedKeys, GroupKeys
 from engine.environment import Environment
 from engine.model.commands import CONSOLIDATION_ID, CommandRequest
 from engine.model.document_commands import DocumentCommand
