@@ -47,7 +47,7 @@ def remember_fact(view: DecisionView, command: RememberFact, principal: Principa
     """Record a fact, or the new sources of one that is known, and end the facts that aren't true anymore."""
     validator = Validator(view.catalog, view.limits)
     predicate = _find_predicate(validator, command)
-    start, end = validator.resolve_valid_time(command.valid_from, command.valid_to, view.recorded_at, "")
+    start, end = validator.resolve_valid_time(command.valid_from, command.valid_to, "", view.recorded_at)
     validator.raise_problems()
     assert predicate
     owner = find_owner(command.owner, principal, "owner")

@@ -146,7 +146,7 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     labels = validator.check_labels(command.labels, "labels", is_plain=is_plain)
     replaced_item = _find_replaced_item(view, command, name, owner, principal)
     default_start = min(replaced_item.valid_from, view.recorded_at) if replaced_item else view.recorded_at
-    valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, default_start, "")
+    valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, "", default_start)
     embedded_text = view.catalog.text_of(name, properties) if command.embedding else ""
     vector = validator.check_embedding(command.embedding, embedded_text, "embedding")
     validator.check_reason(command.reason)
@@ -295,7 +295,7 @@ def create_relations(
                 raise RefusedError(conflict("ERASED", message, target_place, "remove this link"))
             sources.append(target)
         row = view.next_row + len(relations)
-        valid_from, valid_to = validator.resolve_valid_time(link.valid_from, link.valid_to, view.recorded_at, place)
+        valid_from, valid_to = validator.resolve_valid_time(link.valid_from, link.valid_to, place, view.recorded_at)
         validator.check_weight(link.weight, f"{place}weight")
         properties = validator.check_properties(
             kind.name,
@@ -402,9 +402,7 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
     labels = (
         item.labels if command.labels is None else validator.check_labels(command.labels, "labels", is_plain=is_plain)
     )
-    span = validator.resolve_valid_time(
-        command.valid_from, command.valid_to, view.recorded_at, "", (item.valid_from, item.valid_to)
-    )
+    span = validator.resolve_valid_time(command.valid_from, command.valid_to, "", item.valid_from, item.valid_to)
     if principal.id == CONSOLIDATION_ID and command.valid_to == NO_END:
         span = span[0], FOREVER
     _check_values(validator, item.kind, kind.text if kind else "", properties)

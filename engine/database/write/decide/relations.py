@@ -26,7 +26,7 @@ def create_relation(view: DecisionView, command: Relate, principal: Principal) -
     is_plain = is_plain and view.limits.allows_plain_nodes(is_admin=principal.admin)
     kind = find_relation_kind(validator, command.kind, "kind", is_plain=is_plain)
     validator.check_weight(command.weight, "weight")
-    valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, view.recorded_at, "")
+    valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, "", view.recorded_at)
     declared_properties = kind.properties if kind else {}
     properties = validator.check_properties(
         command.kind, declared_properties, command.properties, "properties.", is_plain=is_plain
@@ -86,9 +86,7 @@ def revise_relation(view: DecisionView, command: ReviseRelation, principal: Prin
     validator = Validator(view.catalog, view.limits)
     weight = old.weight if command.weight is None else command.weight
     validator.check_weight(weight, "weight")
-    span = validator.resolve_valid_time(
-        command.valid_from, command.valid_to, view.recorded_at, "", (old.valid_from, old.valid_to)
-    )
+    span = validator.resolve_valid_time(command.valid_from, command.valid_to, "", old.valid_from, old.valid_to)
     is_plain = view.limits.allows_plain_nodes(is_admin=principal.admin)
     is_plain = is_plain and any(view.item_by_root(root).kind == PLAIN_KIND for root in (old.source, old.target))
     kind = view.catalog.relation(old.kind, is_plain=is_plain)

@@ -10,7 +10,6 @@ The copy of a message then keeps what was decided about the original.
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from datetime import timedelta, timezone
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -19,6 +18,7 @@ from engine.database.write.decide.message_versions import is_withdrawn
 from engine.model.commands import EventInput
 from engine.model.events import SAME_STATEMENT, ItemRecorded
 from engine.model.item_names import NameQuery
+from engine.model.local_time import local_time
 from engine.model.message_keys import is_client_key, read_predecessor
 from engine.model.pleas import PLEA_REASON
 from engine.model.state import ItemState
@@ -30,7 +30,6 @@ from engine.model.tombstones import (
     digest_stream,
     take_fingerprint,
 )
-from memql.types.values import instant
 
 _MIN_INNER_RUN = 3
 """Equal messages from which they are a history although the conversation went on. One turn may well be said twice."""
@@ -212,9 +211,7 @@ def _find_cleared(view: DecisionView, stream: ItemRecorded, entries: Sequence[Ev
 def _inherit(view: DecisionView, entry: EventInput, original: ItemState, *, has_turns: bool) -> EventInput:
     changes: dict[str, object] = {}
     if entry.occurred_at is None and not original.erased:
-        offset = original.properties.get("utc_offset")
-        zone = timezone(timedelta(seconds=offset if isinstance(offset, int) else 0))
-        changes["occurred_at"] = instant(original.valid_from).astimezone(zone)
+        changes["occurred_at"] = local_time(original)
     if entry.consolidate is None and _was_out_of_memory(view, original, has_turns=has_turns):
         changes["consolidate"] = False
     return entry.model_copy(update=changes)

@@ -100,20 +100,13 @@ class Validator:
             self.add_problem("OUT_OF_RANGE", "a weight is a finite number", place)
 
     def resolve_valid_time(
-        self,
-        start: datetime | None,
-        end: datetime | None,
-        now: int,
-        place: str,
-        previous: tuple[int, int] | None = None,
+        self, start: datetime | None, end: datetime | None, place: str, default_start: int, default_end: int = FOREVER
     ) -> tuple[int, int]:
-        """Return the valid time in microseconds, end exclusive. A missing bound is taken from `previous`, the version
-        before, if there is one; otherwise it is `now` or for ever."""
-        default = previous or (now, FOREVER)
+        """Return the valid time in microseconds, end exclusive, with the defaults for missing bounds."""
         if start is None and end is None:
-            return default
-        valid_from = self.resolve_time(start, default[0], f"{place}valid_from")
-        valid_to = self.resolve_time(end, default[1], f"{place}valid_to")
+            return default_start, default_end
+        valid_from = self.resolve_time(start, default_start, f"{place}valid_from")
+        valid_to = self.resolve_time(end, default_end, f"{place}valid_to")
         if valid_to <= valid_from:
             self.add_problem(
                 "BAD_TIME", "the end is not after the start", f"{place}valid_to", "`valid_to` is exclusive"

@@ -32,7 +32,6 @@ from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import read_erased_ids
-from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState
 from engine.model.tracked_items import is_tracked
 from engine.text.gazetteer import external_key, is_extracted
@@ -267,7 +266,7 @@ class _Planner:
         origins |= dict(zip(targets.tolist(), sources.tolist(), strict=True))
         origins = self._find_undone(roots) | origins
         for root, item in self._data.items(roots).items():
-            if record := self._statement_record(root):
+            if record := self._data.statement_record(root):
                 origins |= {event.root: root for event in record.events if isinstance(event, ItemRecorded)}
             author = item.properties.get("author")
             if isinstance(author, str):
@@ -317,14 +316,10 @@ class _Planner:
 
     # Relations
 
-    def _statement_record(self, root: int) -> Record | None:
-        """Return the record that created an item, if it holds several writes."""
-        return self._data.statement_record(self._data.position_of(root))
-
     def _written_relations(self) -> Iterator[tuple[int, int]]:
         """Yield the relations between remaining items that statements wrote for erased ones, each with one of these."""
         for root in self._erased:
-            record = self._statement_record(root)
+            record = self._data.statement_record(root)
             for event in record.events if record else ():
                 if not isinstance(event, RelationRecorded) or event.version > 1:
                     continue

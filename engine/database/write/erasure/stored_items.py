@@ -125,8 +125,9 @@ class StoredItems:
         parameters = (orjson.dumps(positions.tolist()).decode(), f'"actor":"{actor}"'.encode())
         return [position for (position,) in self.index.db.execute(query, parameters)]
 
-    def statement_record(self, position: int) -> Record | None:
-        """Return the record at a position if it holds several writes, else None."""
+    def statement_record(self, root: int) -> Record | None:
+        """Return the record that created an item if it holds several writes, else None."""
+        position = self.position_of(root)
         if position not in self._is_statement:
             query = "SELECT instr(header, ?) FROM records WHERE position = ?"
             parameters = (f'"command":"{STATEMENT_COMMAND}"'.encode(), position)
