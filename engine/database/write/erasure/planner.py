@@ -21,11 +21,15 @@ from engine.database.write.erasure.accepted_changes import (
     outlasts_erasure,
     reduce_work,
 )
-from engine.database.write.erasure.answers import find_quoting_answers
 from engine.database.write.erasure.entity_content import QUOTING_PROPERTIES, RemainingNames, reduce_entity
 from engine.database.write.erasure.origins import find_origins
 from engine.database.write.erasure.plan import ErasedItem, ErasurePlan, ReducedItem, RetainedItem, RetentionCause
-from engine.database.write.erasure.repetitions import find_remaining_copies, find_restating_facts, find_unquoted_events
+from engine.database.write.erasure.repetitions import (
+    find_quoting_answers,
+    find_remaining_copies,
+    find_restating_facts,
+    find_unquoted_events,
+)
 from engine.database.write.erasure.selection import ErasureSelection, select_items
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo
