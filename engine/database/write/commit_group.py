@@ -343,7 +343,8 @@ def _record_too_large(size: int, maximum: int) -> Refusal:
 
 
 def digest_request(request: CommandRequest) -> tuple[bytes, bytes]:
-    """Return digests of the principal's idempotency key and of the request. Neither can be reversed."""
+    """Return digests of the principal's idempotency key and of the request, by which a repeated one is recognized.
+    Neither can be reversed."""
     assert request.key is not None
     key = hashlib.sha256(f"{request.principal.id}\0{request.key}".encode()).digest()[:16]
     # The embedding is left out: a second embedding of the same text differs in its last bits, or uses another model.

@@ -214,11 +214,8 @@ def _fixed_properties(properties: Mapping[str, Value]) -> Mapping[str, Value]:
 
 def _check_unchanged(view: DecisionView, source: int) -> None:
     """Refuse a change of an ANSWERED_FROM relation that starts at this item, if it is an answer."""
-    if (
-        source < view.next_dense
-        and view.item_by_root(source).kind == ANSWER_KIND
-        and not view.catalog.is_declared(ANSWER_KIND)
-    ):
+    is_answer = source < view.next_dense and view.item_by_root(source).kind == ANSWER_KIND
+    if is_answer and not view.catalog.is_declared(ANSWER_KIND):
         message = "the items that an answer was given cannot be changed"
         raise RefusedError(invalid("ANSWERS_ARE_FINAL", message, "", "record them together with the answer"))
 

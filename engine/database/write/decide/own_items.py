@@ -25,13 +25,7 @@ def check_own_items(view: DecisionView, events: Sequence[Event], principal: Prin
         for item in _find_changed_items(result, event):
             is_declined = isinstance(event, ItemRetired) and is_grant_to(item, principal)
             if not principal.can_change(item.owner, item.domain) and not is_declined:
-                is_visible = principal.can_see(item.owner, item.domain)
-                effect = (
-                    f"writes to the organization ({item.kind})"
-                    if is_visible
-                    else "changes an item that you may not see"
-                )
-                message = f"the role `user` writes only private items of its own, and this {effect}"
+                message = f"the role `user` writes only private items of its own, and this {_describe(item, principal)}"
                 hint = "use the domain USER, or suggest the change with the mutation `propose`"
                 raise RefusedError(forbidden("NOT_YOURS", message, "", hint))
 
@@ -50,3 +44,9 @@ def _find_changed_items(view: DecisionView, event: Event) -> Iterator[ItemState]
         yield view.item_by_root(relation.source)
         if relation.kind == "SUPERSEDES":
             yield view.item_by_root(relation.target)
+
+
+def _describe(item: ItemState, principal: Principal) -> str:
+    if not principal.can_see(item.owner, item.domain):
+        return "changes an item that you may not see"
+    return f"writes to the organization ({item.kind})"
