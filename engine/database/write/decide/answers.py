@@ -1,10 +1,9 @@
 """Decide answers of agents: what was answered from which versions of items, and what people think of it."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from engine.database.write.decide.copied_words import AnswerWords
-from engine.database.write.decide.decision import Decision, DecisionView, find_owner, neighbours
+from engine.database.write.decide.decision import Decision, DecisionView, find_owner, may_read, neighbours
 from engine.database.write.decide.declarations import check_built_in
 from engine.database.write.decide.dependents import find_quoted_event
 from engine.database.write.decide.items import find_editable_item, revise_item
@@ -14,15 +13,20 @@ from engine.model.commands import GivenItem, Principal, RateAnswer, RecordAnswer
 from engine.model.events import Event, ItemRecorded, RelationRecorded, RelationRetired
 from engine.model.grant import ORGANIZATION
 from engine.model.reference_resolution import ReferenceContext
+from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
-from engine.text.citations import find_citations
+from engine.text.analyzer import STOP_WORDS, separate_words
+from engine.text.citations import find_citations, remove_unknown_citations
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, FEEDBACK
 from memql.errors import conflict, forbidden, invalid, not_found
 from memql.types.values import Value
 
 _OWN_FIELDS = ("content", "question", "author", "model", "input_tokens", "output_tokens", "metadata")
 _CHANGEABLE_PROPERTIES = frozenset({"feedback", "metadata"})
+_ITEM_TEXTS = ("text", "content", "object", "name", "author", "payload", "metadata", "tags")
+_STEM_LETTERS = 5
+"""Words that begin with as many equal letters count as one: "allergy" repeats "allergic"."""
 
 
 class _Source(NamedTuple):
@@ -54,7 +58,7 @@ def record_answer(view: DecisionView, command: RecordAnswer, principal: Principa
         properties["unknown_citations"] = [*unknown_citations]
     owner = find_owner(command.owner, principal, "owner")
     properties["recipient"] = recipient = stream.owner if stream and stream.domain != "organization" else owner
-    if command.owner is None and all(_may_read(view, source.item, Principal(recipient)) for source in sources):
+    if command.owner is None and all(may_read(view, source.item, Principal(recipient)) for source in sources):
         owner = recipient
 
     creation = [stream.creation] if stream and stream.creation else []
@@ -82,7 +86,7 @@ def _find_sources(
     for index, entry in enumerate(entries):
         place = f"given_items[{index}]"
         item = view.item(entry.id)
-        if item is None or not _may_read(view, item, principal):
+        if item is None or not may_read(view, item, principal):
             raise RefusedError(not_found("item", entry.id, f"{place}.id"))
         is_cited = entry.label in citations if entry.cited is None else entry.cited
         version = item.version if entry.version is None else entry.version
@@ -95,14 +99,10 @@ def _find_sources(
                 given = sources[places[fact.root]]
                 cited = source.properties["cited"]
                 sources[places[fact.root]] = _Source(given.item, {**given.properties, "cited": cited})
-            elif _may_read(view, fact, principal):
+            elif may_read(view, fact, principal):
                 places[fact.root] = len(sources)
                 sources.append(_Source(fact, {**source.properties, "given_version": fact.version, "implied": True}))
     return sources
-
-
-def _may_read(view: DecisionView, version: ItemState, principal: Principal) -> bool:
-    return principal.can_see(version.owner, version.domain) or view.is_granted(version, principal)
 
 
 def _find_told_facts(view: DecisionView, memory: ItemState) -> Iterator[ItemState]:
@@ -119,7 +119,7 @@ def _find_told_facts(view: DecisionView, memory: ItemState) -> Iterator[ItemStat
 def rate_answer(view: DecisionView, command: RateAnswer, principal: Principal) -> Decision:
     check_built_in(view, ANSWER_KIND)
     context = ReferenceContext("id", (ANSWER_KIND,), is_change=True)
-    answer = find_editable_item(view, command.reference, principal, context)
+    answer = find_editable_item(view, ItemReference(id=command.id), principal, context)
     revision = ReviseItem(id=answer.id, set={"feedback": command.feedback}, reason=command.reason)
     return revise_item(view, revision, principal)
 
@@ -136,7 +136,7 @@ def complete_answers(view: DecisionView, events: Sequence[Event], principal: Pri
     new_answers: dict[int, ItemRecorded] = {}
     relations: dict[int, list[RelationRecorded]] = {}
     for event in events:
-        if isinstance(event, ItemRecorded) and event.kind == ANSWER_KIND and _is_built_in(view):
+        if isinstance(event, ItemRecorded) and event.kind == ANSWER_KIND and not view.catalog.is_declared(ANSWER_KIND):
             _check_version(view, event, new_answers.get(event.root))
             if event.version == 1:
                 new_answers[event.root] = event
@@ -154,12 +154,8 @@ def complete_answers(view: DecisionView, events: Sequence[Event], principal: Pri
         for index, relation in enumerate(own_relations):
             _complete_relation(view, answer, relation, f"given_items[{index}]", principal)
             relation.weight = float(not cites_any or bool(relation.properties["cited"]))
-        if _can_mark_unused(view):
+        if not (view.catalog.is_declared(ANSWERED_FROM) or view.catalog.is_redeclared(ANSWERED_FROM, "left_unused")):
             _mark_unused(view, answer, own_relations, principal)
-
-
-def _can_mark_unused(view: DecisionView) -> bool:
-    return not (view.catalog.is_declared(ANSWERED_FROM) or view.catalog.is_redeclared(ANSWERED_FROM, "left_unused"))
 
 
 def _mark_unused(
@@ -188,18 +184,14 @@ def _mark_unused(
     if not uncited:
         return
     cites_any = any(relation.properties["cited"] for relation in relations)
-    if not cites_any and not any(map(AnswerWords(answer.properties, ()).shares_words, used)):
+    if not cites_any and not any(map(_AnswerWords(answer.properties, ()).shares_words, used)):
         return
     for owner, sources in uncited.items():
         # A cited memory doesn't account for the words of its fact: their owner may take back either.
-        words = AnswerWords(answer.properties, (item for item in used if item.owner != owner))
+        words = _AnswerWords(answer.properties, (item for item in used if item.owner != owner))
         for relation, item in sources:
             if not words.may_copy(item):
                 relation.weight, relation.properties = 0.0, {**relation.properties, "left_unused": True}
-
-
-def _is_built_in(view: DecisionView) -> bool:
-    return not view.catalog.is_declared(ANSWER_KIND)
 
 
 def _check_version(view: DecisionView, event: ItemRecorded, first_version: ItemRecorded | None) -> None:
@@ -222,7 +214,8 @@ def _fixed_properties(properties: Mapping[str, Value]) -> Mapping[str, Value]:
 
 def _check_unchanged(view: DecisionView, source: int) -> None:
     """Refuse a change of an ANSWERED_FROM relation that starts at this item, if it is an answer."""
-    if source < view.next_dense and view.item_by_root(source).kind == ANSWER_KIND and _is_built_in(view):
+    is_answer = source < view.next_dense and view.item_by_root(source).kind == ANSWER_KIND
+    if is_answer and not view.catalog.is_declared(ANSWER_KIND):
         message = "the items that an answer was given cannot be changed"
         raise RefusedError(invalid("ANSWERS_ARE_FINAL", message, "", "record them together with the answer"))
 
@@ -242,10 +235,10 @@ def _complete_relation(
         message = f"`{source.id}` has no version {version}"
         raise RefusedError(invalid("INVALID_VALUE", message, f"{place}.version", f"from 1 to {source.version}"))
     reader = Principal(ORGANIZATION if answer.domain == "organization" else answer.owner)
-    if not _may_read(view, source, reader) and (answer.domain == "organization" or answer.owner != principal.id):
+    if not may_read(view, source, reader) and (answer.domain == "organization" or answer.owner != principal.id):
         message = f"`{source.id}` is private, and the answer would be visible to others than its owner"
         raise RefusedError(forbidden("PRIVATE_SOURCE", message, place, "leave out `owner` and `domain`"))
-    if version < source.version and not _may_read(view, view.recorded_versions(source.root)[version - 1], principal):
+    if version < source.version and not may_read(view, view.recorded_versions(source.root)[version - 1], principal):
         message = f"version {version} of `{source.id}` is not shared with you"
         raise RefusedError(forbidden("PRIVATE_SOURCE", message, f"{place}.version", "answer again from a new context"))
     if relation.properties.get("left_unused") is True:
@@ -254,3 +247,53 @@ def _complete_relation(
     relation.properties = {"cited": False, **relation.properties, "given_version": version}
     if not principal.can_change(source.owner, source.domain):
         relation.properties = {**relation.properties, "read_only": True}
+
+
+# Words that an answer has copied
+
+
+class _AnswerWords:
+    """The words of an answer that neither its question nor the items `others` account for.
+
+    One word shows that it may have taken something from an item, since a name or a number can be the whole secret. A
+    paraphrase in other words is not found.
+    """
+
+    def __init__(self, answer: Mapping[str, Value], others: Iterable[ItemState]) -> None:
+        content = remove_unknown_citations(str(answer["content"]), ())
+        self._content = _join_words([content, answer.get("metadata")])
+        self._question = _join_words(answer.get("question"))
+        self._others = "".join(map(_read_words, others))
+        self._stems = _find_stems(self._content) - _find_stems(self._question + self._others)
+
+    def shares_words(self, item: ItemState) -> bool:
+        """Return whether the text of the item has one of these words. Its author's name shows no use of it."""
+        words = _find_stems(_join_words([item.properties.get(name) for name in ("text", "content")]))
+        return not self._stems.isdisjoint(words - _find_stems(_join_words([item.owner, item.properties.get("author")])))
+
+    def may_copy(self, item: ItemState) -> bool:
+        """Return whether the item has one of these words, or the answer or its question quotes it in full."""
+        if not self._stems.isdisjoint(_find_stems(_read_words(item))):
+            return True
+        text = str(item.properties.get("text") or item.properties.get("content") or "")
+        words = _join_words(text)
+        # Two people may ask the same.
+        is_quoted = words in self._content or (words in self._question and not text.rstrip().endswith("?"))
+        return bool(words.strip()) and is_quoted and words not in self._others
+
+
+def _read_words(item: ItemState) -> str:
+    return _join_words([item.owner, *(item.properties.get(name) for name in _ITEM_TEXTS)])
+
+
+def _join_words(value: object) -> str:
+    """Return the folded words of a value and of all values in it, with a space before and after each."""
+    if isinstance(value, Mapping | list):
+        return "".join(map(_join_words, value.values() if isinstance(value, Mapping) else value))
+    return "" if value is None else f" {' '.join(separate_words(str(value)).split())} "
+
+
+def _find_stems(words: str) -> set[str]:
+    return {
+        word.removesuffix("s")[:_STEM_LETTERS] if word.isalpha() else word for word in set(words.split()) - STOP_WORDS
+    }

@@ -1,24 +1,29 @@
 """Decide changes to the catalog, and batches of state values."""
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import asdict, replace
+from itertools import count
 
 from engine.database.write.decide.decision import Decision, DecisionView
 from engine.database.write.decide.validation import Validator
 from engine.model.catalog_commands import (
     ConfigureTenant,
+    DeclareIndex,
     DeclareKind,
     DeclareLabel,
     DeclarePredicate,
     DeclareProperty,
     DeclareRelationKind,
+    DropIndex,
     PropertyInput,
     SetCatalog,
 )
-from engine.model.commands import FoldState, Principal, Values
+from engine.model.commands import FoldState, Principal
 from engine.model.events import (
     CatalogSet,
+    IndexDeclared,
+    IndexDropped,
     KindDeclared,
     LabelDeclared,
     PredicateDeclared,
@@ -47,6 +52,7 @@ from memql.catalog.catalog import (
 from memql.catalog.predicates import FACT_CATEGORIES, PREDICATES
 from memql.catalog.tenant_settings import MAX_DAYS, TenantSettings
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
+from memql.types.plain_nodes import rename_hint
 from memql.types.values import PROPERTY_TYPES
 
 _RESERVED_PREFIXES = frozenset({"rel", "item"})
@@ -165,9 +171,8 @@ def declare_property(view: DecisionView, command: DeclareProperty) -> Decision:
                 conflict("PROPERTY_EXISTS", message, "type", "a property's type cannot change; use another name")
             )
     validator.check_limit("properties_per_kind", len(declared_properties) + 1, "name")
-    event = PropertyDeclared(command.kind, command.name, command.type, command.description)
     validator.raise_problems()
-    return Decision((event,))
+    return Decision((PropertyDeclared(command.kind, command.name, command.type, command.description),))
 
 
 def declare_label(view: DecisionView, command: DeclareLabel) -> Decision:
@@ -258,7 +263,15 @@ def fold_state(view: DecisionView, command: FoldState, principal: Principal) -> 
         if item is None or not principal.can_see(item.owner, item.domain):
             raise RefusedError(not_found("item", entry.id, f"items[{index}].id"))
         for operation, values in (("set", entry.set), ("add", entry.add)):
-            _collect_state(validator, values, item.root, changes[operation], f"items[{index}].{operation}.")
+            for name, value in values.items():
+                place = f"items[{index}].{operation}.{name}"
+                if name not in STATE:
+                    validator.add_problem("UNKNOWN_STATE", f"no state `{name[:80]}`", place, suggest_name(name, STATE))
+                elif isinstance(value, bool) or not isinstance(value, int | float) or not math.isfinite(value):
+                    validator.add_problem("INVALID_TYPE", "a finite number is expected", place)
+                else:
+                    pairs = changes[operation].setdefault(name, {})
+                    pairs[item.root] = pairs.get(item.root, 0.0) + float(value) if operation == "add" else float(value)
     validator.raise_problems()
     values_to_set, values_to_add = (
         {name: tuple(pairs.items()) for name, pairs in changes[operation].items()} for operation in ("set", "add")
@@ -266,15 +279,62 @@ def fold_state(view: DecisionView, command: FoldState, principal: Principal) -> 
     return Decision((StateFolded(values_to_set, values_to_add),))
 
 
-def _collect_state(
-    validator: Validator, values: Values, root: int, changes: Mapping[str, dict[int, float]], place: str
-) -> None:
-    """Check the state values of one item and add them to `changes`: name → root → number."""
-    for name, value in values.items():
-        if name not in STATE:
-            validator.add_problem("UNKNOWN_STATE", f"no state `{name[:80]}`", place + name, suggest_name(name, STATE))
-        elif isinstance(value, bool) or not isinstance(value, int | float) or not math.isfinite(value):
-            validator.add_problem("INVALID_TYPE", "a finite number is expected", place + name)
-        else:
-            pairs = changes.setdefault(name, {})  # type: ignore[attr-defined]
-            pairs[root] = pairs.get(root, 0.0) + float(value) if place.endswith(".add.") else float(value)
+# Indexes and constraints. `write/uniqueness.py` checks the data.
+
+
+def declare_index(view: DecisionView, command: DeclareIndex, principal: Principal) -> Decision:
+    _check_index_permission(principal)
+    for index in view.catalog.indexes:
+        is_equivalent = (index.type, index.label, set(index.keys)) == (command.type, command.label, set(command.keys))
+        if is_equivalent or index.name == command.name:
+            # An index of the same name must not pass for the constraint that was asked for.
+            if command.if_not_exists and index.is_constraint == (command.type == "unique"):
+                return Decision(())
+            hint = "add IF NOT EXISTS" if is_equivalent else "choose another name, or drop it first"
+            raise RefusedError(conflict("INDEX_EXISTS", f"{index} exists already", "name", hint))
+    _check_index(view, command)
+    name = command.name or _generate_index_name(view, command)
+    return Decision((IndexDeclared(name, command.type, command.label, command.keys),))
+
+
+def drop_index(view: DecisionView, command: DropIndex, principal: Principal) -> Decision:
+    _check_index_permission(principal)
+    names = [each.name for each in view.catalog.indexes if each.is_constraint == command.is_constraint]
+    if command.name in names:
+        return Decision((IndexDropped(command.name),))
+    if command.if_exists:
+        return Decision(())
+    noun, plural = ("constraint", "CONSTRAINTS") if command.is_constraint else ("index", "INDEXES")
+    hint = suggest_name(command.name, names) or f"SHOW {plural} lists the names"
+    raise RefusedError(invalid("UNKNOWN_INDEX", f"there is no {noun} `{command.name[:80]}`", "name", hint))
+
+
+def _check_index_permission(principal: Principal) -> None:
+    # Unlike other declarations, these arrive as statements, for which the scope `write` is enough.
+    if not principal.admin:
+        message = "only administrators can create and drop constraints and indexes"
+        raise RefusedError(forbidden("FORBIDDEN", message, "", "leave the statement out: MERGE needs neither"))
+
+
+def _check_index(view: DecisionView, command: DeclareIndex) -> None:
+    validator = Validator(view.catalog, view.limits)
+    for name in (command.name, command.label, *command.keys):
+        validator.check_name(name, "name")
+    validator.check_limit("kinds", len(view.catalog.indexes) + 1, "name")
+    validator.check_limit("properties_per_kind", len(command.keys), "keys")
+    if len(set(command.keys)) < len(command.keys):
+        validator.add_problem("GIVEN_TWICE", "a property is given twice", "keys")
+    kind = view.catalog.kinds.get(command.label)
+    if command.type == "unique" and kind and not kind.is_declared:
+        # Consolidation writes such items, and would stop at the first duplicate.
+        message = f"the built-in kind `{kind.name}` cannot have a constraint"
+        validator.add_problem("RESERVED_NAME", message, "label", rename_hint(kind.name))
+    validator.raise_problems()
+
+
+def _generate_index_name(view: DecisionView, command: DeclareIndex) -> str:
+    """Return a free name such as `Movie_title_unique`."""
+    stem = "_".join((command.label, *command.keys, command.type))[: view.limits.name_characters // 2]
+    used_names = {each.name for each in view.catalog.indexes}
+    names = (stem if number == 1 else f"{stem}_{number}" for number in count(1))
+    return next(name for name in names if name not in used_names)

@@ -12,8 +12,7 @@ from collections.abc import Iterator, Sequence, Set
 from functools import partial
 
 from engine.database.write.decide.decision import Decision, DecisionView, create_version, neighbours
-from engine.database.write.decide.fact_lifetime import shorten_fact
-from engine.database.write.decide.reopened_facts import reopen_facts
+from engine.database.write.decide.fact_validity import read_sources, reopen_facts, shorten_fact
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import (
     Command,
@@ -38,13 +37,14 @@ from engine.model.events import (
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import is_erasure_proposal, read_target_ids
 from engine.model.state import ItemState, RelationState
+from engine.model.tracked_items import read_sort
 from engine.runtime.refusals import RefusedError
 from engine.text.corrections import has_phrase, still_says
-from memql.catalog.catalog import POSSIBLY_OUTDATED_BY, WORK_KINDS
+from memql.catalog.catalog import PINNED, POSSIBLY_OUTDATED_BY, WORK_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict
 
 SUMMARY_METHOD = "model_summary"
-QUOTING_METHODS = ("extractive", SUMMARY_METHOD)
+_QUOTING_METHODS = ("extractive", SUMMARY_METHOD)
 """The methods of the server's insights, whose texts may repeat any of their sources."""
 VERDICT_CATEGORY = "verdict"
 """The category of the proposals that record a language model's verdicts."""
@@ -194,7 +194,7 @@ class _Cascade:
         """End the facts that only a memory tells when its validity ends, unless its successor tells them too."""
         event = find_quoted_event(self.after, memory)
         for fact in self._read_derived(event) if event else ():
-            relations = self._read_source_relations(fact)
+            relations = read_sources(self.after, fact)
             if fact.kind != "Fact" or len(relations) > 1 or (fact.valid_to <= memory.valid_to and not memory.retired):
                 continue
             assert event
@@ -235,11 +235,11 @@ class _Cascade:
             return True
         if item.kind == "Fact":
             self._checked_facts.add(item.root)
-        relations = self._read_source_relations(item)
+        relations = read_sources(self.after, item)
         is_essential = any(
             it.target == changed_source.root and it.properties.get("essential") is True for it in relations
         )
-        if is_essential or _is_quotation(item) or item.properties.get("external_key") == changed_source.id:
+        if is_essential or is_quotation(item) or item.properties.get("external_key") == changed_source.id:
             relations = [relation for relation in relations if relation.target == changed_source.root]
         return any(self._supports(relation, item) for relation in relations)
 
@@ -252,10 +252,6 @@ class _Cascade:
         return request.retired and any(
             not (each.retired or self.after.item_by_root(each.stream or each.root).retired) for each in targets
         )
-
-    def _read_source_relations(self, item: ItemState) -> list[RelationState]:
-        relations = self.after.relations_at(item.root)
-        return [each for each in relations if each.kind == "DERIVED_FROM" and each.source == item.root]
 
     def _supports(self, relation: RelationState, item: ItemState) -> bool:
         source, span = self.after.item_by_root(relation.target), _span(relation)
@@ -299,16 +295,16 @@ def _agrees_with_correction(item: ItemState, original: str, correction: str, spa
     return has_phrase(correction, object_text) and not (span and has_phrase(original[slice(*span)], object_text))
 
 
-def _is_quotation(item: ItemState) -> bool:
+def is_quotation(item: ItemState) -> bool:
     """Return whether the item is an insight of the server, which repeats the words of all its sources."""
-    return item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS
+    return item.kind == "Insight" and item.properties.get("method") in _QUOTING_METHODS
 
 
 def restates_event(item: ItemState) -> bool:
     """Return whether the item restates a sentence of its event, as the event's memory does."""
     is_open_proposal = item.kind == "Proposal" and not item.properties.get("decision")
     is_verdict = item.kind == "Proposal" and item.properties.get("category") == VERDICT_CATEGORY
-    return item.kind == "Fact" or is_open_proposal or is_verdict or _is_quotation(item)
+    return item.kind == "Fact" or is_open_proposal or is_verdict or is_quotation(item)
 
 
 def find_memory(view: DecisionView, event: ItemState) -> ItemState | None:
@@ -330,3 +326,23 @@ def _text(view: DecisionView, item: ItemState) -> str:
 def _span(relation: RelationState | Link) -> tuple[int, int] | None:
     start, end = relation.properties.get("start"), relation.properties.get("end")
     return (start, end) if isinstance(start, int) and isinstance(end, int) else None
+
+
+def unpin_derived(view: DecisionView, command: ReviseItem, decision: Decision, principal: Principal) -> Decision:
+    """Complete a decision that unpins a memory with new versions of its owner's facts and statements from it: a line of
+    a context has the ID of the memory."""
+    memory = view.item(decision.ids[0]) if command.set.get(PINNED) is False else None
+    if memory is None or memory.kind != "Memory":
+        return decision
+    staged = StagedView(view, decision.events)
+    sources = filter(None, (memory, find_quoted_event(view, memory)))
+    roots = {root for source in sources for root in neighbours(view, "DERIVED_FROM", source.root, "in")}
+    for item in map(view.item_by_root, sorted(roots)):
+        is_line = item.kind == "Fact" or read_sort(item) == "statement"
+        is_current = not (item.retired or item.erased) and item.valid_to > view.recorded_at
+        is_own = item.owner == memory.owner and principal.can_change(item.owner, item.domain)
+        may_be_pinned = item.properties.get(PINNED) is not False and not view.catalog.is_redeclared(item.kind, PINNED)
+        if is_line and is_current and is_own and may_be_pinned:
+            changes = {"properties": {**item.properties, PINNED: False}, "reason": command.reason or ""}
+            staged.add_events([create_version(staged, item, view.vector(item), **changes)])
+    return Decision(tuple(staged.events), decision.ids)

@@ -12,13 +12,14 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.state import ItemState, RelationState
-from memql.errors import Refusal, forbidden
+from engine.runtime.refusals import RefusedError
+from memql.errors import forbidden
 
 
-def check_own_items(view: DecisionView, events: Sequence[Event], principal: Principal) -> Refusal | None:
-    """Return a refusal if the principal is an end user, and the events change what is not theirs alone."""
+def check_own_items(view: DecisionView, events: Sequence[Event], principal: Principal) -> None:
+    """Refuse the events of an end user if they change what is not theirs alone."""
     if not principal.is_end_user:
-        return None
+        return
     result = StagedView(view, events)
     for event in events:
         for item in _find_changed_items(result, event):
@@ -26,8 +27,7 @@ def check_own_items(view: DecisionView, events: Sequence[Event], principal: Prin
             if not principal.can_change(item.owner, item.domain) and not is_declined:
                 message = f"the role `user` writes only private items of its own, and this {_describe(item, principal)}"
                 hint = "use the domain USER, or suggest the change with the mutation `propose`"
-                return forbidden("NOT_YOURS", message, "", hint)
-    return None
+                raise RefusedError(forbidden("NOT_YOURS", message, "", hint))
 
 
 def _find_changed_items(view: DecisionView, event: Event) -> Iterator[ItemState]:

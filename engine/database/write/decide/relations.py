@@ -3,7 +3,7 @@
 from contextlib import suppress
 
 from engine.database.write.decide.cycles import check_cycle
-from engine.database.write.decide.decision import Decision, DecisionView
+from engine.database.write.decide.decision import Decision, DecisionView, require_item
 from engine.database.write.decide.items import check_current, check_reason, find_editable_item, find_relation_kind
 from engine.database.write.decide.validation import Validator
 from engine.model.commands import Principal, Relate, RetireRelation, ReviseRelation
@@ -26,7 +26,7 @@ def create_relation(view: DecisionView, command: Relate, principal: Principal) -
     is_plain = is_plain and view.limits.allows_plain_nodes(is_admin=principal.admin)
     kind = find_relation_kind(validator, command.kind, "kind", is_plain=is_plain)
     validator.check_weight(command.weight, "weight")
-    valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, view.recorded_at, "")
+    valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, "", view.recorded_at)
     declared_properties = kind.properties if kind else {}
     properties = validator.check_properties(
         command.kind, declared_properties, command.properties, "properties.", is_plain=is_plain
@@ -38,7 +38,7 @@ def create_relation(view: DecisionView, command: Relate, principal: Principal) -
     assert kind, "an unknown kind is reported as a problem"
     is_timed = command.valid_from is not None
     source = find_editable_item(view, command.source, principal, ReferenceContext("source"), is_timed=is_timed)
-    target = target or _find_target(view, command.target, principal)
+    target = target or require_item(view, command.target, principal, ReferenceContext("target"))
     if not kind.lasting:
         check_current(view, target, "target", is_timed=is_timed)
     if kind.acyclic:
@@ -58,13 +58,6 @@ def _find_end(view: DecisionView, reference: ItemReference, principal: Principal
     with suppress(RefusedError):
         return resolve_reference(view, reference, principal, ReferenceContext(""))
     return None
-
-
-def _find_target(view: DecisionView, reference: ItemReference, principal: Principal) -> ItemState:
-    item = resolve_reference(view, reference, principal, ReferenceContext("target"))
-    if item is None:
-        raise RefusedError(not_found("item", reference.text, "target"))
-    return item
 
 
 def find_visible_relation(view: DecisionView, id_: str, principal: Principal, place: str) -> RelationState:
@@ -93,9 +86,7 @@ def revise_relation(view: DecisionView, command: ReviseRelation, principal: Prin
     validator = Validator(view.catalog, view.limits)
     weight = old.weight if command.weight is None else command.weight
     validator.check_weight(weight, "weight")
-    span = validator.resolve_valid_time(
-        command.valid_from, command.valid_to, view.recorded_at, "", (old.valid_from, old.valid_to)
-    )
+    span = validator.resolve_valid_time(command.valid_from, command.valid_to, "", old.valid_from, old.valid_to)
     is_plain = view.limits.allows_plain_nodes(is_admin=principal.admin)
     is_plain = is_plain and any(view.item_by_root(root).kind == PLAIN_KIND for root in (old.source, old.target))
     kind = view.catalog.relation(old.kind, is_plain=is_plain)

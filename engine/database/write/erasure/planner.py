@@ -14,27 +14,28 @@ from functools import partial
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
-from engine.database.write.decide.dependents import QUOTING_METHODS, restates_event
+from engine.database.write.decide.dependents import is_quotation, restates_event
 from engine.database.write.erasure.accepted_changes import (
     AcceptedChange,
     find_accepted_changes,
     outlasts_erasure,
     reduce_work,
 )
-from engine.database.write.erasure.answers import find_quoting_answers
-from engine.database.write.erasure.entity_content import QUOTING_PROPERTIES, reduce_entity
-from engine.database.write.erasure.message_copies import find_remaining_copies
+from engine.database.write.erasure.entity_content import QUOTING_PROPERTIES, RemainingNames, reduce_entity
 from engine.database.write.erasure.origins import find_origins
 from engine.database.write.erasure.plan import ErasedItem, ErasurePlan, ReducedItem, RetainedItem, RetentionCause
-from engine.database.write.erasure.remaining_names import RemainingNames
-from engine.database.write.erasure.same_sentence import find_restating_facts, find_unquoted_events
+from engine.database.write.erasure.repetitions import (
+    find_quoting_answers,
+    find_remaining_copies,
+    find_restating_facts,
+    find_unquoted_events,
+)
 from engine.database.write.erasure.selection import ErasureSelection, select_items
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.key_scopes import item_scope
 from engine.model.pleas import read_erased_ids
-from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState
 from engine.model.tracked_items import is_tracked
 from engine.text.gazetteer import external_key, is_extracted
@@ -194,8 +195,7 @@ class _Planner:
     def _find_undone(self, roots: Numbers) -> dict[int, int]:
         """Return the items whose derivation from one of these was undone, each with it. An undo retires the item with
         its relations, or takes back a version of an insight, and leaves the words in the history."""
-        column, rows = self._data.relation_column, self._data.relation_rows(roots)
-        rows = rows[column("kind")[rows] == self._data.columns.codes.get("DERIVED_FROM", -1)]
+        column, rows = self._data.relation_column, self._data.relation_rows(roots, "DERIVED_FROM")
         rows = rows[np.isin(column("target")[rows], roots) & (column("died")[rows] != NEVER)]
         items = self._data.items(column("source")[rows])
         return {
@@ -236,7 +236,7 @@ class _Planner:
     def _quotes_erased_item(self, item: ItemState) -> bool:
         """Return whether an item that was derived from an erased one repeats its words: a theme or a tracked item may
         quote any of its sources, and the memory that quotes an event has that one's id as its external key."""
-        if (item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS) or is_tracked(item):
+        if is_quotation(item) or is_tracked(item):
             return True
         key = item.properties.get("external_key")
         event = self._data.index.item(key) if item.kind == "Memory" and isinstance(key, str) else None
@@ -270,7 +270,7 @@ class _Planner:
         origins |= dict(zip(targets.tolist(), sources.tolist(), strict=True))
         origins = self._find_undone(roots) | origins
         for root, item in self._data.items(roots).items():
-            if record := self._statement_record(root):
+            if record := self._data.statement_record(root):
                 origins |= {event.root: root for event in record.events if isinstance(event, ItemRecorded)}
             author = item.properties.get("author")
             if isinstance(author, str):
@@ -320,14 +320,10 @@ class _Planner:
 
     # Relations
 
-    def _statement_record(self, root: int) -> Record | None:
-        """Return the record that created an item, if it holds several writes."""
-        return self._data.statement_record(self._data.position_of(root))
-
     def _written_relations(self) -> Iterator[tuple[int, int]]:
         """Yield the relations between remaining items that statements wrote for erased ones, each with one of these."""
         for root in self._erased:
-            record = self._statement_record(root)
+            record = self._data.statement_record(root)
             for event in record.events if record else ():
                 if not isinstance(event, RelationRecorded) or event.version > 1:
                     continue
