@@ -43,11 +43,11 @@ from memql.types.graph_values import Datum
 
 
 def run_operator(execution: QueryExecution, operator: Operator, argument: Batch = UNIT) -> Iterator[Batch]:
-    """Return the rows of a plan as batches. `argument` holds the rows of the outer plan, or those of the last `Update`,
-    which has run before."""
+    """Return the rows of a plan as batches, none of them empty. `argument` holds the rows of the outer plan, or those
+    of the last `Update`, which has run before."""
     if isinstance(operator, operators.Update):
         return iter((argument,) if argument.size else ())
-    result = _dispatch(execution, operator, argument)
+    result = filter(lambda batch: batch.size, _dispatch(execution, operator, argument))
     return result if execution.monotonic is None else execution.profile(operator, result)
 
 
@@ -134,7 +134,7 @@ def _run_subplan_per_row(
             execution.hold_rows(part.size)
             result.append(part)
             numbers.append(np.full(part.size, row, np.int64))
-            if first_row_suffices and part.size:
+            if first_row_suffices:
                 break
     return result, np.concatenate(numbers)
 
@@ -181,9 +181,7 @@ def _semi_join(execution: QueryExecution, operator: operators.SemiJoin, batches:
 
     for batch in batches:
         is_match = execution.operator_state(operator, find_nodes)
-        result = batch.filter(is_match[dense_ids_of(batch.columns[operator.node])] != operator.is_negated)
-        if result.size:
-            yield result
+        yield batch.filter(is_match[dense_ids_of(batch.columns[operator.node])] != operator.is_negated)
 
 
 def _empty_column(variable: Variable) -> Column:

@@ -1,6 +1,7 @@
 """Expand: follow relations from the nodes of a batch, a single one or several in a row, on the in-memory adjacency."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 
 import numpy as np
 
@@ -19,24 +20,17 @@ from memql.types.graph_values import Node, Path, Relation
 
 
 def expand(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:
-    condition = (
-        execution.prepare(operator.step.element_condition) if operator.step.element_condition is not None else None
-    )
     if operator.reads_all and not execution.view_at(operator.time).scope.history:
-        for result in scan_relations(execution, operator, batches):
-            execution.count(result.size)
-            if result.size:
-                yield result
-        return
-    for batch in batches:
-        result = (
-            _expand_single(execution, operator, batch)
-            if operator.step.repetition is None
-            else _expand_variable_length(execution, operator, batch, condition)
-        )
-        if result.size:
-            execution.count(result.size)
-            yield result
+        results = scan_relations(execution, operator, batches)
+    elif operator.step.repetition is None:
+        results = map(partial(_expand_single, execution, operator), batches)
+    else:
+        element_condition = operator.step.element_condition
+        condition = None if element_condition is None else execution.prepare(element_condition)
+        results = map(partial(_expand_variable_length, execution, operator, condition=condition), batches)
+    for result in results:
+        execution.count(result.size)
+        yield result
 
 
 def _expand_single(execution: QueryExecution, operator: Expand, batch: Batch) -> Batch:

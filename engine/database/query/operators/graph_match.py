@@ -58,8 +58,7 @@ def match_pattern(execution: QueryExecution, operator: GraphMatch, cached_rows: 
         for condition, test in prepared:
             batch = batch.filter(_condition_mask(condition, test, batch)) if batch.size else batch
         execution.count(batch.size)
-        if batch.size:
-            yield batch
+        yield batch
 
 
 def _query_graph(execution: QueryExecution, operator: GraphMatch, choice: StoreChoice) -> list[Numbers] | None:

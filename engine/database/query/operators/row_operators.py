@@ -31,8 +31,7 @@ def filter_rows(execution: QueryExecution, operator: Filter, batches: Iterator[B
             if not result.size:
                 break
             result = result.filter(condition.mask(result))
-        if result.size:
-            yield result
+        yield result
 
 
 def project(execution: QueryExecution, operator: Project, batches: Iterator[Batch]) -> Iterator[Batch]:

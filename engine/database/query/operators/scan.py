@@ -42,7 +42,7 @@ def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) ->
             yield from _join_matches(execution, operator, batch, matches)
             continue
         if ids is not None:
-            yield from _scan_by_id(execution, operator, batch, ids.datums(batch))
+            yield _scan_by_id(execution, operator, batch, ids.datums(batch))
             continue
         if candidates is None:
             candidates = _visible_items(execution, operator)
@@ -51,7 +51,7 @@ def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) ->
         yield from _cross_join(execution, operator, batch, candidates)
 
 
-def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: list[Datum]) -> Iterator[Batch]:
+def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: list[Datum]) -> Batch:
     """Join each row with the items whose ids it lists, each once."""
     view = execution.view_at(operator.time)
     ids_per_row = [dict.fromkeys(id_ for id_ in row_ids or () if isinstance(id_, str)) for row_ids in ids]
@@ -69,10 +69,8 @@ def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: li
         )
     selection = np.flatnonzero((dense_ids > 0) & kind_mask(execution, dense_ids, operator.kinds))
     execution.count(len(selection))
-    if len(selection):
-        yield batch.take(rows[selection]).with_columns(
-            {operator.variable: execution.nodes(dense_ids[selection], operator.time)}
-        )
+    nodes = execution.nodes(dense_ids[selection], operator.time)
+    return batch.take(rows[selection]).with_columns({operator.variable: nodes})
 
 
 def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> list[list[int]] | None:

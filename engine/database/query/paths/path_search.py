@@ -37,9 +37,8 @@ def find_paths(execution: QueryExecution, operator: PathSearch, batches: Iterato
         rows = rows[np.argsort(starts[rows], kind="stable")]
         for offset in range(0, len(rows), max_rows):
             result = _find_batch_paths(execution, operator, batch, rows[offset : offset + max_rows], starts)
-            if result.size:
-                execution.count(result.size)
-                yield result
+            execution.count(result.size)
+            yield result
 
 
 def _find_batch_paths(
@@ -73,8 +72,7 @@ def _find_batch_paths(
                     {variable: column.take(indexes) for variable, column in columns.items()}
                 )
             )
-    parts = [part for part in parts if part.size]
-    return concat_batches(parts) if parts else Batch(0, {})
+    return concat_batches([part for part in parts if part.size])
 
 
 def _depends_on_row(operator: PathSearch) -> bool:

@@ -83,6 +83,4 @@ def filter_acyclic(execution: QueryExecution, operator: AcyclicFilter, batches: 
                     node = target if source == node else source
                     mask[row] &= node not in visited
                     visited.add(node)
-        result = batch.filter(mask)
-        if result.size:
-            yield result
+        yield batch.filter(mask)

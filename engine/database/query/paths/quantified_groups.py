@@ -50,9 +50,8 @@ def repeat_group(
 ) -> Iterator[Batch]:
     for batch in batches:
         result = _repeat_batch(execution, operator, batch, run_subplan)
-        if result.size:
-            execution.count(result.size)
-            yield result
+        execution.count(result.size)
+        yield result
 
 
 def _repeat_batch(execution: QueryExecution, operator: Repeat, batch: Batch, run_subplan: SubplanRunner) -> Batch:

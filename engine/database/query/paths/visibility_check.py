@@ -25,9 +25,7 @@ def filter_visible_matches(
         yield from batches
         return
     for batch in batches:
-        visible = batch.filter(_visibility_mask(execution, operator, batch))
-        if visible.size:
-            yield visible
+        yield batch.filter(_visibility_mask(execution, operator, batch))
 
 
 def _visibility_mask(execution: QueryExecution, operator: VisibilityCheck, batch: Batch) -> Mask:
