@@ -65,14 +65,6 @@ MIN_COLUMN_ROWS = 64
 
 
 @dataclass(slots=True)
-class Cost:
-    """Measured cost of one operator: the rows it returned, and the seconds it took, sources included."""
-
-    rows: int = 0
-    seconds: float = 0.0
-
-
-@dataclass(slots=True)
 class StepBudget:
     """Counts the steps of a query towards the limit `query_steps`."""
 
@@ -100,7 +92,8 @@ class QueryExecution:
     graph: LazyGraph
     parameters: Mapping[str, Datum]
     monotonic: Callable[[], float] | None = None
-    costs: dict[int, Cost] = field(default_factory=dict)
+    costs: dict[int, tuple[int, float]] = field(default_factory=dict)
+    """The rows that each operator returned and the seconds that it took, sources included, by its identity."""
     notices: list[str] = field(default_factory=list)
     rows_held: int = 0
     characters_held: int = 0
@@ -248,18 +241,17 @@ class QueryExecution:
             raise query_error("Q213", f"{clause} takes a whole number that is not negative", expression.span)
         return value
 
-    def profile(self, operator: Operator, batches: Iterable[Batch]) -> Iterator[Batch]:
+    def profile(self, operator: Operator, batches: Iterator[Batch]) -> Iterator[Batch]:
         """Yield the batches unchanged, and record the rows and time of the operator."""
         assert self.monotonic is not None
-        cost = self.costs.setdefault(id(operator), Cost())
-        source = iter(batches)
         while True:
             started_at = self.monotonic()
-            batch = next(source, None)
-            cost.seconds += self.monotonic() - started_at
+            batch = next(batches, None)
+            duration = self.monotonic() - started_at
+            rows, seconds = self.costs.get(id(operator), (0, 0.0))
+            self.costs[id(operator)] = rows + (0 if batch is None else batch.size), seconds + duration
             if batch is None:
                 return
-            cost.rows += batch.size
             yield batch
 
 

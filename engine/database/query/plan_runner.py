@@ -44,7 +44,7 @@ from memql.types.graph_values import Datum
 
 def run_operator(execution: QueryExecution, operator: Operator, argument: Batch = UNIT) -> Iterator[Batch]:
     """Return the rows of a plan as batches, none of them empty. `argument` holds the rows of the outer plan, or those
-    of the last `Update`, which has run before."""
+    of the last operator that writes, which has run before."""
     if isinstance(operator, operators.Update):
         return iter((argument,) if argument.size else ())
     result = filter(lambda batch: batch.size, _dispatch(execution, operator, argument))
@@ -52,6 +52,8 @@ def run_operator(execution: QueryExecution, operator: Operator, argument: Batch 
 
 
 def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) -> Iterator[Batch]:
+    if isinstance(operator, operators.Argument | operators.Write):
+        return iter((argument,))
     sources = [
         run_operator(execution, source, argument)
         for name, source in traversal.inputs(operator)
@@ -62,8 +64,6 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
     match operator:
         case operators.Unit():
             return iter((UNIT,))
-        case operators.Argument():
-            return iter((argument,))
         case operators.TimeScope():
             return sources[0]
         case operators.Repeat():

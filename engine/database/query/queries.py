@@ -332,9 +332,8 @@ def execute(
     text = ""
     profile: PlanNode | None = None
     if prefix == "profile":
-        costs = {key: (cost.rows, cost.seconds) for key, cost in execution.costs.items()}
-        text = explain_query(compiled, "", costs, execution.store_calls)
-        profile = plan_tree(compiled.plan, costs, compiled.estimates, execution.store_calls)
+        text = explain_query(compiled, "", execution.costs, execution.store_calls)
+        profile = plan_tree(compiled.plan, execution.costs, compiled.estimates, execution.store_calls)
     notices = (*compiled.notices, *execution.notices)
     return QueryResult(columns, rows, view.position, notices, text, profile, now, wants_graph=execution.wants_graph)
 

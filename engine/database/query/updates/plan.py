@@ -8,7 +8,7 @@ from typing import NamedTuple
 from engine.database.query.batch import UNIT, Batch, Values
 from engine.database.query.draft import Draft, find_ids
 from engine.database.query.errors import limit_error, query_error
-from engine.database.query.execution import Cost, QueryExecution
+from engine.database.query.execution import QueryExecution
 from engine.database.query.plan_runner import run_operator
 from engine.database.query.run_result import collect_rows
 from engine.database.query.updates.clauses import ClauseRunner, Findings
@@ -78,7 +78,7 @@ def draft_updates(
         rows = runner.run(operator.clauses, rows)
         columns = {variable: Values([row[variable] for row in rows]) for variable in (rows[0] if rows else ())}
         draft.rows, draft.has_rows = Batch(len(rows), columns), draft.has_rows or bool(rows)
-        execution.costs[id(operator)] = Cost(len(rows), monotonic() - started_at)
+        execution.costs[id(operator)] = len(rows), monotonic() - started_at
     if not isinstance(compiled.plan, operators.Update):
         _show_edits(execution, graph, compiled.plan)
         draft.result_rows = collect_rows(execution, compiled.plan, compiled.columns, draft.rows)

@@ -38,7 +38,6 @@ from memql.explain.plan_tree import explain_query, plan_tree
 from memql.explain.store_calls import StoreCall
 from memql.ir import Variable
 from memql.planner import operators, traversal
-from memql.planner.operators import Operator
 from memql.types.graph_values import Datum, Node, Path, Relation
 from memql.types.values import FOREVER, to_json
 
@@ -119,7 +118,7 @@ def draft_statement(statement: WriteStatement, view: ReadView, known_ids: Sequen
         graph = DraftGraph(view, statement.clock.entropy, known_ids, lambda: suggest_transactions(statement.compiled))
         execution = statement.create_execution(graph.view, graph)
         draft = run_or_refuse(lambda: draft_updates(execution, graph, statement.compiled, statement.batch))
-    statement.costs.update({key: (cost.rows, cost.seconds) for key, cost in execution.costs.items()})
+    statement.costs.update(execution.costs)
     statement.store_calls.update(execution.store_calls)
     return draft
 
@@ -247,19 +246,7 @@ def build_result(
     elif not isinstance(operator, operators.Write):
         rows = committed_rows(view, draft, ids)
     else:
-        execution = statement.create_execution(view)
-        read_plan, original_operators = _plan_after_write(compiled.plan)
-        rows = run_or_refuse(
-            lambda: collect_rows(execution, read_plan, compiled.columns, _refresh_rows(execution, operator, draft, ids))
-        )
-        write_seconds = statement.costs.get(id(statement.write_operator), (0, 0.0))[1]
-        for key, cost in execution.costs.items():
-            if key in original_operators:
-                statement.costs[original_operators[key]] = cost.rows, write_seconds + cost.seconds
-            else:  # An operator of a nested plan, which was not copied.
-                statement.costs[key] = cost.rows, cost.seconds
-        for key, calls in execution.store_calls.items():
-            statement.store_calls[original_operators.get(key, key)] = calls
+        rows = _read_after_write(statement, view, operator, draft, ids)
     if isinstance(rows, Refusal):
         return rows
     if compiled.statement.prefix == "profile":
@@ -276,19 +263,22 @@ def _recorded_events(record: Record | None, draft: Draft) -> tuple[Event, ...]:
     return events if is_own_record else ()
 
 
-def _plan_after_write(operator: Operator) -> tuple[Operator, dict[int, int]]:
-    """Return the part of the plan that runs after the write, with its rows as an argument.
-
-    The dict maps the identity of each of its operators to that of the original operator.
-    """
-    if isinstance(operator, operators.Write):
-        copy: Operator = operators.Argument(
-            tuple(sorted(traversal.row_variables(operator), key=lambda variable: variable.number))
-        )
-        return copy, {id(copy): id(operator)}
-    source, original_operators = _plan_after_write(operator.source)  # type: ignore[attr-defined]
-    copy = replace(operator, source=source)  # type: ignore[type-var]
-    return copy, {**original_operators, id(copy): id(operator)}
+def _read_after_write(
+    statement: WriteStatement, view: ReadView, write: operators.Write, draft: Draft, ids: tuple[str, ...]
+) -> list[tuple[Any, ...]] | Refusal:
+    """Run the operators that follow the verbs, on the rows as they were written."""
+    compiled, execution = statement.compiled, statement.create_execution(view)
+    rows = run_or_refuse(
+        lambda: collect_rows(execution, compiled.plan, compiled.columns, _refresh_rows(execution, write, draft, ids))
+    )
+    _, write_seconds = statement.costs.get(id(write), (0, 0.0))
+    for operator in traversal.walk_operators(compiled.plan):
+        if id(operator) in execution.costs:
+            count, seconds = execution.costs[id(operator)]
+            includes_write = any(below is write for below in traversal.walk_operators(operator))
+            statement.costs[id(operator)] = count, seconds + (write_seconds if includes_write else 0)
+    statement.store_calls.update(execution.store_calls)
+    return rows
 
 
 def _refresh_rows(execution: QueryExecution, operator: operators.Write, draft: Draft, ids: tuple[str, ...]) -> Batch:
