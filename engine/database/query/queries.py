@@ -52,8 +52,6 @@ from engine.runtime import tracing
 from engine.runtime.clock import Clock
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.binder.binder import Condition
-from memql.catalog.catalog import Catalog
-from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
 from memql.explain.plan_tree import PlanNode, explain_query, plan_tree
@@ -83,12 +81,8 @@ __all__ = [
     "run",
 ]
 
-_PLAN_CACHE = PlanCache()
-
-
-def compile_cached(text: str, catalog: Catalog, statistics: Statistics = UNKNOWN) -> CompiledQuery | Refusal:
-    """Compile a query for a catalog and the statistics of a tenant. Results are cached."""
-    return _PLAN_CACHE.get_or_compile(text, catalog, statistics)
+compile_cached = PlanCache().get_or_compile
+"""Compile a query for a catalog and the statistics of a tenant. Results are cached."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -241,7 +235,7 @@ def _write_result(
     principal, key = replace(request.principal, receives_grants=False), request.key
     parameters = unwrap(bind_parameters(compiled.parameters, request.params))
     identity = build_request(compiled, parameters)
-    statement = WriteStatement(compiled, parameters, principal, tenant.clock, tenant.preview, identity, {})
+    statement = WriteStatement(tenant, compiled, parameters, principal, identity)
     options = ReadOptions(
         stores=compiled.required_stores, at_least=request.options.at_least,
         session_position=request.options.session_position, wait_for_memories=request.options.wait_for_memories,
@@ -249,32 +243,31 @@ def _write_result(
     if compiled.statement.prefix == "explain":
         with tenant.read_view(principal, options) as view:
             preview = preview_transactions if compiled.has_transactions else preview_statement
-            yield view, unwrap(preview(statement, view))
+            yield view, preview(statement, view)
         return
     min_position = _required_position(tenant, compiled, request.params, tenant.clock.now())
     options = replace(options, at_least=max(options.at_least, min_position))
     budget = request.budget or WriteBudget(tenant.limits.write_bytes)
     if compiled.has_transactions:
-        result = TransactionRun(tenant, statement, options, key, budget).execute()
+        result = TransactionRun(statement, options, key, budget).execute()
         with tenant.read_view(principal, ReadOptions(at_least=result.position)) as view:
             yield view, result
         return
     earlier_record = unwrap(tenant.find_previous(identity, principal, key)) if key is not None else None
     receipt = None
     if not earlier_record:
-        draft, receipt = write_with_retries(tenant, statement, options, key, budget)
+        draft, receipt = write_with_retries(statement, options, key, budget)
         if receipt and receipt.repeated:  # The same request has overtaken this one.
             earlier_record = tenant.record(receipt.position)
     if earlier_record:
         as_of, valid_at = original_read(earlier_record)
         with tenant.read_view(principal, replace(options, as_of=as_of, valid_at=valid_at)) as view:
-            draft = unwrap(draft_statement(statement, view, earlier_record.ids))
+            draft = draft_statement(statement, view, earlier_record.ids)
         receipt = create_receipt(earlier_record, repeated=True)
     position = receipt.position if receipt else draft.position
-    record = tenant.record(position) if receipt else None
     options = ReadOptions(as_of=position, stores=compiled.required_stores)
     with tenant.read_view(principal, options) as view:
-        yield view, unwrap(build_result(statement, view, draft, receipt, record))
+        yield view, build_result(statement, view, draft, receipt)
 
 
 def execute(
@@ -341,7 +334,7 @@ def execute(
 def matching_items(
     view: ReadView,
     kinds: Iterable[str],
-    condition: Condition | None = None,
+    condition: Condition,
     params: Mapping[str, Any] | None = None,
     *,
     candidates: Mask | None = None,
@@ -355,8 +348,6 @@ def matching_items(
     kind_names = frozenset(kinds)
     if candidates is None:
         candidates = view.scope.visible_of_kinds(*sorted(kind_names)) if kind_names else view.scope.visible_mask
-    if condition is None:
-        return candidates
     parameters = bind_parameters(condition.parameters, params or {})
     if isinstance(parameters, Refusal):
         return parameters

@@ -6,7 +6,6 @@ from dataclasses import replace
 from engine.database.query.draft import Draft
 from engine.database.query.writes.statement import WriteStatement, draft_statement, write_draft
 from engine.database.read.read_options import ReadOptions
-from engine.database.tenant_interface import TenantInterface
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
 from engine.runtime.refusals import unwrap
@@ -18,20 +17,18 @@ MAX_RETRIES = 32
 
 
 def write_with_retries(
-    tenant: TenantInterface, statement: WriteStatement, options: ReadOptions, key: str | None, budget: WriteBudget
+    statement: WriteStatement, options: ReadOptions, key: str | None, budget: WriteBudget
 ) -> tuple[Draft, Receipt | None]:
     """Return the draft, and its receipt unless it writes nothing. Raise `RefusedError` if it is refused."""
     budget.check(0)
-    has_updates = isinstance(statement.write_operator, operators.Update)
+    tenant, has_updates = statement.tenant, isinstance(statement.write_operator, operators.Update)
 
     def attempt(minimum: int) -> tuple[Draft, Receipt | Refusal | None]:
         with tenant.read_view(statement.principal, replace(options, at_least=max(options.at_least, minimum))) as view:
             # After a failover the clock may be behind the last record, whose nodes MERGE must find all the same.
             now = max(view.scope.valid_at or 0, tenant.journal.last_recorded_at if has_updates else 0)
-            draft = unwrap(draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now))))
-        return draft, write_draft(
-            statement, draft, lambda command: tenant.write_sync(command, statement.principal, key, budget)
-        )
+            draft = draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now)))
+        return draft, write_draft(statement, draft, key, budget)
 
     if has_updates:
         with tenant.retry_lock:

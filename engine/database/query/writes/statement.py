@@ -2,10 +2,11 @@
 
 The command is decided on what was read: if any of it has changed since, the whole statement is refused. Repeated with
 the same key, a statement writes nothing. It reads again at its original position, and so returns its original result.
+Refusals are raised as `RefusedError`, apart from those of the commit.
 """
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -26,12 +27,12 @@ from engine.database.query.write_summary import count_actions, format_preview, p
 from engine.database.query.writes.verbs import build_draft
 from engine.database.read.read_view import ReadView
 from engine.database.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
-from engine.database.write.decide.decision import Decision
-from engine.model.commands import Command, Curate, Principal, RetireItem, SupersedeItem
+from engine.database.tenant_interface import TenantInterface
+from engine.model.commands import Curate, Principal, RetireItem, SupersedeItem
 from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
-from engine.runtime.clock import Clock
-from engine.runtime.refusals import RefusedError
+from engine.model.write_budget import WriteBudget
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
 from memql.explain.plan_tree import explain_query, plan_tree
@@ -50,18 +51,14 @@ RESULT_UNAVAILABLE = "this statement was executed before with the same key; its 
 
 @dataclass(slots=True)
 class WriteStatement:
-    """One execution of a statement that writes.
+    """One execution of a statement that writes. `request` identifies the statement for its key."""
 
-    `decide` returns what a command would do now, without writing. `request` identifies the statement for its key.
-    """
-
+    tenant: TenantInterface
     compiled: CompiledQuery
     parameters: Mapping[str, Any]
     principal: Principal
-    clock: Clock
-    decide: Callable[[Command, Principal], Decision | Refusal]
     request: Curate
-    costs: dict[int, tuple[int, float]]
+    costs: dict[int, tuple[int, float]] = field(default_factory=dict)
     """Rows and seconds of each operator, by its identity; filled for PROFILE."""
     store_calls: dict[int, list[StoreCall]] = field(default_factory=dict)
     """The calls of stores that each operator made; filled for EXPLAIN too, which also reads the rows."""
@@ -74,10 +71,10 @@ class WriteStatement:
         return self.compiled.write_operators[-1]
 
     def create_execution(self, view: ReadView, graph: LazyGraph | None = None) -> QueryExecution:
-        is_profiled = self.compiled.statement.prefix in ("explain", "profile")
+        clock, is_profiled = self.tenant.clock, self.compiled.statement.prefix in ("explain", "profile")
         return QueryExecution(
-            view, graph or LazyGraph(view, min(view.scope.valid_at or 0, FOREVER - 1), self.clock.entropy),
-            self.parameters, self.clock.monotonic if is_profiled else None,
+            view, graph or LazyGraph(view, min(view.scope.valid_at or 0, FOREVER - 1), clock.entropy),
+            self.parameters, clock.monotonic if is_profiled else None,
             required_variables=self.compiled.required_columns, analysis_cache=self.compiled.runtime_cache,
             statistics=self.compiled.statistics,
         )  # fmt: skip
@@ -109,18 +106,19 @@ def original_read(record: Record) -> tuple[int, int]:
 # Reading, before the write
 
 
-def draft_statement(statement: WriteStatement, view: ReadView, known_ids: Sequence[str] = ()) -> Draft | Refusal:
+def draft_statement(statement: WriteStatement, view: ReadView, known_ids: Sequence[str] = ()) -> Draft:
     """Read the rows of the statement and draft its writes. `known_ids` are those of its record if it is repeated."""
-    if isinstance(operator := statement.write_operator, operators.Write):
+    compiled, operator = statement.compiled, statement.write_operator
+    if isinstance(operator, operators.Write):
         execution = statement.create_execution(view)
         draft = run_or_refuse(lambda: build_draft(execution, operator))
     else:
-        graph = DraftGraph(view, statement.clock.entropy, known_ids, lambda: suggest_transactions(statement.compiled))
+        graph = DraftGraph(view, statement.tenant.clock.entropy, known_ids, lambda: suggest_transactions(compiled))
         execution = statement.create_execution(graph.view, graph)
-        draft = run_or_refuse(lambda: draft_updates(execution, graph, statement.compiled, statement.batch))
+        draft = run_or_refuse(lambda: draft_updates(execution, graph, compiled, statement.batch))
     statement.costs.update(execution.costs)
     statement.store_calls.update(execution.store_calls)
-    return draft
+    return unwrap(draft)
 
 
 def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> Iterator[str]:
@@ -145,42 +143,24 @@ def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> 
         yield describe_restatements(view, list(remaining.values()))
 
 
-def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult | Refusal:
-    """Execute EXPLAIN: return what the statement would change now, or why it would be refused."""
+def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult:
+    """Execute EXPLAIN: return what the statement would change now."""
     compiled = statement.compiled
-    stage = compiled.statement.stage
+    columns, stage = result_columns(compiled, view.catalog), compiled.statement.stage
     if stage in ("AST", "BOUND"):
-        return _empty_result(statement, view, view.position, (), explain_query(compiled, stage))
+        return QueryResult(columns, [], view.position, compiled.notices, explain_query(compiled, stage))
     draft = draft_statement(statement, view)
-    if isinstance(draft, Refusal):
-        return draft
     events: tuple[Event, ...] = ()
     if draft.commands:
-        decision = statement.decide(build_command(statement, draft), statement.principal)
+        decision = statement.tenant.preview(build_command(statement, draft), statement.principal)
         if isinstance(decision, Refusal):
-            return locate_at_verb(decision, draft)
+            raise RefusedError(locate_at_verb(decision, draft))
         events = decision.events
     first, counts = preview_changes(view, events), count_actions(events)
     text = f"{explain_query(compiled, calls=statement.store_calls)}\n\n{format_preview(counts, first)}"
-    return replace(
-        _empty_result(statement, view, draft.position, (*draft.notices, *_describe_effects(view, draft, events)), text),
-        plan=plan_tree(compiled.plan, calls=statement.store_calls),
-        changes=first,
-        change_count=sum(counts),
-    )
-
-
-def _empty_result(
-    statement: WriteStatement,
-    view: ReadView,
-    position: int,
-    notices: tuple[str, ...],
-    text: str = "",
-    requested_at: int = 0,
-) -> QueryResult:
-    compiled = statement.compiled
-    columns = result_columns(compiled, view.catalog)
-    return QueryResult(columns, [], position, (*compiled.notices, *notices), text, at=requested_at)
+    notices = (*compiled.notices, *draft.notices, *_describe_effects(view, draft, events))
+    tree = plan_tree(compiled.plan, calls=statement.store_calls)
+    return QueryResult(columns, [], draft.position, notices, text, tree, changes=first, change_count=sum(counts))
 
 
 # Writing
@@ -199,16 +179,17 @@ def build_command(statement: WriteStatement, draft: Draft) -> Curate:
 
 
 def write_draft(
-    statement: WriteStatement, draft: Draft, write: Callable[[Curate], Receipt | Refusal]
+    statement: WriteStatement, draft: Draft, key: str | None, budget: WriteBudget
 ) -> Receipt | Refusal | None:
     """Write the draft and return the receipt; None if there is nothing to write."""
     if not draft.commands:
         return None
-    started_at = statement.clock.monotonic()
-    receipt = write(build_command(statement, draft))
+    tenant = statement.tenant
+    started_at = tenant.clock.monotonic()
+    receipt = tenant.write_sync(build_command(statement, draft), statement.principal, key, budget)
     costs, operator = statement.costs, statement.write_operator
     read_seconds = (costs.get(id(operator)) or costs.get(id(operator.source), (0, 0.0)))[1]
-    costs[id(operator)] = draft.rows.size, read_seconds + statement.clock.monotonic() - started_at
+    costs[id(operator)] = draft.rows.size, read_seconds + tenant.clock.monotonic() - started_at
     return locate_at_verb(receipt, draft) if isinstance(receipt, Refusal) else receipt
 
 
@@ -223,37 +204,30 @@ def locate_at_verb(refusal: Refusal, draft: Draft) -> Refusal:
 # Reading, after the write
 
 
-def build_result(
-    statement: WriteStatement, view: ReadView, draft: Draft, receipt: Receipt | None, record: Record | None
-) -> QueryResult | Refusal:
+def build_result(statement: WriteStatement, view: ReadView, draft: Draft, receipt: Receipt | None) -> QueryResult:
     """Return the rows of RETURN or, without it, how many items and relations were changed."""
-    compiled = statement.compiled
-    result = replace(
-        _empty_result(statement, view, view.position, draft.notices, requested_at=view.scope.valid_at or 0),
-        receipt=receipt,
-    )
-    events = _recorded_events(record, draft) if receipt else ()
+    compiled, operator = statement.compiled, statement.write_operator
+    notices = [*compiled.notices, *draft.notices]
+    events = _recorded_events(statement.tenant.record(receipt.position), draft) if receipt else ()
     if not events:
-        result = replace(
-            result, notices=(*result.notices, NOTHING_CHANGED if receipt or draft.has_rows else NOTHING_MATCHED)
-        )
-    result = replace(result, notices=(*result.notices, *_describe_effects(view, draft, events)))
-    ids, operator = receipt.ids if receipt else (), statement.write_operator
+        notices.append(NOTHING_CHANGED if receipt or draft.has_rows else NOTHING_MATCHED)
+    notices += _describe_effects(view, draft, events)
+    ids = receipt.ids if receipt else ()
+    rows: list[tuple[Any, ...]] = []
     if compiled.plan is operator:
-        rows: list[tuple[Any, ...]] | Refusal = [count_actions(events)]
-    elif receipt is not None and len(receipt.ids) != len(draft.commands):
-        rows, result = [], replace(result, notices=(*result.notices, RESULT_UNAVAILABLE))
-    elif not isinstance(operator, operators.Write):
-        rows = committed_rows(view, draft, ids)
-    else:
+        rows = [count_actions(events)]
+    elif receipt is not None and len(ids) != len(draft.commands):
+        notices.append(RESULT_UNAVAILABLE)
+    elif isinstance(operator, operators.Write):
         rows = _read_after_write(statement, view, operator, draft, ids)
-    if isinstance(rows, Refusal):
-        return rows
-    if compiled.statement.prefix == "profile":
-        text = explain_query(compiled, "", statement.costs, statement.store_calls)
-        tree = plan_tree(compiled.plan, statement.costs, calls=statement.store_calls)
-        result = replace(result, plan_text=text, plan=tree)
-    return replace(result, rows=rows)
+    else:
+        rows = committed_rows(view, draft, ids)
+    columns, now = result_columns(compiled, view.catalog), view.scope.valid_at or 0
+    result = QueryResult(columns, rows, view.position, tuple(notices), at=now, receipt=receipt)
+    if compiled.statement.prefix != "profile":
+        return result
+    text = explain_query(compiled, "", statement.costs, statement.store_calls)
+    return replace(result, plan_text=text, plan=plan_tree(compiled.plan, statement.costs, calls=statement.store_calls))
 
 
 def _recorded_events(record: Record | None, draft: Draft) -> tuple[Event, ...]:
@@ -265,7 +239,7 @@ def _recorded_events(record: Record | None, draft: Draft) -> tuple[Event, ...]:
 
 def _read_after_write(
     statement: WriteStatement, view: ReadView, write: operators.Write, draft: Draft, ids: tuple[str, ...]
-) -> list[tuple[Any, ...]] | Refusal:
+) -> list[tuple[Any, ...]]:
     """Run the operators that follow the verbs, on the rows as they were written."""
     compiled, execution = statement.compiled, statement.create_execution(view)
     rows = run_or_refuse(
@@ -278,7 +252,7 @@ def _read_after_write(
             includes_write = any(below is write for below in traversal.walk_operators(operator))
             statement.costs[id(operator)] = count, seconds + (write_seconds if includes_write else 0)
     statement.store_calls.update(execution.store_calls)
-    return rows
+    return unwrap(rows)
 
 
 def _refresh_rows(execution: QueryExecution, operator: operators.Write, draft: Draft, ids: tuple[str, ...]) -> Batch:

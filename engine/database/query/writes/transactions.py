@@ -15,7 +15,6 @@ from engine.database.query.writes.retries import write_with_retries
 from engine.database.query.writes.statement import WriteStatement, build_result, preview_statement
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.database.tenant_interface import TenantInterface
 from engine.model.write_budget import WriteBudget
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Reason, Refusal, conflict
@@ -27,7 +26,7 @@ def preview_transactions(statement: WriteStatement, view: ReadView) -> QueryResu
     """Execute EXPLAIN for the first batch: the others depend on what it writes."""
     source, size = _read_rows(statement, view)
     count, result = _fit_batch(
-        source.take(0, size), lambda batch: unwrap(preview_statement(replace(statement, batch=batch), view))
+        source.take(0, size), lambda batch: preview_statement(replace(statement, batch=batch), view)
     )
     notice = f"these are the changes of the first transaction, for {count:,} of {len(source.rows):,} rows"
     return replace(result, notices=(*result.notices, notice)) if count < len(source.rows) else result
@@ -37,7 +36,6 @@ def preview_transactions(statement: WriteStatement, view: ReadView) -> QueryResu
 class TransactionRun:
     """One execution. The first record gets the idempotency `key`, so that a repeated request is recognized."""
 
-    tenant: TenantInterface
     statement: WriteStatement
     options: ReadOptions
     key: str | None
@@ -47,7 +45,7 @@ class TransactionRun:
 
     def execute(self) -> QueryResult:
         """Return the sum of the counts. Raise `RefusedError`, which says what stays written, if a batch is refused."""
-        tenant, statement = self.tenant, self.statement
+        tenant, statement = self.statement.tenant, self.statement
         if self.key is not None and (
             record := unwrap(tenant.find_previous(statement.request, statement.principal, self.key))
         ):
@@ -69,16 +67,14 @@ class TransactionRun:
         return replace(self._written[-1], rows=[counts], notices=(*notices, summary))
 
     def _write_batch(self, batch: RowBatch) -> QueryResult:
-        tenant, statement = self.tenant, replace(self.statement, batch=batch)
+        tenant, statement = self.statement.tenant, replace(self.statement, batch=batch)
         options = replace(self.options, at_least=tenant.position)
-        draft, receipt = write_with_retries(
-            tenant, statement, options, None if self._written else self.key, self.budget
-        )
+        draft, receipt = write_with_retries(statement, options, None if self._written else self.key, self.budget)
         if receipt and receipt.repeated:  # The same request has overtaken this one.
             raise _refuse_repetition(receipt.position)
         position = receipt.position if receipt else draft.position
         with tenant.read_view(statement.principal, ReadOptions(as_of=position)) as view:
-            result = unwrap(build_result(statement, view, draft, receipt, tenant.record(position) if receipt else None))
+            result = build_result(statement, view, draft, receipt)
         if any(result.rows[0]):
             self._written.append(result)
         return result
