@@ -37,8 +37,7 @@ from engine.database.query.columns.distinct_inputs import (
     find_distinct_inputs,
     fold_constants,
 )
-from engine.database.query.columns.identities import identity_mask
-from engine.database.query.columns.stream_conditions import streams_of
+from engine.database.query.columns.identities import identity_mask, streams_of
 from engine.database.query.columns.version_overlap import overlap_mask
 from engine.database.query.errors import limit_error, query_error
 from engine.database.query.expression_traits import ExpressionTraits, analyze_expression

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, MutableMapping
 from dataclasses import dataclass
 
-from engine.database.query.columns.stream_conditions import as_stream_condition
+from engine.database.query.columns.identities import as_stream_condition
 from memql import ir
 from memql.ir import Expression, Variable, visitor
 from memql.optimizer.rules import cannot_fail

@@ -1,8 +1,8 @@
-"""Run plans: each operator lazily draws batches from its sources."""
+"""Run plans: each operator lazily draws batches from its sources, until there is a result or a refusal."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import Any, cast
+from typing import Any, TypeVar, cast
 
 import numpy as np
 
@@ -23,6 +23,7 @@ from engine.database.query.batch import (
     null_column,
 )
 from engine.database.query.columns.built_in_properties import create_column
+from engine.database.query.errors import limit_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.aggregation import aggregate
 from engine.database.query.operators.expand import expand, trace_paths
@@ -35,11 +36,56 @@ from engine.database.query.paths.path_selection import choose_paths, filter_acyc
 from engine.database.query.paths.quantified_groups import repeat_group
 from engine.database.query.paths.visibility_check import filter_visible_matches
 from engine.database.query.procedures import call_procedure
+from engine.database.query.result import measure_size, to_result_value
+from engine.runtime.refusals import RefusedError
+from memql.compiler import nesting_refusal
+from memql.errors import Problem, Reason, Refusal
+from memql.functions.function import UndefinedResultError
+from memql.interpreter import EvaluationError
 from memql.ir import Variable
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
 from memql.types.expression_types import INTEGER
 from memql.types.graph_values import Datum
+
+T = TypeVar("T")
+
+
+def collect_rows(
+    execution: QueryExecution, operator: Operator, columns: Sequence[Variable], argument: Batch = UNIT
+) -> list[tuple[Any, ...]]:
+    """Return all rows of a plan as result values. Raises `RefusedError` above the limits `query_rows` and
+    `query_result_characters`."""
+    rows: list[tuple[Any, ...]] = []
+    max_rows, max_size = execution.view.limits.query_rows, execution.view.limits.query_result_characters
+    size = 0
+    for batch in run_operator(execution, operator, argument):
+        values = [batch.columns[variable].datums(execution.graph) for variable in columns]
+        if len(rows) + batch.size > max_rows:
+            message = f"the result has more than {max_rows:,} rows"
+            raise limit_error("query_rows", message, "end the query with LIMIT, and page with SKIP")
+        for row in zip(*values, strict=True):
+            size += sum(measure_size(value, max_size - size) for value in row)
+            if size > max_size:
+                message = f"the result has more than {max_size:,} characters and list members"
+                hint = "return fewer rows or properties"
+                raise limit_error("query_result_characters", message, hint)
+            rows.append(tuple(map(to_result_value, row)))
+    return rows
+
+
+def run_or_refuse(work: Callable[[], T]) -> T | Refusal:
+    """Return the result of `work`, or its refusal where the query is aborted or an expression fails."""
+    try:
+        return work()
+    except RefusedError as error:
+        return error.refusal
+    except EvaluationError as error:
+        return Refusal(Reason.INVALID, (error.problem,))
+    except UndefinedResultError as error:
+        return Refusal(Reason.INVALID, (Problem(error.code, error.message, "", error.hint),))
+    except RecursionError:
+        return nesting_refusal()
 
 
 def run_operator(execution: QueryExecution, operator: Operator, argument: Batch = UNIT) -> Iterator[Batch]:

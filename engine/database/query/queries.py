@@ -19,7 +19,7 @@ from engine.database.query.execution import QueryExecution
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.query.parameters import bind_parameters
 from engine.database.query.plan_cache import PlanCache
-from engine.database.query.plan_runner import run_operator
+from engine.database.query.plan_runner import collect_rows, run_operator, run_or_refuse
 from engine.database.query.planned_calls import plan_store_calls
 from engine.database.query.read_times import (
     ResolvedReadTime,
@@ -29,7 +29,6 @@ from engine.database.query.read_times import (
     view_at,
 )
 from engine.database.query.result import Column, QueryResult, collect_items, json_rows, result_columns
-from engine.database.query.run_result import collect_rows, run_or_refuse
 from engine.database.query.schema_changes import change_schema
 from engine.database.query.writes.retries import write_with_retries
 from engine.database.query.writes.statement import (

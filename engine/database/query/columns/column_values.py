@@ -31,8 +31,8 @@ from engine.database.query.columns.built_in_properties import (
     read_state,
 )
 from engine.database.query.columns.column_filters import COMPARISONS
+from engine.database.query.columns.identities import stream_argument, streams_of
 from engine.database.query.columns.row_comparison import group_rows
-from engine.database.query.columns.stream_conditions import stream_argument, streams_of
 from engine.database.query.lazy_values import LazyGraph
 from memql import ir
 from memql.functions.access import matches_labels

@@ -13,12 +13,11 @@ import numpy as np
 from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import Batch, Column, Floats, Nodes, Values, concat_batches
-from engine.database.query.columns.stream_conditions import streams_of
+from engine.database.query.columns.identities import streams_of
 from engine.database.query.execution import QueryExecution
 from engine.database.query.item_queries.conditions import ITEM, time_column
 from engine.database.query.lazy_values import LazyGraph
-from engine.database.query.plan_runner import run_operator
-from engine.database.query.run_result import run_or_refuse
+from engine.database.query.plan_runner import run_operator, run_or_refuse
 from engine.database.read.read_view import ReadView
 from engine.model.references import DOMAINS
 from memql import ir

@@ -18,8 +18,7 @@ from engine.database.query.columns.row_comparison import sort_rows
 from engine.database.query.execution import QueryExecution
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.query.parameters import bind_parameters
-from engine.database.query.plan_runner import run_operator
-from engine.database.query.run_result import run_or_refuse
+from engine.database.query.plan_runner import run_operator, run_or_refuse
 from engine.database.read.read_view import ReadView
 from engine.database.read.stream_activity import measure_activity
 from memql import ir

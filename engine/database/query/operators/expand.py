@@ -7,10 +7,9 @@ import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction, RelationSteps
 from engine.database.projections.columns.end_index import concatenate_ranges
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.database.query.batch import Batch, Column, RelationChains, Values, concat_batches, dense_ids_of, row_numbers
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
-from engine.database.query.operators.relation_scan import scan_relations
 from engine.database.read.read_view import ReadView
 from memql import ir
 from memql.catalog.catalog import LASTING
@@ -21,7 +20,7 @@ from memql.types.graph_values import Node, Path, Relation
 
 def expand(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:
     if operator.reads_all and not execution.view_at(operator.time).scope.history:
-        results = scan_relations(execution, operator, batches)
+        results = _scan_relations(execution, operator, batches)
     elif operator.step.repetition is None:
         results = map(partial(_expand_single, execution, operator), batches)
     else:
@@ -243,6 +242,51 @@ def sort_by_input_row(execution: QueryExecution, batches: Sequence[Batch]) -> Ba
 
 INPUT_ROW = ir.Variable(-2, "row", INTEGER)
 """The input row that a chain starts from, bound only while chains are sorted."""
+
+
+def _scan_relations(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:
+    """Join a scan of nodes with their relations, by reading all relations in the order of their row numbers. The rows
+    are those of following the relations of each node."""
+    view = execution.view_at(operator.time)
+    scope, adjacency = view.scope, view.adjacency
+    origins, visible_ends = np.zeros(scope.count, np.int64), scope.last_visible_versions
+    for batch in batches:
+        nodes = dense_ids_of(batch.columns[operator.origin])
+        origins[scope.columns.column("root")[nodes]] = nodes
+    visible_origins = np.where(visible_ends > 0, origins, 0)
+    kinds, codes = operator.step.kinds, scope.columns.codes
+    lasting_codes = [codes[kind] for kind in LASTING if kind in codes and (kinds is None or kind in kinds)]
+    known_ends = scope.last_known_versions(np.arange(scope.count)) if lasting_codes else visible_ends
+    if operator.kinds is not None:
+        visible_ends = np.where(kind_mask(execution, visible_ends, operator.kinds), visible_ends, 0)
+        known_ends = np.where(kind_mask(execution, known_ends, operator.kinds), known_ends, 0)
+    near_end, far_end = ("source", "target") if operator.direction == "out" else ("target", "source")
+    for rows in adjacency.current_batches(scope, kinds):
+        near, far = adjacency.column(near_end)[rows], adjacency.column(far_end)[rows]
+        near_versions, far_versions = visible_origins.take(near), visible_ends.take(far)
+        if lasting_codes:
+            # Provenance also leads from and to items that are retired or no longer valid.
+            lasting = np.flatnonzero(isin_codes(adjacency.column("kind")[rows], lasting_codes))
+            near_versions[lasting] = origins[near[lasting]]
+            if operator.direction == "out" or operator.passes_retired:
+                far_versions[lasting] = known_ends[far[lasting]]
+        numbers = np.arange(rows.start, rows.stop) if isinstance(rows, slice) else rows
+        yield _join_ends(execution, operator, numbers, near_versions, far_versions)
+
+
+def _join_ends(
+    execution: QueryExecution, operator: Expand, rows: Numbers, near_versions: Numbers, far_versions: Numbers
+) -> Batch:
+    """Return the relations whose ends both have a version."""
+    if not (near_versions.all() and far_versions.all()):
+        selection = np.flatnonzero((near_versions > 0) & (far_versions > 0))
+        rows, near_versions, far_versions = rows[selection], near_versions[selection], far_versions[selection]
+    columns: dict[ir.Variable, Column] = {
+        operator.origin: execution.nodes(near_versions, operator.time),
+        operator.step.variable: execution.relations(rows, operator.time),
+        operator.end: execution.nodes(far_versions, operator.time),
+    }
+    return Batch(len(rows), columns)
 
 
 def trace_paths(execution: QueryExecution, operator: PathConstruction, batches: Iterator[Batch]) -> Iterator[Batch]:

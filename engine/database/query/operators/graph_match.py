@@ -13,8 +13,7 @@ from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Column, Nodes, Relations
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
-from engine.database.query.graph.availability import has_pattern_data
-from engine.database.query.graph.store_choice import BEHIND, StoreChoice, choose_store, max_graph_rows
+from engine.database.query.graph.store_choice import BEHIND, StoreChoice, choose_store, has_pattern_data, max_graph_rows
 from memql.explain.store_calls import StoreCall
 from memql.ir import Expression, Variable, visitor
 from memql.optimizer.graph_engine import step_lengths

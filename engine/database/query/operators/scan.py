@@ -15,8 +15,8 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
 from engine.database.query.execution import QueryExecution, kind_mask
-from engine.database.query.graph.availability import may_test_values
 from engine.database.query.graph.statements import Statement, scan_statement
+from engine.database.query.graph.store_choice import may_test_values
 from engine.database.query.key_lookup import find_by_values
 from memql.explain.store_calls import StoreCall
 from memql.interpreter import EvaluationError

@@ -1,9 +1,16 @@
-"""Turn the differences between a draft and the stored graph into commands: one version for each node and relation."""
+"""Turn the differences between a draft and the stored graph into commands, one version for each node and relation, and
+find the versions that these commands have made."""
+
+from collections.abc import Sequence
+from typing import Any
 
 from engine.database.query.draft import Draft, create_item_command
 from engine.database.query.errors import add_hint
+from engine.database.query.result import PathState, collect_items
 from engine.database.query.updates.draft_graph import DraftGraph, Edit
+from engine.database.read.read_view import ReadView
 from engine.model.commands import AddItem, Command, Relate, RetireItem, RetireRelation, ReviseItem, ReviseRelation
+from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import RefusedError
 from memql.types.graph_values import Node, Relation
 from memql.types.plain_nodes import PLAIN_KIND, rename_hint
@@ -59,3 +66,32 @@ def _describe_change(id_: str, edit: Edit) -> Command | None:
         labels = None if entity.labels == before.labels else entity.labels
         return ReviseItem(id=id_, set=changes, labels=labels, keep_derived=is_plain)
     return ReviseRelation(id=id_, set=changes, weight=None if entity.weight == before.weight else entity.weight)
+
+
+def committed_rows(view: ReadView, draft: Draft, ids: Sequence[str]) -> list[tuple[Any, ...]]:
+    """Return the rows of RETURN with the committed versions in place of drafts. `ids` are the results of the draft's
+    commands, and `view` is at the position of their record."""
+    written_ids = dict(zip(ids, ids, strict=True)) | dict(zip(draft.new_ids, ids, strict=False))
+    roots = view.roots_of(written_ids[item.id] for item in collect_items(draft.result_rows) if item.id in written_ids)
+    items = {item.id: item for item in view.last_known_items(roots.values())}
+
+    def convert(value: Any) -> Any:
+        match value:
+            case ItemState() if value.id in written_ids:
+                return items.get(written_ids[value.id])
+            case RelationState() if value.id in written_ids:
+                newest = view.index.relation(written_ids[value.id])
+                return (
+                    newest if newest is None or newest.born <= view.position else view.relation_history(newest.root)[-1]
+                )
+            case PathState():
+                return PathState(tuple(map(convert, value.nodes)), tuple(map(convert, value.relations)))
+            case list():
+                return list(map(convert, value))
+            case dict():
+                return {key: convert(member) for key, member in value.items()}
+            case str():
+                return written_ids.get(value, value)
+        return value
+
+    return [tuple(map(convert, row)) for row in draft.result_rows]

@@ -9,8 +9,7 @@ from engine.database.query.batch import UNIT, Batch, Values
 from engine.database.query.draft import Draft, find_ids
 from engine.database.query.errors import limit_error, query_error
 from engine.database.query.execution import QueryExecution
-from engine.database.query.plan_runner import run_operator
-from engine.database.query.run_result import collect_rows
+from engine.database.query.plan_runner import collect_rows, run_operator
 from engine.database.query.updates.clauses import ClauseRunner, Findings
 from engine.database.query.updates.commands import add_commands
 from engine.database.query.updates.draft_graph import DraftGraph

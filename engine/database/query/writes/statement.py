@@ -18,11 +18,11 @@ from engine.database.query.draft import Draft
 from engine.database.query.errors import add_hint, locate_refusal, query_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.lazy_values import LazyGraph, as_node
+from engine.database.query.plan_runner import collect_rows, run_or_refuse
 from engine.database.query.result import QueryResult, result_columns
-from engine.database.query.run_result import collect_rows, run_or_refuse
+from engine.database.query.updates.commands import committed_rows
 from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.plan import RowBatch, draft_updates, suggest_transactions
-from engine.database.query.updates.result import committed_rows
 from engine.database.query.write_summary import count_actions, format_preview, preview_changes
 from engine.database.query.writes.verbs import build_draft
 from engine.database.read.read_view import ReadView

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from engine.database.query.errors import add_hint
+from engine.database.query.plan_runner import run_or_refuse
 from engine.database.query.result import QueryResult
-from engine.database.query.run_result import run_or_refuse
 from engine.database.query.updates.plan import RowBatch, read_transaction_rows
 from engine.database.query.writes.retries import write_with_retries
 from engine.database.query.writes.statement import WriteStatement, build_result, preview_statement
