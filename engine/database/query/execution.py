@@ -23,11 +23,10 @@ from engine.database.query.batch import (
     Values,
     count_characters,
 )
-from engine.database.query.columns.column_filters import ColumnarCondition, ConditionContext, compile_condition
+from engine.database.query.columns.column_filters import ColumnarCondition, ColumnSources, compile_condition
 from engine.database.query.columns.column_values import (
     ColumnarComparison,
     ColumnarValue,
-    ColumnSources,
     compile_comparison,
     compile_value,
 )
@@ -229,8 +228,8 @@ class QueryExecution:
 
     @property
     def column_sources(self) -> ColumnSources:
-        """The columns from which numbers of many rows are computed at once."""
-        return ColumnSources(self.graph, self.property_column, self.constant, MIN_COLUMN_ROWS)
+        """The columns from which conditions and values of many rows are computed at once."""
+        return ColumnSources(self.graph, self.property_column, self.constant, self.predicate, MIN_COLUMN_ROWS)
 
     def constant_count(self, expression: Expression, clause: str) -> int:
         """Return the value of an expression that must be a constant non-negative integer; `clause` names it in the
@@ -259,10 +258,9 @@ class PreparedExpression:
 
     def __init__(self, execution: QueryExecution, expression: Expression, traits: ExpressionTraits) -> None:
         self._execution, self._graph = execution, execution.graph
-        self._columns = execution.view.scope.columns
         self._expression = expression
         self._traits = traits
-        self._variables = self._traits.variables
+        self._variables = traits.variables
 
     @cached_property
     def _compiled(self) -> CompiledExpression:
@@ -275,13 +273,9 @@ class PreparedExpression:
 
     @cached_property
     def _columnar_condition(self) -> ColumnarCondition | None:
-        execution = self._execution
         if not self._traits.is_columnar_safe:
             return None
-        context = ConditionContext(
-            self._columns, execution.constant, execution.view.root_of, execution.property_column, execution.predicate
-        )
-        return compile_condition(self._expression, context)
+        return compile_condition(self._expression, self._execution.column_sources)
 
     @cached_property
     def _stream_condition(self) -> "PreparedExpression | None":
@@ -353,7 +347,7 @@ class PreparedExpression:
         """Return the rows for which the condition is true."""
         kinds = self._traits.tested_kinds
         if kinds is not None and isinstance(column := batch.columns[self._variables[0]], Nodes):
-            return self._columns.are_of_kinds(column.numbers, kinds) & (column.numbers > 0)
+            return self._graph.view.scope.columns.are_of_kinds(column.numbers, kinds) & (column.numbers > 0)
         if self._stream_condition and isinstance(column := batch.columns[self._variables[0]], Nodes):
             streams = streams_of(self._graph, column)
             numbers, rows = np.unique(streams.numbers, return_inverse=True)

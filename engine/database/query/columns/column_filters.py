@@ -24,6 +24,7 @@ from engine.database.projections.columns.properties import (
 )
 from engine.database.projections.columns.visibility import Columns, Mask, Numbers
 from engine.database.query.columns.substrings import find_substring
+from engine.database.query.lazy_values import LazyGraph
 from engine.model.references import DOMAINS
 from memql import ir
 from memql.ir import Expression, Variable, visitor
@@ -63,29 +64,30 @@ ColumnarCondition: TypeAlias = Callable[[Numbers], RowDecisions]
 
 
 @dataclass(frozen=True, slots=True)
-class ConditionContext:
-    """What conditions are evaluated with. `find_root` returns the identity of an id (0: none). `get_column` returns the
-    column of a property, given the number of requested rows. `get_predicate` compiles a condition with a single
-    variable to a function of its value, evaluated by the reference evaluator."""
+class ColumnSources:
+    """What conditions and values are computed from. `get_column` returns the column of a property, given the number of
+    requested rows. `get_predicate` compiles a condition with a single variable to a function of its value, evaluated by
+    the reference evaluator. Below `min_rows`, reading the items is cheaper than any column but those of ids and
+    weights."""
 
-    columns: Columns
-    constant: Callable[[Expression], Datum]
-    find_root: Callable[[str], int]
+    graph: LazyGraph
     get_column: Callable[[str, int], PropertyColumn | None]
+    constant: Callable[[Expression], Datum]
     get_predicate: Callable[[Expression, Variable], Callable[[Datum], Truth]]
+    min_rows: int
 
 
-def compile_condition(expression: Expression, context: ConditionContext) -> ColumnarCondition | None:
+def compile_condition(expression: Expression, sources: ColumnSources) -> ColumnarCondition | None:
     """Compile a condition to be evaluated from columns; None if no part of it can be."""
     if isinstance(expression, ir.BooleanOperation) and expression.operator != "XOR":
-        parts = [compile_condition(operand, context) for operand in expression.operands]
+        parts = [compile_condition(operand, sources) for operand in expression.operands]
         if all(part is None for part in parts):
             return None
         return _combine_conditions(expression.operator, [part or all_undecided for part in parts])
     return (
-        _item_column_condition(expression, context.columns, context.constant)
-        or _id_condition(expression, context)
-        or property_condition(expression, context)
+        _item_column_condition(expression, sources.graph.view.scope.columns, sources.constant)
+        or _id_condition(expression, sources)
+        or property_condition(expression, sources)
     )
 
 
@@ -106,23 +108,23 @@ def _item_column_condition(
     return None
 
 
-def _id_condition(expression: Expression, context: ConditionContext) -> ColumnarCondition | None:
+def _id_condition(expression: Expression, sources: ColumnSources) -> ColumnarCondition | None:
     """Compile a comparison with an id: the id is looked up once, instead of reading the id of each item."""
     match expression:
         case ir.Comparison(operator="=" | "<>" as operator, left=left, right=right):
             for id_side, value_side in ((left, right), (right, left)):
                 if _is_id(id_side) and not visitor.free_variables(value_side):
-                    value = context.constant(value_side)
-                    return _identity_condition(context, value, operator == "=") if isinstance(value, str) else None
+                    value = sources.constant(value_side)
+                    return _identity_condition(sources, value, operator == "=") if isinstance(value, str) else None
     return None
 
 
-def _identity_condition(context: ConditionContext, id_: str, is_equality: bool) -> ColumnarCondition:
-    root = context.find_root(id_)
+def _identity_condition(sources: ColumnSources, id_: str, is_equality: bool) -> ColumnarCondition:
+    columns, root = sources.graph.view.scope.columns, sources.graph.view.root_of(id_)
 
     def decide(dense_ids: Numbers) -> RowDecisions:
         is_present = dense_ids > 0
-        is_equal = (context.columns.column("root")[dense_ids] == root) & is_present
+        is_equal = (columns.column("root")[dense_ids] == root) & is_present
         is_different = ~is_equal & is_present
         is_true, is_false = (is_equal, is_different) if is_equality else (is_different, is_equal)
         return RowDecisions(is_true, is_false, ~is_present)
@@ -175,22 +177,22 @@ def _combine_conditions(operator: str, parts: Sequence[ColumnarCondition]) -> Co
 # Properties with a column in memory
 
 
-def property_condition(expression: Expression, context: ConditionContext) -> ColumnarCondition | None:
+def property_condition(expression: Expression, sources: ColumnSources) -> ColumnarCondition | None:
     """Compile a condition on a single property. Numbers are compared as an array; other values are evaluated once
     each."""
     expression = visitor.rewrite_expression(expression, _to_metadata_column)
     name = _only_property(expression)
     if not name:
         return None
-    compare_numbers = _number_comparison(expression, context.constant)
+    compare_numbers = _number_comparison(expression, sources.constant)
     variable = Variable(0, name, ANY)
     value_condition = visitor.rewrite_expression(
         expression, lambda part: ir.Local(variable, type=part.type) if _property_name(part) else None
     )
-    text_results = _TextResults(_text_test(expression, context.constant))
+    text_results = _TextResults(_text_test(expression, sources.constant))
 
     def decide(dense_ids: Numbers) -> RowDecisions:
-        column = context.get_column(name, len(dense_ids))
+        column = sources.get_column(name, len(dense_ids))
         if column is None:
             return all_undecided(dense_ids)
         type_codes, values = column.type_codes.take(dense_ids), column.numbers.take(dense_ids)
@@ -206,8 +208,8 @@ def property_condition(expression: Expression, context: ConditionContext) -> Col
             is_true, is_false, remaining_mask = numeric & matches, numeric & ~matches, remaining_mask & ~numeric
         rows = np.flatnonzero(remaining_mask)
         if len(rows):
-            predicate = context.get_predicate(value_condition, variable)
-            results = _evaluate_values(column, dense_ids[rows], text_results, predicate)
+            predicate = sources.get_predicate(value_condition, variable)
+            results = evaluate_column(column, dense_ids[rows], predicate, text_results)
             is_true[rows], is_false[rows] = results == 1, results == 0
         return RowDecisions(is_true, is_false, is_undecided)
 
@@ -223,16 +225,13 @@ def _to_metadata_column(expression: Expression) -> Expression | None:
 
 
 def evaluate_column(
-    column: PropertyColumn, dense_ids: Numbers, predicate: Callable[[Datum], Truth]
+    column: PropertyColumn,
+    dense_ids: Numbers,
+    predicate: Callable[[Datum], Truth],
+    text_results: "_TextResults | None" = None,
 ) -> NDArray[np.int8]:
     """Return the `TRUTH_CODES` of a predicate for these versions. None of their values may be `NOT_STORED`."""
-    return _evaluate_values(column, dense_ids, _TextResults(None), predicate)
-
-
-def _evaluate_values(
-    column: PropertyColumn, dense_ids: Numbers, text_results: "_TextResults", predicate: Callable[[Datum], Truth]
-) -> NDArray[np.int8]:
-    """Return 1 where the predicate is true, 0 where it is false, and -1 where it is null."""
+    text_results = text_results or _TextResults(None)
     results = np.empty(len(dense_ids), np.int8)
     type_codes = column.type_codes[dense_ids]
     for type_code in np.flatnonzero(np.bincount(type_codes)).tolist():
@@ -269,14 +268,10 @@ class _TextResults:
         missing_indexes = indexes[self._results[indexes] == _NOT_EVALUATED]
         if len(missing_indexes):
             # If most texts are needed, evaluate all of them: that is cheaper than selecting some.
-            evaluates_all = len(missing_indexes) * 2 > len(texts) and bool((self._results == _NOT_EVALUATED).all())
-            new_indexes = (
-                np.arange(len(texts))
-                if evaluates_all
-                else missing_indexes
-                if len(texts) > len(missing_indexes)
-                else np.unique(missing_indexes)
-            )
+            if len(missing_indexes) * 2 > len(texts) and (self._results == _NOT_EVALUATED).all():
+                new_indexes: Numbers = np.arange(len(texts))
+            else:
+                new_indexes = missing_indexes if len(texts) > len(missing_indexes) else np.unique(missing_indexes)
             new_texts = column.texts_at(new_indexes)
             new_results = (
                 self._test_texts(new_texts)
@@ -420,7 +415,5 @@ def _time_condition(columns: Columns, name: str, test: Callable[[NDArray[np.int6
 
 def _undecided_rows(columns: Columns, name: str, dense_ids: Numbers) -> Mask:
     """Return where the column has no value for the item: where there is no item, and for the author of other kinds."""
-    if name != "author":
-        absent: Mask = dense_ids == 0
-        return absent
-    return ~columns.are_of_kinds(dense_ids, _KINDS_WITH_AUTHOR)
+    is_undecided: Mask = ~columns.are_of_kinds(dense_ids, _KINDS_WITH_AUTHOR) if name == "author" else dense_ids == 0
+    return is_undecided

@@ -6,7 +6,6 @@ each row is evaluated individually.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from functools import partial
 from typing import Any, NamedTuple, TypeAlias
 
@@ -30,10 +29,9 @@ from engine.database.query.columns.built_in_properties import (
     read_relation_property,
     read_state,
 )
-from engine.database.query.columns.column_filters import COMPARISONS
+from engine.database.query.columns.column_filters import COMPARISONS, ColumnSources
 from engine.database.query.columns.identities import stream_argument, streams_of
 from engine.database.query.columns.row_comparison import group_rows
-from engine.database.query.lazy_values import LazyGraph
 from memql import ir
 from memql.functions.access import matches_labels
 from memql.ir import Expression
@@ -55,17 +53,6 @@ ColumnarComparison: TypeAlias = Callable[[Batch], ComparisonResult | None]
 """Compares two columns; None if this batch must be evaluated row by row."""
 
 _ARITHMETIC: dict[str, Callable[[Any, Any], Any]] = {"+": np.add, "-": np.subtract, "*": np.multiply, "/": np.divide}
-
-
-@dataclass(frozen=True, slots=True)
-class ColumnSources:
-    """Where values are read from. `get_column` returns the column of a property, given the number of requested rows.
-    Below `min_rows`, reading the items is cheaper than any column but those of ids and weights."""
-
-    graph: LazyGraph
-    get_column: Callable[[str, int], PropertyColumn | None]
-    constant: Callable[[Expression], Datum]
-    min_rows: int
 
 
 def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:

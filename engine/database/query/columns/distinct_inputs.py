@@ -24,7 +24,8 @@ from engine.database.projections.columns.properties import (
 from engine.database.projections.columns.visibility import Numbers, isin_codes
 from engine.database.query.batch import Batch, Column, Floats, Indexes, Nodes, PropertyValues, Values, as_floats
 from engine.database.query.columns.built_in_properties import create_values
-from engine.database.query.columns.column_values import ColumnSources, compile_value
+from engine.database.query.columns.column_filters import ColumnSources
+from engine.database.query.columns.column_values import compile_value
 from engine.database.query.columns.row_comparison import group_rows
 from memql import ir
 from memql.functions import FUNCTIONS
