@@ -372,16 +372,12 @@ def count_characters(columns: Iterable[Column]) -> int:
 def null_column(like: Column, size: int) -> Column:
     """Return a column of `size` nulls, of the same kind as `like`."""
     match like:
-        case Nodes():
-            return Nodes(np.zeros(size, np.int64))
-        case Relations():
-            return Relations(np.zeros(size, np.int64))
-        case RelationChains():
-            return RelationChains([None] * size)
+        case Nodes() | Relations():
+            return type(like)(np.zeros(size, np.int64))
+        case NodeChains() | RelationChains():
+            return type(like)([None] * size, like.time)
         case Ids():
             return Ids(np.zeros(size, np.int64), np.zeros(size, np.int64))
-        case NodeChains():
-            return NodeChains([None] * size, like.time)
     return Values([None] * size)
 
 

@@ -77,7 +77,7 @@ class LazyGraph:
         cached = cache.setdefault(time, {})
         missing = sorted({number for number in numbers if number} - cached.keys())
         if missing:
-            if _cached_item_count(cache) + len(missing) > MAX_CACHED_ITEMS:
+            if sum(map(len, cache.values())) + len(missing) > MAX_CACHED_ITEMS:
                 cache.clear()
                 cached = cache[time] = {}
                 missing = sorted({number for number in numbers if number})
@@ -188,17 +188,9 @@ def convert_state(name: str, number: float | None) -> int | float | datetime | N
     return instant(int(value)) if STATE[name] == "datetime" else int(value)
 
 
-def _cached_item_count(cache: Mapping[int, Mapping[int, object]]) -> int:
-    return sum(map(len, cache.values()))
-
-
 def _change_key(version: Node | Relation, retirement: bool) -> ChangeKey:
-    return (
-        version.time,
-        retirement,
-        type(version),
-        version.state.dense if isinstance(version, Node) else version.state.row,
-    )
+    number = version.state.dense if isinstance(version, Node) else version.state.row
+    return version.time, retirement, type(version), number
 
 
 def as_node(state: ItemState, time: int = 0) -> Node:

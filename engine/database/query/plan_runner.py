@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
+from itertools import chain
 from typing import Any, TypeVar, cast
 
 import numpy as np
@@ -248,28 +249,17 @@ def _evaluate_subquery(
 ) -> Iterator[Batch]:
     for batch in source:
         subplan_batches, numbers = _run_subplan(execution, operator, batch)
-        column = _subquery_values(execution, operator, batch.size, subplan_batches, numbers)
+        if operator.column is None:
+            counts = np.bincount(numbers, minlength=batch.size)
+            column = create_column(counts > 0 if operator.operation == "exists" else counts)
+        else:
+            execution.hold_rows(len(numbers))
+            lists: list[list[Datum]] = [[] for _ in range(batch.size)]
+            columns = (part.columns[operator.column].datums(execution.graph) for part in subplan_batches)
+            for row, value in zip(numbers.tolist(), chain.from_iterable(columns), strict=True):
+                lists[row].append(value)
+            column = Values(list(lists))
         yield batch.with_columns({operator.variable: column})
-
-
-def _subquery_values(
-    execution: QueryExecution,
-    operator: operators.SubqueryApply,
-    size: int,
-    subplan_batches: list[Batch],
-    numbers: Numbers,
-) -> Column:
-    if operator.column is not None:
-        execution.hold_rows(len(numbers))
-        lists: list[list[Datum]] = [[] for _ in range(size)]
-        values = (
-            value for batch in subplan_batches for value in batch.columns[operator.column].datums(execution.graph)
-        )
-        for row, value in zip(numbers.tolist(), values, strict=True):
-            lists[row].append(value)
-        return Values(list(lists))
-    counts = np.bincount(numbers, minlength=size)
-    return create_column(counts > 0 if operator.operation == "exists" else counts)
 
 
 _TRANSFORMS: Mapping[type, Callable[[QueryExecution, Any, Iterator[Batch]], Iterator[Batch]]] = {

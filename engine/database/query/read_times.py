@@ -35,10 +35,10 @@ class ResolvedReadTime:
 def resolve_read_time(time: ReadTime, constant: ConstantEvaluator) -> ResolvedReadTime:
     """Evaluate the expressions of a read time. Raises `RefusedError` for a value that is not a time, and for an
     interval that ends before it begins."""
-    as_of = None if time.as_of is None else _time_argument("AS OF", time.as_of, constant(time.as_of))
+    as_of = None if time.as_of is None else time_argument("AS OF", time.as_of, constant(time.as_of))
     valid = None
     if time.valid_at is not None:
-        begin = _time_argument("VALID AT", time.valid_at, constant(time.valid_at))
+        begin = time_argument("VALID AT", time.valid_at, constant(time.valid_at))
         valid = begin, begin + 1
     elif time.during is not None:
         valid = _valid_interval(time.during, time.until, constant)
@@ -92,7 +92,8 @@ def future_events_notice(view: ReadView) -> str | None:
     )
 
 
-def _time_argument(clause: str, expression: Expression, value: Datum) -> int:
+def time_argument(clause: str, expression: Expression, value: Datum) -> int:
+    """Return the value of a clause's expression in microseconds. Raise `RefusedError` if it is no time."""
     microseconds = to_microseconds(value)
     if microseconds is None:
         raise query_error("Q213", f"{clause} takes a date or a time", expression.span, "such as 2026-03-14T09:00:00Z")
@@ -104,7 +105,7 @@ def _valid_interval(during: Expression, until: Expression | None, constant: Cons
         ends: Sequence[Datum] = (constant(during), constant(until))
     else:
         ends = _interval_ends(during, constant(during))
-    begin, end = (_time_argument("VALID DURING", during, end) for end in ends)
+    begin, end = (time_argument("VALID DURING", during, end) for end in ends)
     if end <= begin:
         hint = "the end is exclusive, and must be after the beginning"
         raise query_error("Q213", "VALID DURING ends before it begins", during.span, hint)

@@ -1,8 +1,9 @@
 """Query results: columns and rows, and their conversion to JSON."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 from typing import Any
 
 from engine.database.query.write_summary import Change
@@ -118,27 +119,26 @@ def to_result_value(datum: Datum) -> Any:
     return datum
 
 
+def _find_states(values: Iterable[Any]) -> Iterator[ItemState | RelationState]:
+    """Yield the items and relations in these values, also those within paths, lists and maps."""
+    for value in values:
+        match value:
+            case ItemState() | RelationState():
+                yield value
+            case PathState():
+                yield from (*value.nodes, *value.relations)
+            case list():
+                yield from _find_states(value)
+            case dict():
+                yield from _find_states(value.values())
+
+
 def collect_items(rows: Sequence[Sequence[Any]]) -> list[ItemState]:
     """Return every item in the rows once, in order of first appearance."""
     items: dict[str, ItemState] = {}
-
-    def collect(value: Any) -> None:
-        match value:
-            case ItemState():
-                items.setdefault(value.id, value)
-            case PathState():
-                for node in value.nodes:
-                    collect(node)
-            case list():
-                for member in value:
-                    collect(member)
-            case dict():
-                for member in value.values():
-                    collect(member)
-
-    for row in rows:
-        for value in row:
-            collect(value)
+    for state in _find_states(chain.from_iterable(rows)):
+        if isinstance(state, ItemState):
+            items.setdefault(state.id, state)
     return list(items.values())
 
 
@@ -153,7 +153,8 @@ def json_rows(view: ReadView, rows: Sequence[Sequence[Any]]) -> list[list[Any]]:
 
 def relation_ends(rows: Sequence[Sequence[Any]]) -> list[int]:
     """Return the identities of the ends of all relations in the rows. `plain_rows` needs their ids."""
-    return sorted({root for row in rows for value in row for root in _ends_in_value(value)})
+    relations = (state for state in _find_states(chain.from_iterable(rows)) if isinstance(state, RelationState))
+    return sorted({root for relation in relations for root in (relation.source, relation.target)})
 
 
 def ids_by_root(view: ReadView, roots: Sequence[int]) -> dict[int, str]:
@@ -192,27 +193,12 @@ def find_time_types(value: Any) -> Any:
     return {str(key): types for key, member in members if (types := find_time_types(member))}
 
 
-def _ends_in_value(value: Any) -> list[int]:
-    match value:
-        case RelationState():
-            return [value.source, value.target]
-        case PathState():
-            return [root for relation in value.relations for root in _ends_in_value(relation)]
-        case list():
-            return [root for member in value for root in _ends_in_value(member)]
-        case dict():
-            return [root for member in value.values() for root in _ends_in_value(member)]
-    return []
-
-
 def _plain_value(value: Any, ids: Mapping[int, str]) -> Any:
     match value:
         case ItemState():
-            fields: dict[str, Any] = {
-                "id": value.id,
-                "kind": value.kind,
-                **({"labels": list(value.labels)} if value.labels else {}),
-            }
+            fields: dict[str, Any] = {"id": value.id, "kind": value.kind}
+            if value.labels:
+                fields["labels"] = list(value.labels)
             return _with_properties(fields, value.properties, ids)
         case RelationState():
             fields = {"id": value.id, "kind": value.kind, "source": ids[value.source], "target": ids[value.target],
@@ -235,8 +221,6 @@ def _with_properties(fields: dict[str, Any], properties: Mapping[str, Any], ids:
     `id` of a plain node does, `properties` has all of them too."""
     values = {name: _plain_value(value, ids) for name, value in properties.items()}
     result = fields | {name: value for name, value in values.items() if name not in fields}
-    return (
-        result | {"properties": values}
-        if any(values.get(name, each) != each for name, each in fields.items())
-        else result
-    )
+    if any(values.get(name, each) != each for name, each in fields.items()):
+        result["properties"] = values
+    return result

@@ -101,22 +101,15 @@ class _ItemNames:
         match event:
             case ItemRecorded(version=1):
                 return Change(action, event.kind, None, self._describe(event.root))
-            case ItemRecorded(by=by) if by:
-                id_ = None if event.root in self._created_roots else event.id
-                return Change(action, event.kind, id_, f"{self._describe(event.root)} by {self._describe(by)}")
             case ItemRecorded():
                 id_ = None if event.root in self._created_roots else event.id
                 previous = self._existing_items.get(event.root)
-                return Change(
-                    action,
-                    event.kind,
-                    id_,
-                    f"{self._describe(event.root)} {_describe_difference(previous, event)}".rstrip(),
-                )
+                detail = f"by {self._describe(event.by)}" if event.by else _describe_difference(previous, event)
+                return Change(action, event.kind, id_, f"{self._describe(event.root)} {detail}".rstrip())
             case ItemRetired():
                 replacement = f" by {self._describe(event.by)}" if event.by else ""
-                kind = self._kind_of(event.root)
-                return Change(action, kind, event.id, f"{self._describe(event.root)}{replacement}")
+                item = self._new_versions.get(event.root) or self._existing_items.get(event.root)
+                return Change(action, item.kind if item else "", event.id, f"{self._describe(event.root)}{replacement}")
             case RelationRecorded():
                 ends = f"{self._describe(event.source)}-[:{event.kind}]->{self._describe(event.target)}"
                 weight = f" {event.weight:g}" if event.weight != 1 or event.version > 1 else ""
@@ -127,10 +120,6 @@ class _ItemNames:
                 ends = f"{self._describe(relation.source)}-[:{relation.kind}]->{self._describe(relation.target)}"
                 return Change(action, relation.kind, event.id, ends)
         raise AssertionError(f"{type(event).__name__} is no change of a statement")
-
-    def _kind_of(self, root: int) -> str:
-        item = self._new_versions.get(root) or self._existing_items.get(root)
-        return item.kind if item else ""
 
     def _describe(self, root: int) -> str:
         """Return the item as text, such as `(Memory "its text")`."""

@@ -87,10 +87,8 @@ def draft_updates(
     _detach_deleted_nodes(graph, findings)
     add_commands(draft, graph)
     draft.read_ids = draft.read_ids.union(findings.merged_ids, graph.edits).difference(draft.new_ids)
-    draft.absences, draft.notices = (
-        findings.absences,
-        (*execution.notices, *_describe_owners(graph), *_describe_deletions(graph)),
-    )
+    draft.absences = findings.absences
+    draft.notices = (*execution.notices, *_describe_owners(graph), *_describe_deletions(graph))
     return draft
 
 
@@ -184,8 +182,8 @@ def suggest_transactions(compiled: CompiledQuery) -> str:
     return f"write them in batches: {text[start:middle]}CALL (*) {{ {text[middle:end]} }} IN TRANSACTIONS"
 
 
-def _describe_owners(graph: DraftGraph) -> Sequence[str]:
-    """Return a notice if plain nodes are given to somebody without items: the script may have meant a property."""
+def _describe_owners(graph: DraftGraph) -> Iterator[str]:
+    """Yield a notice if plain nodes are given to somebody without items: the script may have meant a property."""
     scope = graph.stored.scope
     owners = {node.state.owner for node in graph.new_nodes.values() if node.kind == PLAIN_KIND}
     strangers = [
@@ -193,16 +191,12 @@ def _describe_owners(graph: DraftGraph) -> Sequence[str]:
         for each in owners
         if not scope.principal.owns(each) and not len(scope.columns.find_versions("owner", each))
     ]
-    return (
-        [f"nodes were given to `{min(strangers)[:80]}`, who had no items: {ACCESS_HINT.format('owner')}"]
-        if strangers
-        else []
-    )
+    if strangers:
+        yield f"nodes were given to `{min(strangers)[:80]}`, who had no items: {ACCESS_HINT.format('owner')}"
 
 
-def _describe_deletions(graph: DraftGraph) -> Sequence[str]:
-    """Return a notice if conversations are deleted: scripts for an empty database often begin by deleting all nodes."""
+def _describe_deletions(graph: DraftGraph) -> Iterator[str]:
+    """Yield a notice if conversations are deleted: scripts for an empty database often begin by deleting all nodes."""
     count = sum(edit.entity.is_deleted and edit.entity.kind == "Event" for edit in graph.edits.values())
-    return (
-        [f"{count:,} of the deleted nodes are events of conversations; `memql undo` brings them back"] if count else []
-    )
+    if count:
+        yield f"{count:,} of the deleted nodes are events of conversations; `memql undo` brings them back"

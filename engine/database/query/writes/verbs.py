@@ -11,8 +11,8 @@ from engine.database.query.batch import Batch, concat_batches
 from engine.database.query.draft import Draft, create_item_command, find_ids, new_item_fields, parse_step, without_nulls
 from engine.database.query.errors import limit_error, query_error
 from engine.database.query.execution import QueryExecution
-from engine.database.query.parameters import to_microseconds
 from engine.database.query.plan_runner import run_operator
+from engine.database.query.read_times import time_argument
 from engine.model.commands import (
     MeetEntity,
     NameEntity,
@@ -38,8 +38,7 @@ def build_draft(execution: QueryExecution, operator: operators.Write) -> Draft:
         if size > max_rows:
             message = f"the statement would write for more than {max_rows:,} rows"
             raise limit_error("curated_rows", message, "select fewer rows, or write in several statements")
-    rows = concat_batches(row_batches) if row_batches else Batch(0, {})
-    draft = Draft(rows, position=execution.view.scope.position)
+    draft = Draft(concat_batches(row_batches), position=execution.view.scope.position)
     if draft.rows.size:
         builder = _DraftBuilder(execution, draft)
         for step in operator.steps:
@@ -211,13 +210,8 @@ class _DraftBuilder:
             if expression is None:
                 continue
             for row, value in zip(rows, self._evaluate(expression), strict=True):
-                if value is None:
-                    continue
-                microseconds = to_microseconds(value)
-                if microseconds is None:
-                    hint = "such as 2026-03-14T09:00:00Z"
-                    raise query_error("Q213", "VALID takes a date or a time", expression.span, hint)
-                row[name] = instant(microseconds)
+                if value is not None:
+                    row[name] = instant(time_argument("VALID", expression, value))
         return rows
 
     def _source_links(self, step: WriteStep) -> list[list[dict[str, Any]]]:
