@@ -4,14 +4,14 @@ Both produce the order and equality that `memql.types.comparison` defines; numbe
 """
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.projections.columns.properties import ABSENT, BOOLEAN, DATE, DATETIME, FLOAT, IDS, INTEGER, STRING
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Column, Floats, Ids, Indexes, Nodes, PropertyValues, Relations, Values
 from engine.database.query.lazy_values import LazyGraph
 from memql.functions.aggregates import float_sum
@@ -36,6 +36,16 @@ def row_keys(columns: Sequence[Column], size: int) -> Sequence[object]:
     if len(columns) == 1:
         return columns[0].keys()
     return list(zip(*(column.keys() for column in columns), strict=True)) if columns else [()] * size
+
+
+def find_new_rows(keys: Iterable[object], seen_keys: set[object]) -> Indexes:
+    """Return the rows whose keys have not been seen before, and add these keys to `seen_keys`."""
+    new_rows = []
+    for row, key in enumerate(keys):
+        if key not in seen_keys:
+            seen_keys.add(key)
+            new_rows.append(row)
+    return np.array(new_rows, np.int64)
 
 
 def group_rows(columns: Sequence[Column], size: int) -> tuple[Indexes, Indexes]:
@@ -153,6 +163,16 @@ def _sort_numbers(column: Column, graph: LazyGraph) -> tuple[NDArray[np.float64]
     return np.zeros(len(sort_keys)), ranks
 
 
+def find_group_starts(columns: Sequence[Numbers], order: Numbers) -> Mask:
+    """Return where a new group of equal values begins, in the given order."""
+    starts = np.zeros(len(order), np.bool_)
+    starts[:1] = True
+    for column in columns:
+        sorted_ = column[order]
+        starts[1:] |= sorted_[1:] != sorted_[:-1]
+    return starts
+
+
 def first_rows(column: Column, groups: Indexes, graph: LazyGraph, *, is_descending: bool) -> Indexes:
     """Return the first row of each group in the order of ORDER BY."""
     if not groups.any():
@@ -160,8 +180,7 @@ def first_rows(column: Column, groups: Indexes, graph: LazyGraph, *, is_descendi
     classes, values = _sort_numbers(column, graph)
     sign = -1 if is_descending else 1
     order = np.lexsort((sign * values, sign * classes, groups))
-    sorted_groups = groups[order]
-    return order[np.flatnonzero(np.append(True, sorted_groups[1:] != sorted_groups[:-1]))]
+    return order[np.flatnonzero(find_group_starts([groups], order))]
 
 
 # Sums

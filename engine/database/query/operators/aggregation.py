@@ -23,7 +23,7 @@ from engine.database.query.batch import (
 )
 from engine.database.query.columns.built_in_properties import create_column
 from engine.database.query.columns.exact_sums import partial_sums
-from engine.database.query.columns.row_comparison import first_rows, group_rows, row_keys, sum_groups
+from engine.database.query.columns.row_comparison import find_new_rows, first_rows, group_rows, row_keys, sum_groups
 from engine.database.query.execution import QueryExecution
 from memql.functions import AGGREGATES, UndefinedResultError
 from memql.functions.aggregates import mean
@@ -42,11 +42,11 @@ class _AggregateValues:
     def __init__(self, execution: QueryExecution, call: AggregateCall) -> None:
         self._execution = execution
         self._call = call
-        self._function = AGGREGATES[call.function.lower()]
+        self._name = call.function.lower()
+        self._function = AGGREGATES[self._name]
         self._operand = execution.prepare(call.operand) if call.operand is not None else None
         self._second_operand = execution.prepare(call.second) if call.second is not None else None
         self._second_values: list[Datum] = []
-        self._name = call.function.lower()
         self._totals = np.zeros(0, np.int64)
         """The number of values of each group."""
         self._groups: list[Indexes] = []
@@ -85,12 +85,7 @@ class _AggregateValues:
         self._execution.count_members([column])
         _, rows = group_rows([Nodes(numbers), column], len(numbers))
         numbers, column = numbers[rows], column.take(rows)
-        new_rows = []
-        for row, key in enumerate(zip(numbers.tolist(), column.keys(), strict=True)):
-            if key not in self._distinct_keys:
-                self._distinct_keys.add(key)
-                new_rows.append(row)
-        selection = np.array(new_rows, np.int64)
+        selection = find_new_rows(zip(numbers.tolist(), column.keys(), strict=True), self._distinct_keys)
         return numbers[selection], column.take(selection)
 
     def _reduce(self, numbers: Indexes, column: Column, count: int) -> tuple[Indexes, Column]:

@@ -12,6 +12,7 @@ import numpy as np
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Column, Nodes, Relations
+from engine.database.query.columns.row_comparison import find_group_starts
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
 from engine.database.query.graph.store_choice import BEHIND, StoreChoice, choose_store, has_pattern_data, max_graph_rows
 from memql.explain.store_calls import StoreCall
@@ -139,11 +140,7 @@ def _sort_as_cache(operator: GraphMatch, matches: _Matches) -> _Matches:
         columns = matches.relations[expand.step.variable]
         keys += [np.count_nonzero(columns, axis=0), *columns] if len(columns) > 1 else columns
     order = np.lexsort(keys[::-1])
-    is_first = np.arange(len(order)) == 0
-    for key in keys:
-        sorted_key = key[order]
-        is_first[1:] |= sorted_key[1:] != sorted_key[:-1]
-    return matches.take(order[is_first])
+    return matches.take(order[find_group_starts(keys, order)])
 
 
 def _bind_variables(execution: QueryExecution, operator: GraphMatch, matches: _Matches) -> Batch:

@@ -13,7 +13,7 @@ from engine.database.query.batch import (
     concat_columns,
     count_characters,
 )
-from engine.database.query.columns.row_comparison import group_rows, row_keys, sort_rows
+from engine.database.query.columns.row_comparison import find_new_rows, group_rows, row_keys, sort_rows
 from engine.database.query.execution import QueryExecution
 from memql.functions import UndefinedResultError
 from memql.functions.function import describe_value
@@ -134,16 +134,11 @@ def distinct(execution: QueryExecution, operator: Distinct, batches: Iterator[Ba
         columns = [batch.columns[variable] for variable in operator.variables]
         execution.count_members(columns)
         _, firsts = group_rows(columns, batch.size)
-        new_rows = []
-        for row, key in zip(
-            firsts.tolist(), row_keys([column.take(firsts) for column in columns], len(firsts)), strict=True
-        ):
-            if key not in seen_keys:
-                seen_keys.add(key)
-                new_rows.append(row)
-        if new_rows:
+        keys = row_keys([column.take(firsts) for column in columns], len(firsts))
+        new_rows = firsts[find_new_rows(keys, seen_keys)]
+        if len(new_rows):
             execution.hold_rows(len(new_rows))
-            yield batch.take(np.array(new_rows, np.int64))
+            yield batch.take(new_rows)
 
 
 def union(execution: QueryExecution, operator: Union, parts: Sequence[Iterator[Batch]]) -> Iterator[Batch]:

@@ -101,6 +101,8 @@ class OutwardSearch:
         self.count = self.view.scope.count
         self.targets = targets
         """Sorted unique keys of the requested ends: start number times `count`, plus the identity of the end."""
+        self._missing_ends = None if targets is None else np.bincount(targets // self.count, minlength=len(rows))
+        """The number of ends still to be found for each start."""
         self._step_conditions = [self._prepare_conditions(route_step.conditions) for route_step in operator.route.steps]
         self._final_conditions = [self._prepare_conditions(state.conditions) for state in operator.route.final_states]
         self._route_state_count = 1 + max([route_step.end_state for route_step in operator.route.steps], default=0)
@@ -127,7 +129,6 @@ class OutwardSearch:
         state_numbers = np.zeros(len(self.rows) * self.count * self._route_state_count, np.int32)
         state_numbers[self._node_keys(self._start_states) * self._route_state_count] = self._start_states + 1
         self._found_nodes = np.zeros(len(self.rows) * self.count, np.bool_)
-        self._missing_ends = self._ends_per_start()
         end_states = np.array([route_step.end_state for route_step in self.operator.route.steps], np.int64)
         ends = [self._find_ends(self._start_states, retention)]
         frontier, depth = self._unfinished(self._start_states, retention), 0
@@ -156,13 +157,6 @@ class OutwardSearch:
     def _node_keys(self, numbers: Numbers) -> Numbers:
         """Return the start and the node of each of these states as one number, like `targets`."""
         return self.states.start[numbers] * self.count + self.states.node[numbers]
-
-    def _ends_per_start(self) -> Numbers | None:
-        """Return the number of ends still to be found for each start; None without targets."""
-        if self.targets is None:
-            return None
-        counts: Numbers = np.bincount(self.targets // self.count, minlength=len(self.rows))
-        return counts
 
     def _unfinished(self, numbers: Numbers, retention: Retention) -> Numbers:
         """Return the states of starts that have ends left to find."""

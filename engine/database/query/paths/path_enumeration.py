@@ -41,10 +41,9 @@ class PathEnumerator:
     states: SearchStates
     selector: Selector
     max_length: int | None
-    _incoming: dict[int, list[Transition]] = field(init=False)
+    _incoming: dict[int, list[Transition]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        self._incoming = {}
         sources, targets, relations, route_steps = (column.tolist() for column in self.states.all_transitions())
         for source, target, relation, route_step in zip(sources, targets, relations, route_steps, strict=True):
             self._incoming.setdefault(target, []).append((source, relation, route_step))
@@ -70,12 +69,10 @@ class PathEnumerator:
         """
         depth, nodes = self.states.depth, self.states.node
         queue: list[PartialPath] = []
-        sequence = 0
-        for state, final_state in ends:
+        for sequence, (state, final_state) in enumerate(ends):
             min_length = cycle_length or int(depth[state])
             heappush(queue, PartialPath(min_length, sequence, state, (), (), (int(nodes[state]),), final_state))
-            sequence += 1
-        queued_relations = 0
+        sequence, queued_relations = len(ends), 0
         while queue:
             path = heappop(queue)
             queued_relations -= len(path.relations)

@@ -5,8 +5,9 @@ from typing import TypeAlias
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import Batch, Column, RelationChains, concat_columns, relations_per_row
+from engine.database.query.columns.row_comparison import find_group_starts
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.expand import roots_of
 from memql.planner.operators import AcyclicFilter, PathSelection
@@ -48,24 +49,14 @@ def select_paths(selector: Selector, lengths: Numbers, *ends: Numbers) -> Number
     """Return the positions that the selector takes of each group of equal ends: shorter paths first, else in the given
     order."""
     order = np.lexsort((lengths, *reversed(ends)))
-    group_starts = _group_starts(ends, order)
+    group_starts = find_group_starts(ends, order)
     first = np.maximum.accumulate(np.where(group_starts, np.arange(len(order)), 0))
     count = np.arange(len(order))
     if selector.method == "lengths":
-        count = np.cumsum(group_starts | _group_starts((lengths,), order))
+        count = np.cumsum(group_starts | find_group_starts((lengths,), order))
     rank = count - count[first]
     selection: Numbers = order[rank < selector.count]
     return selection
-
-
-def _group_starts(columns: tuple[Numbers, ...], order: Numbers) -> Mask:
-    """Return where a new group of equal values begins, in the given order."""
-    starts = np.zeros(len(order), np.bool_)
-    starts[:1] = True
-    for column in columns:
-        sorted_ = column[order]
-        starts[1:] |= sorted_[1:] != sorted_[:-1]
-    return starts
 
 
 def filter_acyclic(execution: QueryExecution, operator: AcyclicFilter, batches: Iterator[Batch]) -> Iterator[Batch]:

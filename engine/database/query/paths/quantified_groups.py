@@ -74,11 +74,8 @@ def _repeat_batch(execution: QueryExecution, operator: Repeat, batch: Batch, run
             mask &= ~(path_nodes[iteration.parents] == iteration.nodes[:, None]).any(axis=1)
         iteration = _take(iteration, np.flatnonzero(mask))
         used_relations = np.column_stack([used_relations[iteration.parents], iteration.relations])
-        path_nodes = (
-            np.column_stack([path_nodes[iteration.parents], iteration.nodes])
-            if operator.step.acyclic
-            else path_nodes[iteration.parents]
-        )
+        if operator.step.acyclic:
+            path_nodes = np.column_stack([path_nodes[iteration.parents], iteration.nodes])
         iterations.append(iteration)
         if not len(iteration.rows):
             break
@@ -174,13 +171,8 @@ def _path_rows(execution: QueryExecution, operator: Repeat, batch: Batch, iterat
     )
     columns: dict[Variable, Column] = {operator.step.variable: relation_lists}
     for inner, outer in operator.step.lists:
-        columns[outer] = _list_column(
-            execution,
-            outer,
-            operator.time,
-            [iteration.columns[inner].take(selection) for iteration, selection in steps],
-            len(rows),
-        )
+        members = [iteration.columns[inner].take(selection) for iteration, selection in steps]
+        columns[outer] = _list_column(execution, outer, operator.time, members, len(rows))
     if not operator.end_is_bound:
         columns[operator.end] = execution.nodes(ends, operator.time)
     return batch.take(rows).with_columns({**columns, INPUT_ROW: Values(rows.tolist())})
