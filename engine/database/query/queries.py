@@ -30,7 +30,6 @@ from engine.database.query.read_times import (
 )
 from engine.database.query.result import Column, QueryResult, collect_items, json_rows, result_columns
 from engine.database.query.schema_changes import change_schema
-from engine.database.query.writes.retries import write_with_retries
 from engine.database.query.writes.statement import (
     WriteStatement,
     build_request,
@@ -39,6 +38,7 @@ from engine.database.query.writes.statement import (
     original_read,
     preview_statement,
     refuse_writes,
+    write_with_retries,
 )
 from engine.database.query.writes.transactions import TransactionRun, preview_transactions
 from engine.database.read.read_options import LATEST, ReadOptions

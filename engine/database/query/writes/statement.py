@@ -1,8 +1,8 @@
 """Execute statements that write: read rows, draft the writes, commit them as one command, and read the result.
 
-The command is decided on what was read: if any of it has changed since, the whole statement is refused. Repeated with
-the same key, a statement writes nothing. It reads again at its original position, and so returns its original result.
-Refusals are raised as `RefusedError`, apart from those of the commit.
+The command is decided on what was read, and no locks are held meanwhile. If any of it has changed since, a statement
+with updating clauses runs again, and any other is refused. Repeated with the same key, a statement writes nothing. It
+reads again at its original position, and so returns its original result. Refusals are raised as `RefusedError`.
 """
 
 import re
@@ -25,6 +25,7 @@ from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.plan import RowBatch, draft_updates, suggest_transactions
 from engine.database.query.write_summary import count_actions, format_preview, preview_changes
 from engine.database.query.writes.verbs import build_draft
+from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
 from engine.database.tenant_interface import TenantInterface
@@ -42,6 +43,8 @@ from memql.planner import operators, traversal
 from memql.types.graph_values import Datum, Node, Path, Relation
 from memql.types.values import FOREVER, to_json
 
+MAX_RETRIES = 32
+"""While a statement is retried, each one that had started before can overtake it once, and mutations at any time."""
 _STEP_PLACE = re.compile(r"steps\[(\d+)\]")
 READ_ONLY_CODE = "Q503"
 NOTHING_MATCHED = "no rows matched; nothing was written"
@@ -152,9 +155,9 @@ def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult:
     draft = draft_statement(statement, view)
     events: tuple[Event, ...] = ()
     if draft.commands:
-        decision = statement.tenant.preview(build_command(statement, draft), statement.principal)
+        decision = statement.tenant.preview(_build_command(statement, draft), statement.principal)
         if isinstance(decision, Refusal):
-            raise RefusedError(locate_at_verb(decision, draft))
+            raise RefusedError(_locate_at_verb(decision, draft))
         events = decision.events
     first, counts = preview_changes(view, events), count_actions(events)
     text = f"{explain_query(compiled, calls=statement.store_calls)}\n\n{format_preview(counts, first)}"
@@ -166,7 +169,7 @@ def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult:
 # Writing
 
 
-def build_command(statement: WriteStatement, draft: Draft) -> Curate:
+def _build_command(statement: WriteStatement, draft: Draft) -> Curate:
     return statement.request.model_copy(
         update={
             "read_at": draft.position,
@@ -178,7 +181,39 @@ def build_command(statement: WriteStatement, draft: Draft) -> Curate:
     )
 
 
-def write_draft(
+def write_with_retries(
+    statement: WriteStatement, options: ReadOptions, key: str | None, budget: WriteBudget
+) -> tuple[Draft, Receipt | None]:
+    """Return the draft, and its receipt unless it writes nothing. Raise `RefusedError` if it is refused."""
+    budget.check(0)
+    tenant, has_updates = statement.tenant, isinstance(statement.write_operator, operators.Update)
+
+    def attempt(minimum: int) -> tuple[Draft, Receipt | Refusal | None]:
+        with tenant.read_view(statement.principal, replace(options, at_least=max(options.at_least, minimum))) as view:
+            # After a failover the clock may be behind the last record, whose nodes MERGE must find all the same.
+            now = max(view.scope.valid_at or 0, tenant.journal.last_recorded_at if has_updates else 0)
+            draft = draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now)))
+        return draft, _write_draft(statement, draft, key, budget)
+
+    if has_updates:
+        with tenant.retry_lock:
+            pass  # Statements that are retried go first.
+    draft, outcome = attempt(0)
+    if has_updates and _is_conflict(outcome):
+        with tenant.retry_lock:
+            deadline = tenant.clock.monotonic() + tenant.limits.read_ms / 1000
+            for _ in range(MAX_RETRIES):
+                draft, outcome = attempt(tenant.position)
+                if not _is_conflict(outcome) or tenant.clock.monotonic() > deadline:
+                    break
+    return draft, unwrap(outcome)
+
+
+def _is_conflict(outcome: Receipt | Refusal | None) -> bool:
+    return isinstance(outcome, Refusal) and outcome.problems[0].code == "CHANGED"
+
+
+def _write_draft(
     statement: WriteStatement, draft: Draft, key: str | None, budget: WriteBudget
 ) -> Receipt | Refusal | None:
     """Write the draft and return the receipt; None if there is nothing to write."""
@@ -186,14 +221,14 @@ def write_draft(
         return None
     tenant = statement.tenant
     started_at = tenant.clock.monotonic()
-    receipt = tenant.write_sync(build_command(statement, draft), statement.principal, key, budget)
+    receipt = tenant.write_sync(_build_command(statement, draft), statement.principal, key, budget)
     costs, operator = statement.costs, statement.write_operator
     read_seconds = (costs.get(id(operator)) or costs.get(id(operator.source), (0, 0.0)))[1]
     costs[id(operator)] = draft.rows.size, read_seconds + tenant.clock.monotonic() - started_at
-    return locate_at_verb(receipt, draft) if isinstance(receipt, Refusal) else receipt
+    return _locate_at_verb(receipt, draft) if isinstance(receipt, Refusal) else receipt
 
 
-def locate_at_verb(refusal: Refusal, draft: Draft) -> Refusal:
+def _locate_at_verb(refusal: Refusal, draft: Draft) -> Refusal:
     """Return the refusal of a step with the place of its verb in the text."""
     match = _STEP_PLACE.match(refusal.problems[0].place)
     if match and refusal.reason is Reason.INVALID and (hint := draft.hints.get(int(match[1]))):

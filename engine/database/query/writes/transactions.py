@@ -11,8 +11,7 @@ from engine.database.query.errors import add_hint
 from engine.database.query.plan_runner import run_or_refuse
 from engine.database.query.result import QueryResult
 from engine.database.query.updates.plan import RowBatch, read_transaction_rows
-from engine.database.query.writes.retries import write_with_retries
-from engine.database.query.writes.statement import WriteStatement, build_result, preview_statement
+from engine.database.query.writes.statement import WriteStatement, build_result, preview_statement, write_with_retries
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.model.write_budget import WriteBudget
