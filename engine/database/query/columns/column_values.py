@@ -76,18 +76,19 @@ def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarVal
             return partial(_comparison_column, comparison)
         case ir.Call(function="+" | "-" | "*" | "/" as operator, arguments=(left, right)):
             left_operand, right_operand = _operand(sources, left), _operand(sources, right)
-            are_constant = isinstance(left_operand, float) and isinstance(right_operand, float)
+            are_constant = all(isinstance(side, ir.Constant | ir.Parameter) for side in (left, right))
             if left_operand is not None and right_operand is not None and not are_constant:
                 return partial(_compute, operator, left_operand, right_operand)
     return None
 
 
-def _operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | float | None:
+def _operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
     match expression:
         case ir.Local(variable=variable):
             return lambda batch: batch.columns[variable]
         case ir.Constant() | ir.Parameter():
-            return as_exact_float(sources.constant(expression))
+            number = as_exact_float(sources.constant(expression))
+            return None if number is None else lambda batch: Floats.of(np.full(batch.size, number))
     return compile_value(sources, expression)
 
 
@@ -153,22 +154,14 @@ def _stored_column(sources: ColumnSources, nodes: Nodes, name: str) -> PropertyV
     return PropertyValues(column, nodes.numbers)
 
 
-def _compute(
-    operator: str, left_operand: ColumnarValue | float, right_operand: ColumnarValue | float, batch: Batch
-) -> Floats | None:
-    left, right = _as_floats(left_operand, batch), _as_floats(right_operand, batch)
+def _compute(operator: str, left_operand: ColumnarValue, right_operand: ColumnarValue, batch: Batch) -> Floats | None:
+    """Return the result of the arithmetic; None if a value is neither a float nor null."""
+    left, right = as_floats(left_operand(batch)), as_floats(right_operand(batch))
     if left is None or right is None:
         return None
     with np.errstate(all="ignore"):
         numbers = _ARITHMETIC[operator](left.numbers, right.numbers)
     return Floats(numbers, left.absent | right.absent)
-
-
-def _as_floats(operand: ColumnarValue | float, batch: Batch) -> Floats | None:
-    """Return the operand as floats; None if a value is neither a float nor null."""
-    if isinstance(operand, float):
-        return Floats.of(np.full(batch.size, operand))
-    return as_floats(operand(batch))
 
 
 def compile_comparison(sources: ColumnSources, expression: Expression) -> ColumnarComparison | None:

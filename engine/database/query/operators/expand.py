@@ -1,7 +1,8 @@
 """Expand: follow relations from the nodes of a batch, a single one or several in a row, on the in-memory adjacency."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
+from typing import TypeAlias
 
 import numpy as np
 
@@ -14,8 +15,10 @@ from engine.database.read.read_view import ReadView
 from memql import ir
 from memql.catalog.catalog import LASTING
 from memql.planner.operators import Expand, PathConstruction, is_reversed
-from memql.types.expression_types import INTEGER
 from memql.types.graph_values import Node, Path, Relation
+
+RowExtension: TypeAlias = tuple[Numbers, Mapping[ir.Variable, Column]]
+"""Rows of a batch, which may repeat, and further columns for them."""
 
 
 def expand(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:
@@ -212,36 +215,25 @@ def _chain_rows(
     """Return the chains as rows, grouped by their starting row and the shorter first."""
     parts = []
     for rows, nodes, chains in results:
-        relation_lists: list[tuple[int, ...] | None] = [
-            tuple(chain[::-1] if is_reversed(operator) else chain) for chain in chains.tolist()
-        ]
-        column = execution.relation_chains(relation_lists, operator.time)
-        extended = batch.take(rows).with_columns({operator.step.variable: column, INPUT_ROW: Values(rows.tolist())})
+        columns: dict[ir.Variable, Column] = {}
         if operator.end_is_bound:
-            parts.append(extended.filter(roots_of(execution, batch.columns[operator.end])[rows] == nodes))
+            selection = np.flatnonzero(roots_of(execution, batch.columns[operator.end])[rows] == nodes)
         else:
             last_relations = chains[:, -1] if chains.shape[1] else np.zeros(len(chains), np.int64)
             positions, ends = _visible_ends(execution.view_at(operator.time), nodes, last_relations)
-            result = extended.take(positions).with_columns({operator.end: execution.nodes(ends, operator.time)})
-            parts.append(result.filter(kind_mask(execution, ends, operator.kinds)))
-    return sort_by_input_row(execution, parts)
+            is_of_kind = kind_mask(execution, ends, operator.kinds)
+            selection, columns[operator.end] = positions[is_of_kind], execution.nodes(ends[is_of_kind], operator.time)
+        members = (chains[:, ::-1] if is_reversed(operator) else chains)[selection].tolist()
+        columns[operator.step.variable] = execution.relation_chains([tuple(each) for each in members], operator.time)
+        parts.append((rows[selection], columns))
+    return join_input_rows(batch, parts)
 
 
-def sort_by_input_row(execution: QueryExecution, batches: Sequence[Batch]) -> Batch:
-    """Concatenate results, sorted by the row of the input that they belong to and otherwise in their order."""
-    non_empty = [batch for batch in batches if batch.size]
-    if not non_empty:
-        return Batch(0, {})
-    merged = concat_batches(non_empty)
-    order = np.argsort(np.array(merged.columns[INPUT_ROW].datums(execution.graph), np.int64), kind="stable")
-    sorted_ = merged.take(order)
-    return Batch(
-        sorted_.size, {variable: column for variable, column in sorted_.columns.items() if variable != INPUT_ROW}
-    )
-
-
-INPUT_ROW = ir.Variable(-2, "row", INTEGER)
-"""The input row that a chain starts from, bound only while chains are sorted."""
+def join_input_rows(batch: Batch, parts: Sequence[RowExtension]) -> Batch:
+    """Return rows of a batch with their new columns, sorted by these rows and otherwise in their order."""
+    merged = concat_batches([batch.take(rows).with_columns(columns) for rows, columns in parts if len(rows)])
+    input_rows = np.concatenate([np.empty(0, np.int64), *(rows for rows, _ in parts)])
+    return merged.take(np.argsort(input_rows, kind="stable"))
 
 
 def _scan_relations(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:

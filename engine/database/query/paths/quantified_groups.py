@@ -22,7 +22,7 @@ from engine.database.query.batch import (
     relations_per_row,
 )
 from engine.database.query.execution import QueryExecution
-from engine.database.query.operators.expand import INPUT_ROW, roots_of, sort_by_input_row, unused_mask
+from engine.database.query.operators.expand import RowExtension, join_input_rows, roots_of, unused_mask
 from engine.database.query.paths.frontier import Matrix
 from engine.database.query.paths.path_selection import SubplanRunner
 from memql.ir import Variable
@@ -83,7 +83,7 @@ def _repeat_batch(execution: QueryExecution, operator: Repeat, batch: Batch, run
         execution.hold_paths(held_relations)
         if len(iterations) > hops.minimum:
             results.append(_path_rows(execution, operator, batch, iterations))
-    return sort_by_input_row(execution, results)
+    return join_input_rows(batch, results)
 
 
 def _next_iteration(
@@ -146,8 +146,10 @@ def _take(iteration: _Iteration, positions: Numbers) -> _Iteration:
     )
 
 
-def _path_rows(execution: QueryExecution, operator: Repeat, batch: Batch, iterations: Sequence[_Iteration]) -> Batch:
-    """Return the paths that end with the last of these iterations as rows.
+def _path_rows(
+    execution: QueryExecution, operator: Repeat, batch: Batch, iterations: Sequence[_Iteration]
+) -> RowExtension:
+    """Return the paths that end with the last of these iterations: their input rows, and their variables.
 
     The bindings of all iterations become lists, in the order in which the group is written.
     """
@@ -175,7 +177,7 @@ def _path_rows(execution: QueryExecution, operator: Repeat, batch: Batch, iterat
         columns[outer] = _list_column(execution, outer, operator.time, members, len(rows))
     if not operator.end_is_bound:
         columns[operator.end] = execution.nodes(ends, operator.time)
-    return batch.take(rows).with_columns({**columns, INPUT_ROW: Values(rows.tolist())})
+    return rows, columns
 
 
 def _list_column(
