@@ -23,11 +23,10 @@ from engine.database.query.batch import (
     Values,
     count_characters,
 )
-from engine.database.query.columns.column_filters import ColumnarCondition, ConditionContext, compile_condition
+from engine.database.query.columns.column_filters import ColumnarCondition, ColumnSources, compile_condition
 from engine.database.query.columns.column_values import (
     ColumnarComparison,
     ColumnarValue,
-    ColumnSources,
     compile_comparison,
     compile_value,
 )
@@ -37,8 +36,7 @@ from engine.database.query.columns.distinct_inputs import (
     find_distinct_inputs,
     fold_constants,
 )
-from engine.database.query.columns.identities import identity_mask
-from engine.database.query.columns.stream_conditions import streams_of
+from engine.database.query.columns.identities import identity_mask, streams_of
 from engine.database.query.columns.version_overlap import overlap_mask
 from engine.database.query.errors import limit_error, query_error
 from engine.database.query.expression_traits import ExpressionTraits, analyze_expression
@@ -62,14 +60,6 @@ ROWS_PER_DEADLINE_CHECK = 64
 """Rows between two checks of the deadline: evaluating one expression can take milliseconds."""
 MIN_COLUMN_ROWS = 64
 """Below this number of rows, items are read one by one instead of loading the column of a property for all versions."""
-
-
-@dataclass(slots=True)
-class Cost:
-    """Measured cost of one operator: the rows it returned, and the seconds it took, sources included."""
-
-    rows: int = 0
-    seconds: float = 0.0
 
 
 @dataclass(slots=True)
@@ -100,7 +90,8 @@ class QueryExecution:
     graph: LazyGraph
     parameters: Mapping[str, Datum]
     monotonic: Callable[[], float] | None = None
-    costs: dict[int, Cost] = field(default_factory=dict)
+    costs: dict[int, tuple[int, float]] = field(default_factory=dict)
+    """The rows that each operator returned and the seconds that it took, sources included, by its identity."""
     notices: list[str] = field(default_factory=list)
     rows_held: int = 0
     characters_held: int = 0
@@ -237,8 +228,8 @@ class QueryExecution:
 
     @property
     def column_sources(self) -> ColumnSources:
-        """The columns from which numbers of many rows are computed at once."""
-        return ColumnSources(self.graph, self.property_column, self.constant, MIN_COLUMN_ROWS)
+        """The columns from which conditions and values of many rows are computed at once."""
+        return ColumnSources(self.graph, self.property_column, self.constant, self.predicate, MIN_COLUMN_ROWS)
 
     def constant_count(self, expression: Expression, clause: str) -> int:
         """Return the value of an expression that must be a constant non-negative integer; `clause` names it in the
@@ -248,18 +239,17 @@ class QueryExecution:
             raise query_error("Q213", f"{clause} takes a whole number that is not negative", expression.span)
         return value
 
-    def profile(self, operator: Operator, batches: Iterable[Batch]) -> Iterator[Batch]:
+    def profile(self, operator: Operator, batches: Iterator[Batch]) -> Iterator[Batch]:
         """Yield the batches unchanged, and record the rows and time of the operator."""
         assert self.monotonic is not None
-        cost = self.costs.setdefault(id(operator), Cost())
-        source = iter(batches)
         while True:
             started_at = self.monotonic()
-            batch = next(source, None)
-            cost.seconds += self.monotonic() - started_at
+            batch = next(batches, None)
+            duration = self.monotonic() - started_at
+            rows, seconds = self.costs.get(id(operator), (0, 0.0))
+            self.costs[id(operator)] = rows + (0 if batch is None else batch.size), seconds + duration
             if batch is None:
                 return
-            cost.rows += batch.size
             yield batch
 
 
@@ -268,10 +258,9 @@ class PreparedExpression:
 
     def __init__(self, execution: QueryExecution, expression: Expression, traits: ExpressionTraits) -> None:
         self._execution, self._graph = execution, execution.graph
-        self._columns = execution.view.scope.columns
         self._expression = expression
         self._traits = traits
-        self._variables = self._traits.variables
+        self._variables = traits.variables
 
     @cached_property
     def _compiled(self) -> CompiledExpression:
@@ -284,13 +273,9 @@ class PreparedExpression:
 
     @cached_property
     def _columnar_condition(self) -> ColumnarCondition | None:
-        execution = self._execution
         if not self._traits.is_columnar_safe:
             return None
-        context = ConditionContext(
-            self._columns, execution.constant, execution.view.root_of, execution.property_column, execution.predicate
-        )
-        return compile_condition(self._expression, context)
+        return compile_condition(self._expression, self._execution.column_sources)
 
     @cached_property
     def _stream_condition(self) -> "PreparedExpression | None":
@@ -362,7 +347,7 @@ class PreparedExpression:
         """Return the rows for which the condition is true."""
         kinds = self._traits.tested_kinds
         if kinds is not None and isinstance(column := batch.columns[self._variables[0]], Nodes):
-            return self._columns.are_of_kinds(column.numbers, kinds) & (column.numbers > 0)
+            return self._graph.view.scope.columns.are_of_kinds(column.numbers, kinds) & (column.numbers > 0)
         if self._stream_condition and isinstance(column := batch.columns[self._variables[0]], Nodes):
             streams = streams_of(self._graph, column)
             numbers, rows = np.unique(streams.numbers, return_inverse=True)

@@ -1,8 +1,9 @@
-"""Run plans: each operator lazily draws batches from its sources."""
+"""Run plans: each operator lazily draws batches from its sources, until there is a result or a refusal."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import Any, cast
+from itertools import chain
+from typing import Any, TypeVar, cast
 
 import numpy as np
 
@@ -23,6 +24,7 @@ from engine.database.query.batch import (
     null_column,
 )
 from engine.database.query.columns.built_in_properties import create_column
+from engine.database.query.errors import limit_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.aggregation import aggregate
 from engine.database.query.operators.expand import expand, trace_paths
@@ -35,23 +37,70 @@ from engine.database.query.paths.path_selection import choose_paths, filter_acyc
 from engine.database.query.paths.quantified_groups import repeat_group
 from engine.database.query.paths.visibility_check import filter_visible_matches
 from engine.database.query.procedures import call_procedure
+from engine.database.query.result import measure_size, to_result_value
+from engine.runtime.refusals import RefusedError
+from memql.compiler import nesting_refusal
+from memql.errors import Problem, Reason, Refusal
+from memql.functions.function import UndefinedResultError
+from memql.interpreter import EvaluationError
 from memql.ir import Variable
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
 from memql.types.expression_types import INTEGER
 from memql.types.graph_values import Datum
 
+T = TypeVar("T")
+
+
+def collect_rows(
+    execution: QueryExecution, operator: Operator, columns: Sequence[Variable], argument: Batch = UNIT
+) -> list[tuple[Any, ...]]:
+    """Return all rows of a plan as result values. Raises `RefusedError` above the limits `query_rows` and
+    `query_result_characters`."""
+    rows: list[tuple[Any, ...]] = []
+    max_rows, max_size = execution.view.limits.query_rows, execution.view.limits.query_result_characters
+    size = 0
+    for batch in run_operator(execution, operator, argument):
+        values = [batch.columns[variable].datums(execution.graph) for variable in columns]
+        if len(rows) + batch.size > max_rows:
+            message = f"the result has more than {max_rows:,} rows"
+            raise limit_error("query_rows", message, "end the query with LIMIT, and page with SKIP")
+        for row in zip(*values, strict=True):
+            size += sum(measure_size(value, max_size - size) for value in row)
+            if size > max_size:
+                message = f"the result has more than {max_size:,} characters and list members"
+                hint = "return fewer rows or properties"
+                raise limit_error("query_result_characters", message, hint)
+            rows.append(tuple(map(to_result_value, row)))
+    return rows
+
+
+def run_or_refuse(work: Callable[[], T]) -> T | Refusal:
+    """Return the result of `work`, or its refusal where the query is aborted or an expression fails."""
+    try:
+        return work()
+    except RefusedError as error:
+        return error.refusal
+    except EvaluationError as error:
+        return Refusal(Reason.INVALID, (error.problem,))
+    except UndefinedResultError as error:
+        return Refusal(Reason.INVALID, (Problem(error.code, error.message, "", error.hint),))
+    except RecursionError:
+        return nesting_refusal()
+
 
 def run_operator(execution: QueryExecution, operator: Operator, argument: Batch = UNIT) -> Iterator[Batch]:
-    """Return the rows of a plan as batches. `argument` holds the rows of the outer plan, or those of the last `Update`,
-    which has run before."""
+    """Return the rows of a plan as batches, none of them empty. `argument` holds the rows of the outer plan, or those
+    of the last operator that writes, which has run before."""
     if isinstance(operator, operators.Update):
         return iter((argument,) if argument.size else ())
-    result = _dispatch(execution, operator, argument)
+    result = filter(lambda batch: batch.size, _dispatch(execution, operator, argument))
     return result if execution.monotonic is None else execution.profile(operator, result)
 
 
 def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) -> Iterator[Batch]:
+    if isinstance(operator, operators.Argument | operators.Write):
+        return iter((argument,))
     sources = [
         run_operator(execution, source, argument)
         for name, source in traversal.inputs(operator)
@@ -62,8 +111,6 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
     match operator:
         case operators.Unit():
             return iter((UNIT,))
-        case operators.Argument():
-            return iter((argument,))
         case operators.TimeScope():
             return sources[0]
         case operators.Repeat():
@@ -134,7 +181,7 @@ def _run_subplan_per_row(
             execution.hold_rows(part.size)
             result.append(part)
             numbers.append(np.full(part.size, row, np.int64))
-            if first_row_suffices and part.size:
+            if first_row_suffices:
                 break
     return result, np.concatenate(numbers)
 
@@ -181,9 +228,7 @@ def _semi_join(execution: QueryExecution, operator: operators.SemiJoin, batches:
 
     for batch in batches:
         is_match = execution.operator_state(operator, find_nodes)
-        result = batch.filter(is_match[dense_ids_of(batch.columns[operator.node])] != operator.is_negated)
-        if result.size:
-            yield result
+        yield batch.filter(is_match[dense_ids_of(batch.columns[operator.node])] != operator.is_negated)
 
 
 def _empty_column(variable: Variable) -> Column:
@@ -204,28 +249,17 @@ def _evaluate_subquery(
 ) -> Iterator[Batch]:
     for batch in source:
         subplan_batches, numbers = _run_subplan(execution, operator, batch)
-        column = _subquery_values(execution, operator, batch.size, subplan_batches, numbers)
+        if operator.column is None:
+            counts = np.bincount(numbers, minlength=batch.size)
+            column = create_column(counts > 0 if operator.operation == "exists" else counts)
+        else:
+            execution.hold_rows(len(numbers))
+            lists: list[list[Datum]] = [[] for _ in range(batch.size)]
+            columns = (part.columns[operator.column].datums(execution.graph) for part in subplan_batches)
+            for row, value in zip(numbers.tolist(), chain.from_iterable(columns), strict=True):
+                lists[row].append(value)
+            column = Values(list(lists))
         yield batch.with_columns({operator.variable: column})
-
-
-def _subquery_values(
-    execution: QueryExecution,
-    operator: operators.SubqueryApply,
-    size: int,
-    subplan_batches: list[Batch],
-    numbers: Numbers,
-) -> Column:
-    if operator.column is not None:
-        execution.hold_rows(len(numbers))
-        lists: list[list[Datum]] = [[] for _ in range(size)]
-        values = (
-            value for batch in subplan_batches for value in batch.columns[operator.column].datums(execution.graph)
-        )
-        for row, value in zip(numbers.tolist(), values, strict=True):
-            lists[row].append(value)
-        return Values(list(lists))
-    counts = np.bincount(numbers, minlength=size)
-    return create_column(counts > 0 if operator.operation == "exists" else counts)
 
 
 _TRANSFORMS: Mapping[type, Callable[[QueryExecution, Any, Iterator[Batch]], Iterator[Batch]]] = {

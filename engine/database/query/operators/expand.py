@@ -1,42 +1,38 @@
 """Expand: follow relations from the nodes of a batch, a single one or several in a row, on the in-memory adjacency."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+from typing import TypeAlias
 
 import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction, RelationSteps
 from engine.database.projections.columns.end_index import concatenate_ranges
-from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.database.query.batch import Batch, Column, RelationChains, Values, concat_batches, dense_ids_of, row_numbers
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
-from engine.database.query.operators.relation_scan import scan_relations
 from engine.database.read.read_view import ReadView
 from memql import ir
 from memql.catalog.catalog import LASTING
 from memql.planner.operators import Expand, PathConstruction, is_reversed
-from memql.types.expression_types import INTEGER
 from memql.types.graph_values import Node, Path, Relation
+
+RowExtension: TypeAlias = tuple[Numbers, Mapping[ir.Variable, Column]]
+"""Rows of a batch, which may repeat, and further columns for them."""
 
 
 def expand(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:
-    condition = (
-        execution.prepare(operator.step.element_condition) if operator.step.element_condition is not None else None
-    )
     if operator.reads_all and not execution.view_at(operator.time).scope.history:
-        for result in scan_relations(execution, operator, batches):
-            execution.count(result.size)
-            if result.size:
-                yield result
-        return
-    for batch in batches:
-        result = (
-            _expand_single(execution, operator, batch)
-            if operator.step.repetition is None
-            else _expand_variable_length(execution, operator, batch, condition)
-        )
-        if result.size:
-            execution.count(result.size)
-            yield result
+        results = _scan_relations(execution, operator, batches)
+    elif operator.step.repetition is None:
+        results = map(partial(_expand_single, execution, operator), batches)
+    else:
+        element_condition = operator.step.element_condition
+        condition = None if element_condition is None else execution.prepare(element_condition)
+        results = map(partial(_expand_variable_length, execution, operator, condition=condition), batches)
+    for result in results:
+        execution.count(result.size)
+        yield result
 
 
 def _expand_single(execution: QueryExecution, operator: Expand, batch: Batch) -> Batch:
@@ -219,36 +215,70 @@ def _chain_rows(
     """Return the chains as rows, grouped by their starting row and the shorter first."""
     parts = []
     for rows, nodes, chains in results:
-        relation_lists: list[tuple[int, ...] | None] = [
-            tuple(chain[::-1] if is_reversed(operator) else chain) for chain in chains.tolist()
-        ]
-        column = execution.relation_chains(relation_lists, operator.time)
-        extended = batch.take(rows).with_columns({operator.step.variable: column, INPUT_ROW: Values(rows.tolist())})
+        columns: dict[ir.Variable, Column] = {}
         if operator.end_is_bound:
-            parts.append(extended.filter(roots_of(execution, batch.columns[operator.end])[rows] == nodes))
+            selection = np.flatnonzero(roots_of(execution, batch.columns[operator.end])[rows] == nodes)
         else:
             last_relations = chains[:, -1] if chains.shape[1] else np.zeros(len(chains), np.int64)
             positions, ends = _visible_ends(execution.view_at(operator.time), nodes, last_relations)
-            result = extended.take(positions).with_columns({operator.end: execution.nodes(ends, operator.time)})
-            parts.append(result.filter(kind_mask(execution, ends, operator.kinds)))
-    return sort_by_input_row(execution, parts)
+            is_of_kind = kind_mask(execution, ends, operator.kinds)
+            selection, columns[operator.end] = positions[is_of_kind], execution.nodes(ends[is_of_kind], operator.time)
+        members = (chains[:, ::-1] if is_reversed(operator) else chains)[selection].tolist()
+        columns[operator.step.variable] = execution.relation_chains([tuple(each) for each in members], operator.time)
+        parts.append((rows[selection], columns))
+    return join_input_rows(batch, parts)
 
 
-def sort_by_input_row(execution: QueryExecution, batches: Sequence[Batch]) -> Batch:
-    """Concatenate results, sorted by the row of the input that they belong to and otherwise in their order."""
-    non_empty = [batch for batch in batches if batch.size]
-    if not non_empty:
-        return Batch(0, {})
-    merged = concat_batches(non_empty)
-    order = np.argsort(np.array(merged.columns[INPUT_ROW].datums(execution.graph), np.int64), kind="stable")
-    sorted_ = merged.take(order)
-    return Batch(
-        sorted_.size, {variable: column for variable, column in sorted_.columns.items() if variable != INPUT_ROW}
-    )
+def join_input_rows(batch: Batch, parts: Sequence[RowExtension]) -> Batch:
+    """Return rows of a batch with their new columns, sorted by these rows and otherwise in their order."""
+    merged = concat_batches([batch.take(rows).with_columns(columns) for rows, columns in parts if len(rows)])
+    input_rows = np.concatenate([np.empty(0, np.int64), *(rows for rows, _ in parts)])
+    return merged.take(np.argsort(input_rows, kind="stable"))
 
 
-INPUT_ROW = ir.Variable(-2, "row", INTEGER)
-"""The input row that a chain starts from, bound only while chains are sorted."""
+def _scan_relations(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:
+    """Join a scan of nodes with their relations, by reading all relations in the order of their row numbers. The rows
+    are those of following the relations of each node."""
+    view = execution.view_at(operator.time)
+    scope, adjacency = view.scope, view.adjacency
+    origins, visible_ends = np.zeros(scope.count, np.int64), scope.last_visible_versions
+    for batch in batches:
+        nodes = dense_ids_of(batch.columns[operator.origin])
+        origins[scope.columns.column("root")[nodes]] = nodes
+    visible_origins = np.where(visible_ends > 0, origins, 0)
+    kinds, codes = operator.step.kinds, scope.columns.codes
+    lasting_codes = [codes[kind] for kind in LASTING if kind in codes and (kinds is None or kind in kinds)]
+    known_ends = scope.last_known_versions(np.arange(scope.count)) if lasting_codes else visible_ends
+    if operator.kinds is not None:
+        visible_ends = np.where(kind_mask(execution, visible_ends, operator.kinds), visible_ends, 0)
+        known_ends = np.where(kind_mask(execution, known_ends, operator.kinds), known_ends, 0)
+    near_end, far_end = ("source", "target") if operator.direction == "out" else ("target", "source")
+    for rows in adjacency.current_batches(scope, kinds):
+        near, far = adjacency.column(near_end)[rows], adjacency.column(far_end)[rows]
+        near_versions, far_versions = visible_origins.take(near), visible_ends.take(far)
+        if lasting_codes:
+            # Provenance also leads from and to items that are retired or no longer valid.
+            lasting = np.flatnonzero(isin_codes(adjacency.column("kind")[rows], lasting_codes))
+            near_versions[lasting] = origins[near[lasting]]
+            if operator.direction == "out" or operator.passes_retired:
+                far_versions[lasting] = known_ends[far[lasting]]
+        numbers = np.arange(rows.start, rows.stop) if isinstance(rows, slice) else rows
+        yield _join_ends(execution, operator, numbers, near_versions, far_versions)
+
+
+def _join_ends(
+    execution: QueryExecution, operator: Expand, rows: Numbers, near_versions: Numbers, far_versions: Numbers
+) -> Batch:
+    """Return the relations whose ends both have a version."""
+    if not (near_versions.all() and far_versions.all()):
+        selection = np.flatnonzero((near_versions > 0) & (far_versions > 0))
+        rows, near_versions, far_versions = rows[selection], near_versions[selection], far_versions[selection]
+    columns: dict[ir.Variable, Column] = {
+        operator.origin: execution.nodes(near_versions, operator.time),
+        operator.step.variable: execution.relations(rows, operator.time),
+        operator.end: execution.nodes(far_versions, operator.time),
+    }
+    return Batch(len(rows), columns)
 
 
 def trace_paths(execution: QueryExecution, operator: PathConstruction, batches: Iterator[Batch]) -> Iterator[Batch]:

@@ -15,8 +15,8 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
 from engine.database.query.execution import QueryExecution, kind_mask
-from engine.database.query.graph.availability import may_test_values
 from engine.database.query.graph.statements import Statement, scan_statement
+from engine.database.query.graph.store_choice import may_test_values
 from engine.database.query.key_lookup import find_by_values
 from memql.explain.store_calls import StoreCall
 from memql.interpreter import EvaluationError
@@ -42,7 +42,7 @@ def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) ->
             yield from _join_matches(execution, operator, batch, matches)
             continue
         if ids is not None:
-            yield from _scan_by_id(execution, operator, batch, ids.datums(batch))
+            yield _scan_by_id(execution, operator, batch, ids.datums(batch))
             continue
         if candidates is None:
             candidates = _visible_items(execution, operator)
@@ -51,7 +51,7 @@ def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) ->
         yield from _cross_join(execution, operator, batch, candidates)
 
 
-def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: list[Datum]) -> Iterator[Batch]:
+def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: list[Datum]) -> Batch:
     """Join each row with the items whose ids it lists, each once."""
     view = execution.view_at(operator.time)
     ids_per_row = [dict.fromkeys(id_ for id_ in row_ids or () if isinstance(id_, str)) for row_ids in ids]
@@ -69,10 +69,8 @@ def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: li
         )
     selection = np.flatnonzero((dense_ids > 0) & kind_mask(execution, dense_ids, operator.kinds))
     execution.count(len(selection))
-    if len(selection):
-        yield batch.take(rows[selection]).with_columns(
-            {operator.variable: execution.nodes(dense_ids[selection], operator.time)}
-        )
+    nodes = execution.nodes(dense_ids[selection], operator.time)
+    return batch.take(rows[selection]).with_columns({operator.variable: nodes})
 
 
 def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> list[list[int]] | None:

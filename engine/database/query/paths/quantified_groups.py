@@ -22,7 +22,7 @@ from engine.database.query.batch import (
     relations_per_row,
 )
 from engine.database.query.execution import QueryExecution
-from engine.database.query.operators.expand import INPUT_ROW, roots_of, sort_by_input_row, unused_mask
+from engine.database.query.operators.expand import RowExtension, join_input_rows, roots_of, unused_mask
 from engine.database.query.paths.frontier import Matrix
 from engine.database.query.paths.path_selection import SubplanRunner
 from memql.ir import Variable
@@ -50,9 +50,8 @@ def repeat_group(
 ) -> Iterator[Batch]:
     for batch in batches:
         result = _repeat_batch(execution, operator, batch, run_subplan)
-        if result.size:
-            execution.count(result.size)
-            yield result
+        execution.count(result.size)
+        yield result
 
 
 def _repeat_batch(execution: QueryExecution, operator: Repeat, batch: Batch, run_subplan: SubplanRunner) -> Batch:
@@ -75,11 +74,8 @@ def _repeat_batch(execution: QueryExecution, operator: Repeat, batch: Batch, run
             mask &= ~(path_nodes[iteration.parents] == iteration.nodes[:, None]).any(axis=1)
         iteration = _take(iteration, np.flatnonzero(mask))
         used_relations = np.column_stack([used_relations[iteration.parents], iteration.relations])
-        path_nodes = (
-            np.column_stack([path_nodes[iteration.parents], iteration.nodes])
-            if operator.step.acyclic
-            else path_nodes[iteration.parents]
-        )
+        if operator.step.acyclic:
+            path_nodes = np.column_stack([path_nodes[iteration.parents], iteration.nodes])
         iterations.append(iteration)
         if not len(iteration.rows):
             break
@@ -87,7 +83,7 @@ def _repeat_batch(execution: QueryExecution, operator: Repeat, batch: Batch, run
         execution.hold_paths(held_relations)
         if len(iterations) > hops.minimum:
             results.append(_path_rows(execution, operator, batch, iterations))
-    return sort_by_input_row(execution, results)
+    return join_input_rows(batch, results)
 
 
 def _next_iteration(
@@ -150,8 +146,10 @@ def _take(iteration: _Iteration, positions: Numbers) -> _Iteration:
     )
 
 
-def _path_rows(execution: QueryExecution, operator: Repeat, batch: Batch, iterations: Sequence[_Iteration]) -> Batch:
-    """Return the paths that end with the last of these iterations as rows.
+def _path_rows(
+    execution: QueryExecution, operator: Repeat, batch: Batch, iterations: Sequence[_Iteration]
+) -> RowExtension:
+    """Return the paths that end with the last of these iterations: their input rows, and their variables.
 
     The bindings of all iterations become lists, in the order in which the group is written.
     """
@@ -175,16 +173,11 @@ def _path_rows(execution: QueryExecution, operator: Repeat, batch: Batch, iterat
     )
     columns: dict[Variable, Column] = {operator.step.variable: relation_lists}
     for inner, outer in operator.step.lists:
-        columns[outer] = _list_column(
-            execution,
-            outer,
-            operator.time,
-            [iteration.columns[inner].take(selection) for iteration, selection in steps],
-            len(rows),
-        )
+        members = [iteration.columns[inner].take(selection) for iteration, selection in steps]
+        columns[outer] = _list_column(execution, outer, operator.time, members, len(rows))
     if not operator.end_is_bound:
         columns[operator.end] = execution.nodes(ends, operator.time)
-    return batch.take(rows).with_columns({**columns, INPUT_ROW: Values(rows.tolist())})
+    return rows, columns
 
 
 def _list_column(

@@ -8,9 +8,8 @@ from typing import NamedTuple
 from engine.database.query.batch import UNIT, Batch, Values
 from engine.database.query.draft import Draft, find_ids
 from engine.database.query.errors import limit_error, query_error
-from engine.database.query.execution import Cost, QueryExecution
-from engine.database.query.plan_runner import run_operator
-from engine.database.query.run_result import collect_rows
+from engine.database.query.execution import QueryExecution
+from engine.database.query.plan_runner import collect_rows, run_operator
 from engine.database.query.updates.clauses import ClauseRunner, Findings
 from engine.database.query.updates.commands import add_commands
 from engine.database.query.updates.draft_graph import DraftGraph
@@ -78,7 +77,7 @@ def draft_updates(
         rows = runner.run(operator.clauses, rows)
         columns = {variable: Values([row[variable] for row in rows]) for variable in (rows[0] if rows else ())}
         draft.rows, draft.has_rows = Batch(len(rows), columns), draft.has_rows or bool(rows)
-        execution.costs[id(operator)] = Cost(len(rows), monotonic() - started_at)
+        execution.costs[id(operator)] = len(rows), monotonic() - started_at
     if not isinstance(compiled.plan, operators.Update):
         _show_edits(execution, graph, compiled.plan)
         draft.result_rows = collect_rows(execution, compiled.plan, compiled.columns, draft.rows)
@@ -88,10 +87,8 @@ def draft_updates(
     _detach_deleted_nodes(graph, findings)
     add_commands(draft, graph)
     draft.read_ids = draft.read_ids.union(findings.merged_ids, graph.edits).difference(draft.new_ids)
-    draft.absences, draft.notices = (
-        findings.absences,
-        (*execution.notices, *_describe_owners(graph), *_describe_deletions(graph)),
-    )
+    draft.absences = findings.absences
+    draft.notices = (*execution.notices, *_describe_owners(graph), *_describe_deletions(graph))
     return draft
 
 
@@ -185,8 +182,8 @@ def suggest_transactions(compiled: CompiledQuery) -> str:
     return f"write them in batches: {text[start:middle]}CALL (*) {{ {text[middle:end]} }} IN TRANSACTIONS"
 
 
-def _describe_owners(graph: DraftGraph) -> Sequence[str]:
-    """Return a notice if plain nodes are given to somebody without items: the script may have meant a property."""
+def _describe_owners(graph: DraftGraph) -> Iterator[str]:
+    """Yield a notice if plain nodes are given to somebody without items: the script may have meant a property."""
     scope = graph.stored.scope
     owners = {node.state.owner for node in graph.new_nodes.values() if node.kind == PLAIN_KIND}
     strangers = [
@@ -194,16 +191,12 @@ def _describe_owners(graph: DraftGraph) -> Sequence[str]:
         for each in owners
         if not scope.principal.owns(each) and not len(scope.columns.find_versions("owner", each))
     ]
-    return (
-        [f"nodes were given to `{min(strangers)[:80]}`, who had no items: {ACCESS_HINT.format('owner')}"]
-        if strangers
-        else []
-    )
+    if strangers:
+        yield f"nodes were given to `{min(strangers)[:80]}`, who had no items: {ACCESS_HINT.format('owner')}"
 
 
-def _describe_deletions(graph: DraftGraph) -> Sequence[str]:
-    """Return a notice if conversations are deleted: scripts for an empty database often begin by deleting all nodes."""
+def _describe_deletions(graph: DraftGraph) -> Iterator[str]:
+    """Yield a notice if conversations are deleted: scripts for an empty database often begin by deleting all nodes."""
     count = sum(edit.entity.is_deleted and edit.entity.kind == "Event" for edit in graph.edits.values())
-    return (
-        [f"{count:,} of the deleted nodes are events of conversations; `memql undo` brings them back"] if count else []
-    )
+    if count:
+        yield f"{count:,} of the deleted nodes are events of conversations; `memql undo` brings them back"

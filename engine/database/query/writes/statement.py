@@ -1,11 +1,12 @@
 """Execute statements that write: read rows, draft the writes, commit them as one command, and read the result.
 
-The command is decided on what was read: if any of it has changed since, the whole statement is refused. Repeated with
-the same key, a statement writes nothing. It reads again at its original position, and so returns its original result.
+The command is decided on what was read, and no locks are held meanwhile. If any of it has changed since, a statement
+with updating clauses runs again, and any other is refused. Repeated with the same key, a statement writes nothing. It
+reads again at its original position, and so returns its original result. Refusals are raised as `RefusedError`.
 """
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -17,31 +18,33 @@ from engine.database.query.draft import Draft
 from engine.database.query.errors import add_hint, locate_refusal, query_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.lazy_values import LazyGraph, as_node
+from engine.database.query.plan_runner import collect_rows, run_or_refuse
 from engine.database.query.result import QueryResult, result_columns
-from engine.database.query.run_result import collect_rows, run_or_refuse
+from engine.database.query.updates.commands import committed_rows
 from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.plan import RowBatch, draft_updates, suggest_transactions
-from engine.database.query.updates.result import committed_rows
 from engine.database.query.write_summary import count_actions, format_preview, preview_changes
 from engine.database.query.writes.verbs import build_draft
+from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
-from engine.database.write.decide.decision import Decision
-from engine.model.commands import Command, Curate, Principal, RetireItem, SupersedeItem
+from engine.database.tenant_interface import TenantInterface
+from engine.model.commands import Curate, Principal, RetireItem, SupersedeItem
 from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
-from engine.runtime.clock import Clock
-from engine.runtime.refusals import RefusedError
+from engine.model.write_budget import WriteBudget
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
 from memql.explain.plan_tree import explain_query, plan_tree
 from memql.explain.store_calls import StoreCall
 from memql.ir import Variable
 from memql.planner import operators, traversal
-from memql.planner.operators import Operator
 from memql.types.graph_values import Datum, Node, Path, Relation
 from memql.types.values import FOREVER, to_json
 
+MAX_RETRIES = 32
+"""While a statement is retried, each one that had started before can overtake it once, and mutations at any time."""
 _STEP_PLACE = re.compile(r"steps\[(\d+)\]")
 READ_ONLY_CODE = "Q503"
 NOTHING_MATCHED = "no rows matched; nothing was written"
@@ -51,18 +54,14 @@ RESULT_UNAVAILABLE = "this statement was executed before with the same key; its 
 
 @dataclass(slots=True)
 class WriteStatement:
-    """One execution of a statement that writes.
+    """One execution of a statement that writes. `request` identifies the statement for its key."""
 
-    `decide` returns what a command would do now, without writing. `request` identifies the statement for its key.
-    """
-
+    tenant: TenantInterface
     compiled: CompiledQuery
     parameters: Mapping[str, Any]
     principal: Principal
-    clock: Clock
-    decide: Callable[[Command, Principal], Decision | Refusal]
     request: Curate
-    costs: dict[int, tuple[int, float]]
+    costs: dict[int, tuple[int, float]] = field(default_factory=dict)
     """Rows and seconds of each operator, by its identity; filled for PROFILE."""
     store_calls: dict[int, list[StoreCall]] = field(default_factory=dict)
     """The calls of stores that each operator made; filled for EXPLAIN too, which also reads the rows."""
@@ -75,10 +74,10 @@ class WriteStatement:
         return self.compiled.write_operators[-1]
 
     def create_execution(self, view: ReadView, graph: LazyGraph | None = None) -> QueryExecution:
-        is_profiled = self.compiled.statement.prefix in ("explain", "profile")
+        clock, is_profiled = self.tenant.clock, self.compiled.statement.prefix in ("explain", "profile")
         return QueryExecution(
-            view, graph or LazyGraph(view, min(view.scope.valid_at or 0, FOREVER - 1), self.clock.entropy),
-            self.parameters, self.clock.monotonic if is_profiled else None,
+            view, graph or LazyGraph(view, min(view.scope.valid_at or 0, FOREVER - 1), clock.entropy),
+            self.parameters, clock.monotonic if is_profiled else None,
             required_variables=self.compiled.required_columns, analysis_cache=self.compiled.runtime_cache,
             statistics=self.compiled.statistics,
         )  # fmt: skip
@@ -110,18 +109,19 @@ def original_read(record: Record) -> tuple[int, int]:
 # Reading, before the write
 
 
-def draft_statement(statement: WriteStatement, view: ReadView, known_ids: Sequence[str] = ()) -> Draft | Refusal:
+def draft_statement(statement: WriteStatement, view: ReadView, known_ids: Sequence[str] = ()) -> Draft:
     """Read the rows of the statement and draft its writes. `known_ids` are those of its record if it is repeated."""
-    if isinstance(operator := statement.write_operator, operators.Write):
+    compiled, operator = statement.compiled, statement.write_operator
+    if isinstance(operator, operators.Write):
         execution = statement.create_execution(view)
         draft = run_or_refuse(lambda: build_draft(execution, operator))
     else:
-        graph = DraftGraph(view, statement.clock.entropy, known_ids, lambda: suggest_transactions(statement.compiled))
+        graph = DraftGraph(view, statement.tenant.clock.entropy, known_ids, lambda: suggest_transactions(compiled))
         execution = statement.create_execution(graph.view, graph)
-        draft = run_or_refuse(lambda: draft_updates(execution, graph, statement.compiled, statement.batch))
-    statement.costs.update({key: (cost.rows, cost.seconds) for key, cost in execution.costs.items()})
+        draft = run_or_refuse(lambda: draft_updates(execution, graph, compiled, statement.batch))
+    statement.costs.update(execution.costs)
     statement.store_calls.update(execution.store_calls)
-    return draft
+    return unwrap(draft)
 
 
 def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> Iterator[str]:
@@ -146,48 +146,30 @@ def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> 
         yield describe_restatements(view, list(remaining.values()))
 
 
-def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult | Refusal:
-    """Execute EXPLAIN: return what the statement would change now, or why it would be refused."""
+def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult:
+    """Execute EXPLAIN: return what the statement would change now."""
     compiled = statement.compiled
-    stage = compiled.statement.stage
+    columns, stage = result_columns(compiled, view.catalog), compiled.statement.stage
     if stage in ("AST", "BOUND"):
-        return _empty_result(statement, view, view.position, (), explain_query(compiled, stage))
+        return QueryResult(columns, [], view.position, compiled.notices, explain_query(compiled, stage))
     draft = draft_statement(statement, view)
-    if isinstance(draft, Refusal):
-        return draft
     events: tuple[Event, ...] = ()
     if draft.commands:
-        decision = statement.decide(build_command(statement, draft), statement.principal)
+        decision = statement.tenant.preview(_build_command(statement, draft), statement.principal)
         if isinstance(decision, Refusal):
-            return locate_at_verb(decision, draft)
+            raise RefusedError(_locate_at_verb(decision, draft))
         events = decision.events
     first, counts = preview_changes(view, events), count_actions(events)
     text = f"{explain_query(compiled, calls=statement.store_calls)}\n\n{format_preview(counts, first)}"
-    return replace(
-        _empty_result(statement, view, draft.position, (*draft.notices, *_describe_effects(view, draft, events)), text),
-        plan=plan_tree(compiled.plan, calls=statement.store_calls),
-        changes=first,
-        change_count=sum(counts),
-    )
-
-
-def _empty_result(
-    statement: WriteStatement,
-    view: ReadView,
-    position: int,
-    notices: tuple[str, ...],
-    text: str = "",
-    requested_at: int = 0,
-) -> QueryResult:
-    compiled = statement.compiled
-    columns = result_columns(compiled, view.catalog)
-    return QueryResult(columns, [], position, (*compiled.notices, *notices), text, at=requested_at)
+    notices = (*compiled.notices, *draft.notices, *_describe_effects(view, draft, events))
+    tree = plan_tree(compiled.plan, calls=statement.store_calls)
+    return QueryResult(columns, [], draft.position, notices, text, tree, changes=first, change_count=sum(counts))
 
 
 # Writing
 
 
-def build_command(statement: WriteStatement, draft: Draft) -> Curate:
+def _build_command(statement: WriteStatement, draft: Draft) -> Curate:
     return statement.request.model_copy(
         update={
             "read_at": draft.position,
@@ -199,21 +181,54 @@ def build_command(statement: WriteStatement, draft: Draft) -> Curate:
     )
 
 
-def write_draft(
-    statement: WriteStatement, draft: Draft, write: Callable[[Curate], Receipt | Refusal]
+def write_with_retries(
+    statement: WriteStatement, options: ReadOptions, key: str | None, budget: WriteBudget
+) -> tuple[Draft, Receipt | None]:
+    """Return the draft, and its receipt unless it writes nothing. Raise `RefusedError` if it is refused."""
+    budget.check(0)
+    tenant, has_updates = statement.tenant, isinstance(statement.write_operator, operators.Update)
+
+    def attempt(minimum: int) -> tuple[Draft, Receipt | Refusal | None]:
+        with tenant.read_view(statement.principal, replace(options, at_least=max(options.at_least, minimum))) as view:
+            # After a failover the clock may be behind the last record, whose nodes MERGE must find all the same.
+            now = max(view.scope.valid_at or 0, tenant.journal.last_recorded_at if has_updates else 0)
+            draft = draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now)))
+        return draft, _write_draft(statement, draft, key, budget)
+
+    if has_updates:
+        with tenant.retry_lock:
+            pass  # Statements that are retried go first.
+    draft, outcome = attempt(0)
+    if has_updates and _is_conflict(outcome):
+        with tenant.retry_lock:
+            deadline = tenant.clock.monotonic() + tenant.limits.read_ms / 1000
+            for _ in range(MAX_RETRIES):
+                draft, outcome = attempt(tenant.position)
+                if not _is_conflict(outcome) or tenant.clock.monotonic() > deadline:
+                    break
+    return draft, unwrap(outcome)
+
+
+def _is_conflict(outcome: Receipt | Refusal | None) -> bool:
+    return isinstance(outcome, Refusal) and outcome.problems[0].code == "CHANGED"
+
+
+def _write_draft(
+    statement: WriteStatement, draft: Draft, key: str | None, budget: WriteBudget
 ) -> Receipt | Refusal | None:
     """Write the draft and return the receipt; None if there is nothing to write."""
     if not draft.commands:
         return None
-    started_at = statement.clock.monotonic()
-    receipt = write(build_command(statement, draft))
+    tenant = statement.tenant
+    started_at = tenant.clock.monotonic()
+    receipt = tenant.write_sync(_build_command(statement, draft), statement.principal, key, budget)
     costs, operator = statement.costs, statement.write_operator
     read_seconds = (costs.get(id(operator)) or costs.get(id(operator.source), (0, 0.0)))[1]
-    costs[id(operator)] = draft.rows.size, read_seconds + statement.clock.monotonic() - started_at
-    return locate_at_verb(receipt, draft) if isinstance(receipt, Refusal) else receipt
+    costs[id(operator)] = draft.rows.size, read_seconds + tenant.clock.monotonic() - started_at
+    return _locate_at_verb(receipt, draft) if isinstance(receipt, Refusal) else receipt
 
 
-def locate_at_verb(refusal: Refusal, draft: Draft) -> Refusal:
+def _locate_at_verb(refusal: Refusal, draft: Draft) -> Refusal:
     """Return the refusal of a step with the place of its verb in the text."""
     match = _STEP_PLACE.match(refusal.problems[0].place)
     if match and refusal.reason is Reason.INVALID and (hint := draft.hints.get(int(match[1]))):
@@ -224,49 +239,30 @@ def locate_at_verb(refusal: Refusal, draft: Draft) -> Refusal:
 # Reading, after the write
 
 
-def build_result(
-    statement: WriteStatement, view: ReadView, draft: Draft, receipt: Receipt | None, record: Record | None
-) -> QueryResult | Refusal:
+def build_result(statement: WriteStatement, view: ReadView, draft: Draft, receipt: Receipt | None) -> QueryResult:
     """Return the rows of RETURN or, without it, how many items and relations were changed."""
-    compiled = statement.compiled
-    result = replace(
-        _empty_result(statement, view, view.position, draft.notices, requested_at=view.scope.valid_at or 0),
-        receipt=receipt,
-    )
-    events = _recorded_events(record, draft) if receipt else ()
+    compiled, operator = statement.compiled, statement.write_operator
+    notices = [*compiled.notices, *draft.notices]
+    events = _recorded_events(statement.tenant.record(receipt.position), draft) if receipt else ()
     if not events:
-        result = replace(
-            result, notices=(*result.notices, NOTHING_CHANGED if receipt or draft.has_rows else NOTHING_MATCHED)
-        )
-    result = replace(result, notices=(*result.notices, *_describe_effects(view, draft, events)))
-    ids, operator = receipt.ids if receipt else (), statement.write_operator
+        notices.append(NOTHING_CHANGED if receipt or draft.has_rows else NOTHING_MATCHED)
+    notices += _describe_effects(view, draft, events)
+    ids = receipt.ids if receipt else ()
+    rows: list[tuple[Any, ...]] = []
     if compiled.plan is operator:
-        rows: list[tuple[Any, ...]] | Refusal = [count_actions(events)]
-    elif receipt is not None and len(receipt.ids) != len(draft.commands):
-        rows, result = [], replace(result, notices=(*result.notices, RESULT_UNAVAILABLE))
-    elif not isinstance(operator, operators.Write):
-        rows = committed_rows(view, draft, ids)
+        rows = [count_actions(events)]
+    elif receipt is not None and len(ids) != len(draft.commands):
+        notices.append(RESULT_UNAVAILABLE)
+    elif isinstance(operator, operators.Write):
+        rows = _read_after_write(statement, view, operator, draft, ids)
     else:
-        execution = statement.create_execution(view)
-        read_plan, original_operators = _plan_after_write(compiled.plan)
-        rows = run_or_refuse(
-            lambda: collect_rows(execution, read_plan, compiled.columns, _refresh_rows(execution, operator, draft, ids))
-        )
-        write_seconds = statement.costs.get(id(statement.write_operator), (0, 0.0))[1]
-        for key, cost in execution.costs.items():
-            if key in original_operators:
-                statement.costs[original_operators[key]] = cost.rows, write_seconds + cost.seconds
-            else:  # An operator of a nested plan, which was not copied.
-                statement.costs[key] = cost.rows, cost.seconds
-        for key, calls in execution.store_calls.items():
-            statement.store_calls[original_operators.get(key, key)] = calls
-    if isinstance(rows, Refusal):
-        return rows
-    if compiled.statement.prefix == "profile":
-        text = explain_query(compiled, "", statement.costs, statement.store_calls)
-        tree = plan_tree(compiled.plan, statement.costs, calls=statement.store_calls)
-        result = replace(result, plan_text=text, plan=tree)
-    return replace(result, rows=rows)
+        rows = committed_rows(view, draft, ids)
+    columns, now = result_columns(compiled, view.catalog), view.scope.valid_at or 0
+    result = QueryResult(columns, rows, view.position, tuple(notices), at=now, receipt=receipt)
+    if compiled.statement.prefix != "profile":
+        return result
+    text = explain_query(compiled, "", statement.costs, statement.store_calls)
+    return replace(result, plan_text=text, plan=plan_tree(compiled.plan, statement.costs, calls=statement.store_calls))
 
 
 def _recorded_events(record: Record | None, draft: Draft) -> tuple[Event, ...]:
@@ -276,19 +272,22 @@ def _recorded_events(record: Record | None, draft: Draft) -> tuple[Event, ...]:
     return events if is_own_record else ()
 
 
-def _plan_after_write(operator: Operator) -> tuple[Operator, dict[int, int]]:
-    """Return the part of the plan that runs after the write, with its rows as an argument.
-
-    The dict maps the identity of each of its operators to that of the original operator.
-    """
-    if isinstance(operator, operators.Write):
-        copy: Operator = operators.Argument(
-            tuple(sorted(traversal.row_variables(operator), key=lambda variable: variable.number))
-        )
-        return copy, {id(copy): id(operator)}
-    source, original_operators = _plan_after_write(operator.source)  # type: ignore[attr-defined]
-    copy = replace(operator, source=source)  # type: ignore[type-var]
-    return copy, {**original_operators, id(copy): id(operator)}
+def _read_after_write(
+    statement: WriteStatement, view: ReadView, write: operators.Write, draft: Draft, ids: tuple[str, ...]
+) -> list[tuple[Any, ...]]:
+    """Run the operators that follow the verbs, on the rows as they were written."""
+    compiled, execution = statement.compiled, statement.create_execution(view)
+    rows = run_or_refuse(
+        lambda: collect_rows(execution, compiled.plan, compiled.columns, _refresh_rows(execution, write, draft, ids))
+    )
+    _, write_seconds = statement.costs.get(id(write), (0, 0.0))
+    for operator in traversal.walk_operators(compiled.plan):
+        if id(operator) in execution.costs:
+            count, seconds = execution.costs[id(operator)]
+            includes_write = any(below is write for below in traversal.walk_operators(operator))
+            statement.costs[id(operator)] = count, seconds + (write_seconds if includes_write else 0)
+    statement.store_calls.update(execution.store_calls)
+    return unwrap(rows)
 
 
 def _refresh_rows(execution: QueryExecution, operator: operators.Write, draft: Draft, ids: tuple[str, ...]) -> Batch:
