@@ -3,11 +3,7 @@ invisible characters, and nothing that a program has injected. The event itself 
 
 from weakref import WeakValueDictionary
 
-from engine.model.documents import (
-    format_header,
-    is_section,
-    read_metadata,
-)
+from engine.model.documents import format_header, is_section, read_metadata
 from engine.model.state import ItemState
 from engine.text.event_attachments import read_attachments
 from engine.text.noise_filter import detect_noise

@@ -9,8 +9,7 @@ from itertools import groupby
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
-from engine.text.annotation import Attribution
-from engine.text.annotation.annotation import LIKELY, SURELY_MATERIAL
+from engine.text.annotation import LIKELY, SURELY_MATERIAL, Attribution
 from engine.text.labels.labels import Act, Ask
 from engine.text.machine_text import blank_machine_text, blank_markup
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise

@@ -5,14 +5,12 @@ import re
 from collections.abc import Collection, Mapping
 from enum import Enum, auto
 
-from engine.model.documents import (
-    is_section,
-)
+from engine.model.documents import is_section
 from engine.model.message_keys import is_client_key
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
 from engine.text.english import read_words
-from engine.text.roles import ROLE_NAMES, read_role
+from engine.text.roles import ROLE_NAMES, read_message_role
 from memql.text.attachments import read_fields
 from memql.types.values import Value
 
@@ -82,19 +80,19 @@ def find_speaker(event: ItemState) -> str | None:
 
 
 def is_from_person(event: ItemState) -> bool:
-    """Return whether a person speaks in an event. Some applications put the role into the field of the author."""
-    return read_role(event.properties.get("role") or event.properties.get("author")) == "user"
+    """Return whether a person speaks in an event."""
+    return read_message_role(event.properties) == "user"
 
 
 def is_kept_out(event: ItemState) -> bool:
     """Return whether an event has words of a person or an assistant, but is only part of the transcript."""
-    role = read_role(event.properties.get("role") or event.properties.get("author"))
+    role = read_message_role(event.properties)
     return role in ("user", "assistant") and is_transcript_only(event) and bool(event.properties.get("content"))
 
 
 def is_by_product(event: ItemState) -> bool:
     """Return whether an event is the call of a tool, its result, or a discarded answer."""
-    role = read_role(event.properties.get("role") or event.properties.get("author"))
+    role = read_message_role(event.properties)
     return role in ("assistant", "tool") and (event.retired or is_transcript_only(event))
 
 
@@ -128,11 +126,7 @@ def is_from_other(event: ItemState) -> bool:
 def has_doubtful_name(properties: Mapping[str, Value]) -> bool:
     """Return whether a message has a name such as "Guest". Frameworks put the role there, just as they spell it."""
     is_generic = _fold_author(properties) in _GENERIC_AUTHORS and properties.get("author") not in ROLE_NAMES
-    return (
-        is_generic
-        and read_role(properties.get("role") or properties.get("author")) == "user"
-        and _read_mark(properties) is not True
-    )
+    return is_generic and read_message_role(properties) == "user" and _read_mark(properties) is not True
 
 
 def _is_group_member(message: ItemState) -> bool:

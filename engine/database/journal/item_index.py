@@ -40,7 +40,7 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.item_names import NameQuery
-from engine.model.key_scopes import holder_rank, scoped_key
+from engine.model.key_scopes import holder_rank, item_scope, scoped_key
 from engine.model.record_format import Record, StoredRecord, content_json, encode_content, split_frames
 from engine.model.state import NEVER, ItemState, RelationState
 from memql.catalog.catalog import LASTING
@@ -402,6 +402,10 @@ class ItemIndex:
         if item is None or scoped_key(item) != (scope, key):
             raise JournalError(f"the index maps an external key to the wrong item, {row[0]}")
         return item.root
+
+    def memory_root(self, event: ItemState) -> int:
+        """Return the root of the memory that quotes an event, or 0."""
+        return self.root_by_key(item_scope("Memory", event.owner), event.id)
 
     def items_named(self, query: NameQuery) -> list[ItemState]:
         """Return the newest versions of the items that have or had a name."""

@@ -126,7 +126,8 @@ def _find_states(values: Iterable[Any]) -> Iterator[ItemState | RelationState]:
             case ItemState() | RelationState():
                 yield value
             case PathState():
-                yield from (*value.nodes, *value.relations)
+                yield from value.nodes
+                yield from value.relations
             case list():
                 yield from _find_states(value)
             case dict():

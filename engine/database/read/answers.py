@@ -14,10 +14,7 @@ from engine.database.projections.columns.adjacency import RelationSteps
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.lineage import find_version_read
 from engine.database.read.read_view import ReadView
-from engine.model.documents import (
-    is_section,
-    read_body,
-)
+from engine.model.documents import is_section, read_body
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState, RelationState, create_item_state
 from engine.model.tracked_items import read_sort

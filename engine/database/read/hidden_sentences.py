@@ -5,7 +5,6 @@ from dataclasses import replace
 from itertools import pairwise
 
 from engine.database.read.read_view import ReadView
-from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.text.corrections import find_removed_sentences, locate_sentences, still_says
 from engine.text.event_text import clean_content
@@ -14,7 +13,7 @@ from engine.text.sentences import split_sentences
 
 def read_memory_versions(view: ReadView, event: ItemState) -> list[ItemState]:
     """Return all versions of the memory of an event, oldest first, whatever the position of the view."""
-    root = view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+    root = view.index.memory_root(event)
     return view.index.read_versions(root) if root else []
 
 

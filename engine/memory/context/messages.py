@@ -18,17 +18,10 @@ from engine.database.read.edited_messages import rank_memories
 from engine.database.read.read_view import ReadView
 from engine.database.search.duplicates import read_events
 from engine.memory.context.stored_analyses import StoredAnalyses
-from engine.model.documents import (
-    format_header,
-    is_section,
-    read_body,
-    read_metadata,
-    read_order,
-)
+from engine.model.documents import format_header, is_section, read_body, read_metadata, read_order
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
-from engine.text.annotation import Attribution, read_annotation
-from engine.text.annotation.annotation import LIKELY, SURELY_MATERIAL
+from engine.text.annotation import LIKELY, SURELY_MATERIAL, Attribution, read_annotation
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.labels.classifier import Vector, find_classifier

@@ -12,7 +12,6 @@ from engine.memory.profiles.pins import PREDICATE_SUBJECTS, propose_pin
 from engine.memory.profiles.profile import Profile, ProfileLine
 from engine.memory.profiles.sections import Section
 from engine.memory.reads.profile_items import read_pin
-from engine.model.key_scopes import item_scope
 from engine.model.time_zones import shown_offset
 from engine.text.event_attachments import TRANSCRIPTION, read_reading_category
 from engine.text.labels.classifier import load_word_classifier
@@ -72,7 +71,7 @@ def _find_sentence(corpus: Corpus, line: ProfileLine, terms: frozenset[str]) -> 
     view = corpus.view
     for event in view.last_known_items([line.source.target] if line.source else []):
         is_transcription = read_reading_category(event) == TRANSCRIPTION
-        root = event.root if is_transcription else view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+        root = event.root if is_transcription else view.index.memory_root(event)
         versions = view.scope.visible_versions(np.array([root if root < view.scope.count else 0]))
         for message in corpus.messages.read(versions[versions > 0].tolist()):
             if message.sentences:

@@ -24,11 +24,7 @@ from engine.memory.context.messages import Message, Sentence
 from engine.memory.profiles.profile import Profile, ProfileLine, Quotation
 from engine.memory.profiles.sections import Section
 from engine.memory.reads.doubts import Doubt
-from engine.model.documents import (
-    SEPARATOR,
-    read_headings,
-    read_metadata,
-)
+from engine.model.documents import SEPARATOR, read_headings, read_metadata
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.model.time_zones import shown_offset

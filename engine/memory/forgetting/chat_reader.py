@@ -14,7 +14,6 @@ from engine.memory.forgetting.chat import SITTING, Chat, ChatMessage, Speaker
 from engine.memory.profiles.own_profile import find_user_names
 from engine.memory.tracking.turns import PhraseModel
 from engine.model.documents import is_section
-from engine.model.key_scopes import item_scope
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
@@ -150,11 +149,7 @@ class ChatReader:
         return correction if memory and memory.version > 1 and not still_says(content, correction) else content
 
     def _find_memory(self, item: ItemState) -> ItemState | None:
-        root = (
-            self._view.index.root_by_key(item_scope("Memory", item.owner), item.id)
-            if item.kind == "Event"
-            else item.root
-        )
+        root = self._view.index.memory_root(item) if item.kind == "Event" else item.root
         versions = self._view.scope.visible_versions(np.array([root if root < self._view.scope.count else 0]))
         return next(iter(self._view.items(versions[versions > 0].tolist())), None)
 

@@ -4,8 +4,7 @@ assistant's "I won't keep it" seems to confirm that."""
 from engine.memory.forgetting.candidates import Candidate, Candidates
 from engine.memory.forgetting.chat import Archive, ChatMessage, Speaker
 from engine.memory.tracking.work import is_work
-from engine.text.annotation import Attribution, SentenceAnnotation
-from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation import LIKELY, Attribution, SentenceAnnotation
 from engine.text.labels.labels import Act, Subject
 
 _REACH = 8

@@ -11,7 +11,6 @@ from engine.memory.context.sentence_table import load_rows
 from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.store_reads import read_when_ready
 from engine.model.documents import is_section
-from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.runtime.turns import InTurns
 
@@ -29,7 +28,7 @@ def store_analyses(context: StepContext, batch: Batch) -> InTurns[None]:
 
 
 def _analyze(events: Sequence[ItemState], view: ReadView) -> None:
-    roots = np.array([view.index.root_by_key(item_scope("Memory", it.owner), it.id) or 0 for it in events], np.int64)
+    roots = np.array([view.index.memory_root(it) for it in events], np.int64)
     versions = view.scope.visible_versions(roots[roots < view.scope.count])
     dense_ids, reader = versions[versions > 0].tolist(), MessageReader(view)
     reader.read(dense_ids)

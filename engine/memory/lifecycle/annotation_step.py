@@ -6,9 +6,8 @@ from itertools import islice
 
 from engine.database.read.edited_messages import find_replaced_events
 from engine.database.read.hidden_sentences import read_memory_versions
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.stream_events import read_earlier_events
 from engine.model.documents import is_section
 from engine.model.state import ItemState
@@ -16,7 +15,7 @@ from engine.model.transcript import is_transcript_only
 from engine.runtime.turns import TURN_CHARACTERS, InTurns
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Duration, Surroundings, read_annotation
 from engine.text.event_text import read_content, read_memory_text
-from engine.text.roles import read_role
+from engine.text.roles import read_message_role
 from engine.text.speakers import is_from_person
 from engine.text.time_expressions import DAY
 from memql.text.cleaning import clean_message
@@ -70,7 +69,7 @@ def annotate_events(context: StepContext, batch: Batch) -> InTurns[None]:
     streams = {event.stream for event in turns if is_from_person(event)}
     if not streams:
         return
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         stored = {each.id: read_stored_annotation(view, each) for each in turns if each.id in batch.remembered}
         firsts = {event.stream: event for event in reversed(turns) if reader and event.stream in streams}
         conversations = {stream: _read_conversation(view, event) for stream, event in firsts.items()}
@@ -109,7 +108,7 @@ def _read_context(event: ItemState) -> str:
 
 def _is_turn(event: ItemState) -> bool:
     """Return whether a person or an assistant says something in an event, and it may become a memory."""
-    role = read_role(event.properties.get("role") or event.properties.get("author"))
+    role = read_message_role(event.properties)
     has_text = bool(event.properties.get("content"))
     return role in ("user", "assistant") and has_text and not (is_transcript_only(event) or is_section(event))
 

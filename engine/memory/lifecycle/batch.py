@@ -2,8 +2,11 @@
 
 from collections import Counter
 from collections.abc import Mapping, Sequence, Set
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 
+from engine.database.read.read_options import ANY_TIME
+from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.database.write.decide.dependents import WITHDRAWN_CODE
 from engine.embedding.contract import Embedder
@@ -156,6 +159,10 @@ class StepContext:
     embedder: Embedder | None
     extractor: FactExtractor
     state: ConsolidationState
+
+    def read_view(self) -> AbstractContextManager[ReadView]:
+        """Return the view from which the steps derive: of all owners and all valid times."""
+        return self.tenant.read_view(WORKER, ANY_TIME)
 
 
 def is_temporary(refusal: Refusal) -> bool:

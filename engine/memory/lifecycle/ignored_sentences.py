@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.annotation_step import read_stored_annotation
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_state
@@ -28,7 +28,7 @@ def create_messages(context: StepContext, batch: Batch) -> None:
     """Note what the later steps leave out of the annotated events, and make the messages that they share."""
     tenant, events = context.tenant, batch.events_with_memories
     if tenant.catalog.settings.ignored_labels or tenant.columns.state.get(FICTION_STATE):
-        with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with tenant.read_view(WORKER, ANY_TIME) as view:
             batch.ignored = find_ignored(view, events, batch.annotations)
             batch.fiction = _find_fiction(view, batch.events)
     batch.messages = {event.id: create_message(event, _mark_as_fiction(batch, event)) for event in events}
@@ -86,7 +86,7 @@ def mark_ignored(context: StepContext, batch: Batch) -> None:
     """Record which events have ignored sentences, before their other facts are written."""
     marks, ignored = context.tenant.columns.state.get(IGNORED_STATE, {}), batch.ignored
     if batch.model_annotations and context.tenant.catalog.settings.ignored_labels:
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with context.read_view() as view:
             ignored = find_ignored(view, batch.events_with_memories, batch.annotations | batch.model_annotations)
     new = (each for each in batch.events if each.id in ignored and not marks.get(each.root))
     write_state(context, [StateInput(id=it.id, set={IGNORED_STATE: digest_spans(ignored[it.id])}) for it in new])

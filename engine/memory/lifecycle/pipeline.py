@@ -12,7 +12,6 @@ from dataclasses import replace
 
 import structlog
 
-from engine.database.read.read_options import ReadOptions
 from engine.embedding.passage_embedding import embed_in_turns
 from engine.embedding.recent_results import MAX_TEXTS, RecentResults
 from engine.memory.lifecycle.analysis_step import store_analyses
@@ -73,7 +72,7 @@ _EXISTS_CODE = "EXTERNAL_KEY_TAKEN"
 def read_batch(context: StepContext, max_events: int, only: Set[str] | None, excluded: Set[str]) -> Batch:
     """Return the next unprocessed events of the owners in `only`, or else of all, except for the `excluded`."""
     state, recent_results = context.state, RecentResults(context.tenant.columns)
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         state.update_entities(view)
         state.update_run(view)
         state.update_backlog(view.scope)
@@ -131,7 +130,7 @@ def flag_noise(context: StepContext, batch: Batch) -> None:
 
 def _read_last_quoted_event(context: StepContext, stream: int) -> ItemState | None:
     """Return the last event of a stream that has a memory."""
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         return view.index.item(context.state.last_memories.get(stream, ""))
 
 

@@ -22,7 +22,6 @@ from engine.memory.llm.fact_prompt import create_prompt
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.llm.screening import CONTEXT_CHARACTERS, REPLY_CHARACTERS, find_long_pastes, may_matter
 from engine.model.documents import is_section
-from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.text.annotation import read_annotation
 from engine.text.event_text import read_content
@@ -116,7 +115,7 @@ class BackfillEstimator:
         """Return how much of an event the model is asked to read."""
         if not (find_speaker(event) and read_role(event.properties.get("role")) in ("user", "assistant")):
             return 0
-        root = self._index.root_by_key(item_scope("Memory", event.owner), event.id)
+        root = self._index.memory_root(event)
         if not (version := int(self._scope.visible_versions(np.array([root]))[0])):
             return 0
         text, annotation = read_content(event), read_annotation(self._read([version])[0].properties)

@@ -13,7 +13,6 @@ from engine.database.projections.columns.visibility import Numbers, Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
 from engine.model.commands import CONSOLIDATION_ID
-from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
 from engine.runtime.refusals import RefusedError
@@ -83,12 +82,12 @@ class ConsolidationState:
 
     def find_remembered(self, view: ReadView, events: Sequence[ItemState]) -> set[str]:
         """Return the ids of events that already have a memory."""
-        return {event.id for event in events if not is_transcript_only(event) and _find_memory_root(view, event)}
+        return {event.id for event in events if not is_transcript_only(event) and view.index.memory_root(event)}
 
     def find_committed(self, view: ReadView, remembered: Sequence[ItemState]) -> set[str]:
         """Return the ids of those among the `remembered` events whose memory consolidation wrote, in a batch that was
         interrupted before its progress was recorded. Their entities and facts exist too."""
-        roots = [_find_memory_root(view, event) for event in remembered]
+        roots = [view.index.memory_root(event) for event in remembered]
         creations = read_creations(view.index.db, list(view.index.items(roots).values())) if roots else {}
         return {
             event.id
@@ -155,11 +154,6 @@ def find_pending_events(scope: Scope) -> Numbers:
     events = np.flatnonzero(scope.visible_of_kinds("Event"))
     pending: Numbers = events[events > _stream_progress(scope)[scope.columns.column("stream")[events]]]
     return pending
-
-
-def _find_memory_root(view: ReadView, event: ItemState) -> int:
-    """Return the root of the memory that quotes an event, or 0."""
-    return view.index.root_by_key(item_scope("Memory", event.owner), event.id)
 
 
 def _read_versions(scope: Scope, kind: str, version: int) -> tuple[Numbers, int]:

@@ -4,8 +4,7 @@ from collections.abc import Iterator
 from itertools import groupby
 
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
-from engine.text.annotation import Annotation, Attribution, Duration, estimate_annotation
-from engine.text.annotation.annotation import SURELY_MATERIAL
+from engine.text.annotation import SURELY_MATERIAL, Annotation, Attribution, Duration, estimate_annotation
 from engine.text.labels.labels import Act, Ask
 from engine.text.passages import Span
 

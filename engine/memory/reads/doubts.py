@@ -8,7 +8,6 @@ import numpy as np
 from engine.database.read.lineage import find_source_spans
 from engine.database.read.read_view import ReadView
 from engine.memory.reads.overrides import tell_erased_facts
-from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState, RelationState
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.text.cleaning import clean_message
@@ -46,7 +45,7 @@ def read_doubts(view: ReadView, roots: Iterable[int]) -> Mapping[int, Sequence[D
         fact, event = items[link.source], items[link.target]
         # Anybody can link the organization's items, and must not write into the profiles of others by that.
         is_own = (fact.kind, event.kind, fact.owner, fact.domain) == ("Fact", "Event", event.owner, event.domain)
-        memory_root = view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+        memory_root = view.index.memory_root(event)
         memory = next(iter(view.last_known_items([memory_root] if memory_root < view.scope.count else [])), None)
         is_withdrawn = memory.died <= view.position if memory else _has_erased_memory(view, event)
         if is_own and passage and not is_withdrawn:

@@ -11,8 +11,7 @@ from engine.memory.tracking.series_phrases import find_runs
 from engine.memory.tracking.turns import Turn
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence
-from engine.text.annotation import MarkedSpan, SentenceAnnotation, SpanKind
-from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation import LIKELY, MarkedSpan, SentenceAnnotation, SpanKind
 from engine.text.annotation.estimate import estimate_figures
 from engine.text.annotation.spans import CHORES, FIGURES
 from engine.text.english import tasks as english

@@ -10,8 +10,7 @@ from datetime import timedelta
 from engine.memory.tracking.plain_forms import split_at_separators
 from engine.memory.tracking.turns import Turn
 from engine.text.annotated_text import AnnotatedSentence
-from engine.text.annotation import Attribution, SentenceAnnotation
-from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation import LIKELY, Attribution, SentenceAnnotation
 from engine.text.english import plain_forms as english
 from engine.text.english.tasks import SPEAKER
 from engine.text.folding import fold

@@ -19,8 +19,7 @@ from engine.memory.reads.overrides import is_derived
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
-from engine.text.annotation import Surroundings
-from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation import LIKELY, Surroundings
 from engine.text.english.grammar import BEFORE_SUBJECT
 from engine.text.event_text import clean_content
 from engine.text.gazetteer import ORGANIZATION

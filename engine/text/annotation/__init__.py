@@ -7,7 +7,14 @@ Consolidation reads a message once, and stores the result in its memory. Facts, 
 from there. docs/reference/reader.md describes the labels and the stored form.
 """
 
-from engine.text.annotation.annotation import Annotation, Attribution, Duration, SentenceAnnotation
+from engine.text.annotation.annotation import (
+    LIKELY,
+    SURELY_MATERIAL,
+    Annotation,
+    Attribution,
+    Duration,
+    SentenceAnnotation,
+)
 from engine.text.annotation.estimate import estimate_annotation
 from engine.text.annotation.reader import Reader
 from engine.text.annotation.spans import MarkedSpan, SpanKind
@@ -17,6 +24,8 @@ from memql.catalog.catalog import ANNOTATION_PROPERTY
 
 __all__ = [
     "ANNOTATION_PROPERTY",
+    "LIKELY",
+    "SURELY_MATERIAL",
     "Annotation",
     "Attribution",
     "Duration",

@@ -18,13 +18,7 @@ from engine.text.parsing.catalog_phrases import PhraseMatch, match_phrases, spli
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import OBJECTS, find_meant_noun, find_measure, is_specific
 from engine.text.parsing.referents import Referents
-from engine.text.parsing.vocabulary import (
-    LIGHT_VERBS,
-    REQUEST_VERBS,
-    SOLITARY_VERBS,
-    TALK_VERBS,
-    TASTE_VERBS,
-)
+from engine.text.parsing.vocabulary import LIGHT_VERBS, REQUEST_VERBS, SOLITARY_VERBS, TALK_VERBS, TASTE_VERBS
 from engine.text.parsing.wording import Wording, third_person
 from engine.text.parsing.worth import is_worth_knowing
 from engine.text.time_expressions import DAY, TimeExpression

@@ -4,9 +4,7 @@ many are read at once: a short answer such as "Architect" or "Yes" is completed 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from engine.model.documents import (
-    is_section,
-)
+from engine.model.documents import is_section
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError

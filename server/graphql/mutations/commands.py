@@ -10,7 +10,7 @@ from typing import Any, get_origin
 import strawberry
 
 from engine.database.query.grant_query import add_query_results
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME, ReadOptions
 from engine.model.command_parsing import parse_command
 from engine.model.commands import AcceptProposal, Command, CreateGrant, EraseItem, RecordEvents, Remember
 from engine.model.pleas import read_erased_ids
@@ -112,7 +112,7 @@ async def _accept_proposal(context: Context, command: AcceptProposal, key: str |
     """Accept a proposal. An erasure is a record of its own, and erases its proposal too."""
 
     def find_proposal(tenant: Tenant) -> ItemState | None:
-        with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
+        with tenant.read_view(context.principal, ANY_TIME) as view:
             return view.item(command.id) if command.id else None
 
     proposal = await context.run_on_tenant(find_proposal)

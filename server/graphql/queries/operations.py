@@ -9,7 +9,7 @@ import strawberry
 from strawberry.scalars import JSON
 
 from engine.database.backup.backup_log import read_backup_log
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.database.read.slow_queries import SlowQuery as MeasuredQuery
 from engine.memory.lifecycle.revision.label_changes import find_outdated_streams
@@ -168,7 +168,7 @@ async def read_consolidation(context: Context) -> Consolidation | None:
         status = next((each for each in tenant.statuses() if each.name == ConsolidationWorker.name), None)
         if status is None:
             return (None,)
-        with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
+        with tenant.read_view(context.principal, ANY_TIME) as view:
             pending_count = count_pending_events(view.scope)
             streams = len(view.last_known_items(it for it in find_outdated_streams(tenant) if it < view.scope.count))
         return (Consolidation(pending_events=pending_count, pending_streams=streams, problem=status.problem or None),)
@@ -189,7 +189,7 @@ async def read_operations(info: ResolverInfo) -> Any:
     is_server_administrator = context.identity.tenant is None
 
     def work(tenant: Tenant) -> Operations | Refusal:
-        with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
+        with tenant.read_view(context.principal, ANY_TIME) as view:
             pending_events, performance = count_pending_events(view.scope), measure_performance(tenant, view)
             embedder = _embedder_state(tenants, view)
         return Operations(

@@ -18,11 +18,7 @@ from numpy.typing import NDArray
 from engine.database.projections.contract import ProjectionError
 from engine.database.projections.machine import find_index_problem
 from engine.database.projections.vectors.index_parts import IndexPart, find_due_ranges, open_parts
-from engine.database.projections.vectors.nearest import (
-    DenseIds,
-    locate_rows,
-    normalize,
-)
+from engine.database.projections.vectors.nearest import DenseIds, locate_rows, normalize
 from engine.database.projections.vectors.snapshot import SpaceSnapshot
 from engine.database.projections.vectors.vector_file import FileState, VectorFile
 from engine.model.events import ItemRecorded, VectorRecorded

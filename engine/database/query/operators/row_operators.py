@@ -5,14 +5,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from engine.database.query.batch import (
-    Batch,
-    Column,
-    Values,
-    concat_batches,
-    concat_columns,
-    count_characters,
-)
+from engine.database.query.batch import Batch, Column, Values, concat_batches, concat_columns, count_characters
 from engine.database.query.columns.row_comparison import find_new_rows, group_rows, row_keys, sort_rows
 from engine.database.query.execution import QueryExecution
 from memql.functions import UndefinedResultError

@@ -13,10 +13,7 @@ from engine.database.query.errors import limit_error, query_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.plan_runner import run_operator
 from engine.database.query.read_times import time_argument
-from engine.model.commands import (
-    MeetEntity,
-    NameEntity,
-)
+from engine.model.commands import MeetEntity, NameEntity
 from memql import ir
 from memql.functions.function import describe_value
 from memql.ir import Expression, Variable, visitor

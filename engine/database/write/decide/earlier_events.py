@@ -7,7 +7,7 @@ from engine.database.write.decide.decision import DecisionView
 from engine.model.commands import EventInput
 from engine.model.events import ItemRecorded
 from engine.model.state import ItemState, create_item_state
-from engine.text.roles import read_role
+from engine.text.roles import read_message_role, read_role
 from engine.text.speakers import GROUP_MEMBER_KEY, Authorship, find_author_name, has_doubtful_name, judge_authorship
 from memql.types.values import Value
 
@@ -33,7 +33,7 @@ def inherits_transcript_only(
         if event.kind != "Event" or not str(properties.get("content", "")).strip():
             continue
         role, is_kept_out = (
-            read_role(properties.get("role") or properties.get("author")),
+            read_message_role(properties),
             properties.get("consolidate") is False,
         )
         if role == "user" and is_kept_out:

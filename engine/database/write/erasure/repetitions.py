@@ -11,7 +11,6 @@ from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.documents import is_section
-from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.tombstones import CONTENT_STATE, digest_stream, leaves_tombstone, take_fingerprint
 from engine.text.corrections import has_phrase
@@ -70,7 +69,7 @@ def find_unquoted_events(data: StoredItems, roots: Numbers, is_erased: Mask) -> 
         root: memories[root]
         for root, event in data.items(memories).items()
         # An earlier erasure has removed the key. A memory that a client derived from the event never had it.
-        if not (memory := data.index.root_by_key(item_scope("Memory", event.owner), event.id)) or is_erased[memory]
+        if not (memory := data.index.memory_root(event)) or is_erased[memory]
     }
 
 

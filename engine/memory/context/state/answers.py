@@ -13,7 +13,7 @@ from engine.memory.context.state.work_lines import WorkList, WorkLists
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.tokens import measure_size
 from engine.memory.tracking.amounts.sums import MIN_SUMMED
-from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation import LIKELY
 from engine.text.english.questions import ABOUT_CALENDAR, ABOUT_GOALS, ABOUT_OWN_LIST
 from engine.text.labels.labels import MIN_PROBABILITY, Ask
 

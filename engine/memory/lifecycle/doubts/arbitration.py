@@ -2,7 +2,6 @@
 
 import structlog
 
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.doubts.doubtful_pairs import DoubtfulPair, read_doubtful_pairs
@@ -38,7 +37,6 @@ MAX_PAIRS = 16
 _CHARACTERS_BEFORE, _MAX_CHARACTERS = 300, 1_000
 """The part of a long message that is shown: what precedes the sentence, and all of it."""
 _NO_REASON = "The model's reason is left out, since it names what isn't in these texts."
-_ANY_TIME = ReadOptions(valid_at=None)
 
 
 class Arbitration:
@@ -91,7 +89,7 @@ class Arbitration:
         context, columns = self._context, self._context.tenant.columns
         for event in [event for event in self._deferred if is_read(columns, event)]:
             self._position = min(self._position, self._deferred.pop(event))
-        with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+        with context.read_view() as view:
             context.state.update_run(view)
             pairs = read_doubtful_pairs(context.tenant, view, self._position)
             pairs = [each for each in pairs if each.key not in self._finished_keys and _is_quotable(view, each.event)]
@@ -123,7 +121,7 @@ def _is_quotable(view: ReadView, event: ItemState) -> bool:
 
 def _settle_pair(context: StepContext, pair: DoubtfulPair, reply: PairVerdict) -> bool:
     """Record a verdict and close its doubt. Return False if it is invalid, or the pair has changed meanwhile."""
-    with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+    with context.read_view() as view:
         verdict = _plan_verdict(view, pair, reply) if _is_unchanged(view, pair) else None
     if verdict is None:
         return False

@@ -8,7 +8,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from engine.database.journal.provenance import read_creations
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.write.decide.fact_rivals import says_same
 from engine.memory.lifecycle.batch import WORKER, Batch, EventPlan, StepContext
@@ -34,8 +33,6 @@ from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.state import ItemState
 from engine.text.event_text import read_content
 from engine.text.speakers import find_speaker
-
-_ANY_TIME = ReadOptions(valid_at=None)
 
 
 def write_with_verdicts(context: StepContext, batch: Batch) -> None:
@@ -67,7 +64,7 @@ def _end_changed_details(context: StepContext, verdicts: Sequence[FactVerdict], 
     fact is valid, the new one would only become a further source of it."""
     for reply in verdicts:
         if reply.kind == "replaces" and isinstance(new := reply.new, ModelFact) and not reply.doubt:
-            with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+            with context.read_view() as view:
                 verdict = _plan_fact_verdict(view, replace(reply, new=None), event)
             if verdict and is_applied(context, verdict) and _differs_only_in_text(verdict.old, new):
                 was_valid = verdict.old.valid_from < event.valid_from  # Otherwise it would stay valid until now.
@@ -89,7 +86,7 @@ def _propose_facts(context: StepContext, batch: Batch, plan: EventPlan) -> None:
     for proposal in plan.proposals:
         write_proposal(context, proposal)
     facts = [fact for fact in batch.findings.doubtful_facts if fact.event == plan.event.id]
-    with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+    with context.read_view() as view:
         rivals = [(rival, fact) for fact in facts for rival in _find_rivals(view, fact, plan.event)]
     for rival, fact in rivals:
         link_possibly_outdated(context, rival, plan.event, fact.start, fact.end)
@@ -107,7 +104,7 @@ def _find_rivals(view: ReadView, fact: ModelFact, event: ItemState) -> Iterator[
 
 
 def _write_fact_verdict(context: StepContext, reply: FactVerdict, event: ItemState) -> None:
-    with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+    with context.read_view() as view:
         verdict = _plan_fact_verdict(view, reply, event)
     if verdict is None:
         return
@@ -152,7 +149,7 @@ def _is_supported(verdict: Verdict) -> bool:
 
 
 def _write_entity_verdict(context: StepContext, batch: Batch, reply: EntityVerdict, event: ItemState) -> None:
-    with context.tenant.read_view(WORKER, _ANY_TIME) as view:
+    with context.read_view() as view:
         old, new = _find_entity(view, reply.old, event), _find_entity(view, reply.new, event)
         if old is None or new is None:
             batch.rejections["entity"] += 1

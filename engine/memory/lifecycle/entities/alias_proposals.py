@@ -11,9 +11,8 @@ from dataclasses import dataclass
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.model.commands import Link, NameEntity, Propose, SupersedeItem
 from engine.model.key_scopes import item_scope
@@ -41,7 +40,7 @@ def propose_aliases(context: StepContext, batch: Batch) -> None:
     pair is proposed once: whoever rejects or undoes it is not asked again."""
     if not batch.plans:
         return
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         context.state.update_entities(view)
         aliases = [
             *_find_aliases(view, context.state.gazetteer, batch),

@@ -7,9 +7,7 @@ exist, and a tool adds addresses and tickets.
 from collections.abc import Iterator
 
 from engine.memory.lifecycle.batch import Batch, StepContext
-from engine.model.documents import (
-    is_section,
-)
+from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.runtime.turns import InTurns
 from engine.text.analyzer import compose

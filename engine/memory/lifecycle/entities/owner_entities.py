@@ -6,9 +6,8 @@ message may have mentioned the new name before.
 
 from collections.abc import Iterator
 
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.memory.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
 from engine.memory.reads.overrides import find_overrides
@@ -21,7 +20,7 @@ def read_own_names(context: StepContext, batch: Batch) -> None:
     """Find the names of the owners who speak in the batch, or whose group does."""
     owners = {event.owner for event in batch.events_with_memories if is_from_owner(event) or is_from_other(event)}
     if owners:
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with context.read_view() as view:
             batch.own_names = {owner: find_own_names(view, find_authored_events(view, owner)) for owner in owners}
 
 
@@ -42,7 +41,7 @@ def merge_own_entities(context: StepContext, batch: Batch) -> None:
                 external_key=f"{earlier.id}/{entities[0].id}",
             )
             write_proposal(context, proposal, accept=True)
-            with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            with context.read_view() as view:
                 context.state.update_entities(view)
 
 

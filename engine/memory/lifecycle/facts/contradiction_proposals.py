@@ -4,10 +4,9 @@ Until then both are valid, and the earlier one is possibly outdated."""
 from collections.abc import Iterator
 from itertools import pairwise
 
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.write.decide.fact_rivals import says_same
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.proposals.outdated_links import link_possibly_outdated
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.model.commands import Link, Propose, SupersedeItem
@@ -32,7 +31,7 @@ def propose_replacements(context: StepContext, batch: Batch) -> None:
     ]
     if not events:
         return
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         pairs = {
             (old.id, new.id): (old, new) for fact in _read_facts(view, events) for old, new in _find_pairs(view, fact)
         }

@@ -7,9 +7,8 @@ from itertools import filterfalse, islice
 
 import numpy as np
 
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.memory.lifecycle.batch import WORKER, Batch, RecordedFact, StepContext
+from engine.memory.lifecycle.batch import Batch, RecordedFact, StepContext
 from engine.memory.lifecycle.facts.comparison import find_replaced_links
 from engine.memory.lifecycle.facts.meant_facts import find_annotations, is_meant, is_pinned_fact
 from engine.memory.lifecycle.facts.model_input import Segment, prepare_segments
@@ -59,7 +58,7 @@ def find_facts(context: StepContext, batch: Batch) -> None:
             is_pinned = is_pinned_fact(fact, events[fact.event], batch.annotations.get(fact.event), catalog)
             facts[fact.event].append(replace(fact, is_pinned=True) if is_pinned else fact)
     batch.facts = facts
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         if batch.model_annotations:
             _drop_ignored(view, batch)
             batch.replaced_links = list(find_replaced_links(view, batch))
@@ -128,7 +127,7 @@ def _is_meant(fact: ExtractedFact, event: ItemState, batch: Batch) -> bool:
 
 def _list_segments(context: StepContext, batch: Batch) -> list[Segment]:
     extractor = context.extractor
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         segments = list(_find_segments(view, batch, extractor))
     if not isinstance(extractor, ModelFactExtractor):
         return segments
@@ -137,7 +136,7 @@ def _list_segments(context: StepContext, batch: Batch) -> list[Segment]:
         it for each in segments if parser for it in _extract(context, batch, replace(each, extractor=parser)).facts
     )
     parsed_ids = {fact.event for fact in parsed if _is_meant(fact, events[fact.event], batch)}
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         return [it for each in segments for it in prepare_segments(view, batch, each, extractor, parsed_ids)]
 
 

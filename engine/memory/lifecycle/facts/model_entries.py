@@ -12,7 +12,7 @@ from typing import TypeVar
 
 import numpy as np
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME, ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import find_linked_memories, read_tags, read_tracked_items
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
@@ -114,7 +114,7 @@ def write_entries(context: StepContext, batch: Batch) -> None:
     if batch.findings.entries and tenant.limits.tracking:
         plan = _Planner(TurnReader(context.embedder, tenant.reader), batch).plan
         commands += finish(read_when_ready(tenant, ["vectors"] if context.embedder else [], plan))
-    with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with tenant.read_view(WORKER, ANY_TIME) as view:
         commands += plan_annotations(view, batch)
     for result in tenant.write_batch([(each, None) for each in commands], WORKER) if commands else ():
         check_result(context, result)

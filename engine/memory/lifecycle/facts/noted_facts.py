@@ -3,10 +3,9 @@
 from collections.abc import Iterator, Sequence
 
 from engine.database.projections.vectors.nearest import UnitVectors
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.memory.context.model_notes import may_have_readings, search_notes
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_once
 from engine.memory.lifecycle.proposals.verdicts import find_fact, find_memory, is_open
 from engine.memory.llm.findings import FoundPlan, ModelFact, Source
@@ -26,7 +25,7 @@ def write_notes(context: StepContext, batch: Batch) -> None:
     """Record the notes of a batch. A fact that the model has only confirmed also gets its labels, and its pin."""
     for event in batch.events:
         for new in (each for each in batch.facts.get(event.id, ()) if isinstance(each, ModelFact) and each.labels):
-            with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            with context.read_view() as view:
                 fact, position = find_fact(view, new, event), view.position
                 steps = tuple(_plan_note(view, fact, new)) if fact else ()
             if fact and steps:

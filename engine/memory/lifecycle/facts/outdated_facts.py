@@ -8,9 +8,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from engine.database.projections.texts.terms import tokenize
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.lifecycle.proposals.outdated_links import link_possibly_outdated
 from engine.model.instruction_scope import holds_elsewhere
@@ -68,7 +67,7 @@ def link_outdated_facts(context: StepContext, batch: Batch) -> None:
         for clause in _find_clauses(event, batch.facts.get(event.id, ()), batch.messages[event.id].annotation):
             groups[GroupKey(event.owner, event.domain)].append(clause)  # type: ignore[arg-type]
     for key, clauses in groups.items():
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with context.read_view() as view:
             links = list(_find_links(view, key, clauses))
         for fact, clause in links:
             link_possibly_outdated(context, fact, clause.event, *clause.span)
@@ -81,7 +80,7 @@ def link_outdated_facts(context: StepContext, batch: Batch) -> None:
 
 def _find_left_addresses(context: StepContext, event: ItemState) -> list[ItemState]:
     """Return the current addresses of those whose town an event has replaced, without telling of a move."""
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         told = view.expand([event.root], "in", ["DERIVED_FROM"]).ends
         ended = view.last_known_items(view.expand(told, "out", ["SUPERSEDES"]).ends.tolist())
         subjects = {str(each.properties["subject"]) for each in ended if each.properties.get("predicate") == "lives_in"}

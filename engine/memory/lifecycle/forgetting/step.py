@@ -10,7 +10,6 @@ from functools import partial
 import numpy as np
 import structlog
 
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.memory.forgetting.chat_reader import CHAT_EVENTS
 from engine.memory.forgetting.matter import is_possible
@@ -47,7 +46,7 @@ def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTu
     events = [each for each in batch.events if each.version == 1 and each.domain != "organization"]
     position = context.state.memory_position
     if context.tenant.limits.pleas_to_forget:
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with context.read_view() as view:
             pleas = {each.id: each for each in _find_recent_pleas(view, events)}
             answered = list(_find_answered(view, events))
         pleas |= {event.id: event for event in (*answered, *events) if _has_plea(context, batch, event, model)}
@@ -69,7 +68,7 @@ def honour_model_requests(context: StepContext, model: PhraseModel, batch: Batch
     for request in batch.findings.forget_requests if context.tenant.limits.pleas_to_forget else ():
         if (plea := events[request.source.id]).domain == "organization":
             continue
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:  # The reply may have come since.
+        with context.read_view() as view:  # The reply may have come since.
             last = view.items([int(view.state_values(plea.stream).get("consolidated", plea.dense))])
         planner = PleaPlanner(plea, [plea, *last], model, request, only_proposes=only_proposes)
         yield from _carry_out(context, plea, planner.plan, ("vectors", "texts"))
@@ -78,7 +77,7 @@ def honour_model_requests(context: StepContext, model: PhraseModel, batch: Batch
 
 def _keep_hidden(context: StepContext, events: Sequence[ItemState], model: PhraseModel) -> InTurns[None]:
     """Hide what the new events of one conversation have of hidden sentences, and all if it is off the record."""
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         is_off_record = OFF_RECORD_STATE in view.state_values(events[0].stream)
         changed = list_changed_memories(view, events[0].stream)
     if is_off_record:
@@ -102,7 +101,7 @@ def _has_plea(context: StepContext, batch: Batch, event: ItemState, model: Phras
         return False
     text = AnnotatedText(read_content(event), str(event.properties.get("author") or ""))
     if (annotation := batch.annotations.get(event.id)) is None:
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with context.read_view() as view:
             annotation = annotate_request(view, event, text)
     plea = find_plea(text, model, annotation)
     return plea is not None and is_possible(plea)

@@ -14,7 +14,6 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions, remove_temporary
 from engine.memory.lifecycle.insights.reconciliation import ActorLookup, DerivedInsight
 from engine.model.item_names import NameQuery, fact_topic, normalize_name
-from engine.model.key_scopes import item_scope
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.text.event_text import clean_content
@@ -188,7 +187,7 @@ def _read_quotes(view: ReadView, roots: Iterable[int]) -> Mapping[int, Quote]:
 def quote_event(view: ReadView, event: ItemState, sentence: str) -> Quote:
     """Return a quote of a sentence of an event."""
     author, role = (str(event.properties.get(name) or "") for name in ("author", "role"))
-    root = view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+    root = view.index.memory_root(event)
     memories = view.items(dense for dense in view.scope.visible_versions(np.array([root], np.int64)) if dense)
     return Quote(
         event.id, author and label_speaker(author, role), event.valid_from, sentence.strip(),

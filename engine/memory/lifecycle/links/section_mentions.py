@@ -1,11 +1,9 @@
 """The step of consolidation that links the sections of documents to the entities that they name. Their memories are
 written with the document, before the names are known."""
 
-from engine.database.read.read_options import ReadOptions
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
 from engine.model.commands import Command, Relate
 from engine.model.documents import is_section
-from engine.model.key_scopes import item_scope
 from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal
 
@@ -16,10 +14,9 @@ def link_section_mentions(context: StepContext, batch: Batch) -> None:
     if not plans:
         return
     links: list[tuple[Command, None]] = []
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with context.read_view() as view:
         for plan in plans:
-            owner = plan.event.owner
-            for memory in view.last_known_items([view.index.root_by_key(item_scope("Memory", owner), plan.event.id)]):
+            for memory in view.last_known_items([view.index.memory_root(plan.event)]):
                 if not len(view.expand([memory.root], "out", ["MENTIONS"]).ends):
                     entities = {each.identity: each for each in plan.names.values()}.values()
                     targets = (

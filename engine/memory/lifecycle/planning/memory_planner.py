@@ -11,8 +11,7 @@ from engine.model.commands import Link, Remember, Time
 from engine.model.inherited_metadata import inherit_metadata
 from engine.model.local_time import known_from, known_until, local_time, utc_offset
 from engine.model.references import ItemReference
-from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, format_annotation
-from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation import ANNOTATION_PROPERTY, LIKELY, Annotation, format_annotation
 from engine.text.control_characters import remove_control_characters
 from engine.text.event_attachments import create_tags
 from engine.text.event_text import read_content, read_memory_text

@@ -3,7 +3,7 @@
 import numpy as np
 import structlog
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.database.write.decide.fact_validity import read_assertion
 from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext
@@ -30,7 +30,7 @@ def link_possibly_outdated(context: StepContext, fact: ItemState, event: ItemSta
     tenant = context.tenant
     if (fact.owner, fact.domain) != (event.owner, event.domain) or tenant.catalog.is_declared(POSSIBLY_OUTDATED_BY):
         return
-    with tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+    with tenant.read_view(WORKER, ANY_TIME) as view:
         if _is_settled(view, fact, event):
             return
     link = Relate(

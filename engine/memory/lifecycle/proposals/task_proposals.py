@@ -5,9 +5,7 @@ from collections.abc import Iterator
 from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.model.commands import AddTask, Propose
-from engine.model.documents import (
-    is_section,
-)
+from engine.model.documents import is_section
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedText

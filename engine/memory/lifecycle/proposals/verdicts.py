@@ -17,7 +17,6 @@ from engine.memory.llm.grounding import find_numbers
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import AcceptProposal, Command, Curate, Propose, SupersedeItem
 from engine.model.item_names import normalize_name
-from engine.model.key_scopes import item_scope
 from engine.model.local_time import known_until
 from engine.model.state import NEVER, ItemState
 from engine.text.speakers import is_unnamed_speaker
@@ -122,7 +121,7 @@ def find_fact(view: ReadView, fact: str | ModelFact | None, event: ItemState) ->
 
 def find_memory(view: ReadView, event: ItemState) -> ItemState | None:
     """Return the memory that quotes an event, even if it was forgotten or erased."""
-    root = view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+    root = view.index.memory_root(event)
     return next(iter(view.index.items([view.index.newest_version(root)]).values())) if root else None
 
 

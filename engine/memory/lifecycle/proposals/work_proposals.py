@@ -5,9 +5,8 @@ from collections import Counter
 from collections.abc import Mapping
 from datetime import datetime
 
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.lifecycle.proposals.proposal_writer import find_proposal, read_input, write_once
 from engine.memory.lifecycle.proposals.task_proposals import WORK_CATEGORY
@@ -55,7 +54,7 @@ def propose_work(context: StepContext, batch: Batch) -> None:
         key = f"{source.id}/{source.span[0]}{'/change' if work.changes else '/goal' if work.is_goal else ''}"
         keys[work] = f"{key}/{counts[key]}" if counts[key] else key
         counts[key] += 1
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with context.read_view() as view:
             command = _plan_command(view, work, events[source.id], keys)
         if command:
             write_once(context, command)

@@ -90,13 +90,13 @@ def plan_events(context: StepContext, dense_ids: Sequence[int]) -> Batch:
         plan_missing_facts(context, batch := _read_batch(context, dense_ids))
         if not context.extractor.is_slow:
             return batch
-        with context.tenant.read_view(WORKER, ANY_TIME) as view:  # Labels may have changed while the model answered.
+        with context.read_view() as view:  # Labels may have changed while the model answered.
             if find_ignored(view, batch.events_with_memories, batch.annotations) == batch.ignored:
                 return batch
 
 
 def _read_batch(context: StepContext, dense_ids: Sequence[int]) -> Batch:
-    with context.tenant.read_view(WORKER, ANY_TIME) as view:
+    with context.read_view() as view:
         context.state.update_entities(view)
         context.state.update_run(view)
         events = [event for event in view.items(dense_ids) if not (event.retired or event.erased)]

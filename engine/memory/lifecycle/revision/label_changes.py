@@ -84,7 +84,7 @@ def _apply_labels(context: StepContext, versions: Sequence[int]) -> None:
     if changed and not context.extractor.is_slow:
         derive_again(context, [event.dense for event in changed])
     elif changed and (values := plan_waiting(columns, changed[0].stream, changed[0].dense)):  # For `FactWorker`.
-        with context.tenant.read_view(WORKER, ANY_TIME) as view:
+        with context.read_view() as view:
             (stream,) = view.last_known_items([changed[0].stream])
         write_state(context, [StateInput(id=stream.id, set=values)])
     write_state(context, [StateInput(id=each.id, set={IGNORED_STATE: digests[each.id]}) for each in changed])

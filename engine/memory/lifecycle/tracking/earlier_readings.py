@@ -21,8 +21,7 @@ from engine.memory.reads.overrides import find_overrides
 from engine.memory.tracking.readings import AmountEntry, DoubtEntry, PlanEntry, Reading, TargetEntry
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import read_sort
-from engine.text.annotation import Annotation, SentenceAnnotation
-from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation import LIKELY, Annotation, SentenceAnnotation
 from engine.text.annotation.spans import CHORES, FIGURES
 from engine.text.labels.labels import Act
 from engine.text.speakers import is_from_person

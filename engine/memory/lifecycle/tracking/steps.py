@@ -5,7 +5,6 @@ from math import inf
 
 import numpy as np
 
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.tracked_items import list_own_versions
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
@@ -40,7 +39,7 @@ def track_again(context: StepContext, events: Sequence[ItemState], end: float = 
     """Read all messages of the owners whose last event up to `end` is among these, once all are derived again."""
     reader = TurnReader(context.embedder, context.tenant.reader)
     for owner in sorted({event.owner for event in events}):
-        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with context.read_view() as view:
             versions = list_own_versions(view.scope, owner, "Event")
             versions = versions[versions <= end]
             domains = np.unique(view.scope.columns.column("domain")[versions]).tolist()

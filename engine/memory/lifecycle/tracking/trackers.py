@@ -8,12 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 from engine.database.read.tracked_items import read_sentence_links, read_tags
-from engine.memory.lifecycle.tracking.derived_item import (
-    DerivedItem,
-    describe_amount,
-    describe_goal,
-    describe_thread,
-)
+from engine.memory.lifecycle.tracking.derived_item import DerivedItem, describe_amount, describe_goal, describe_thread
 from engine.memory.lifecycle.tracking.statements import derive_statements, may_concern_statements, select_statements
 from engine.memory.lifecycle.tracking.tasks import derive_tasks
 from engine.memory.lifecycle.tracking.update import Update

@@ -34,7 +34,7 @@ from engine.model.tracked_items import quotes_event
 from engine.runtime.refusals import unwrap
 from engine.text.annotation import Annotation, Reader, Surroundings, read_annotation
 from engine.text.labels.classifier import Vector, find_classifier
-from engine.text.roles import read_role
+from engine.text.roles import read_message_role
 from engine.text.speakers import Authorship, find_author_name, is_from_person, judge_authorship
 from memql.errors import Reason, Refusal
 
@@ -198,11 +198,7 @@ class TurnReader:
         versions, index = self._list_conversation(memory)
         following = self._view.items(versions[index + 1 : index + 2].tolist())
         # What a tool returns may be anybody's text.
-        replies = [
-            each
-            for each in following
-            if read_role(each.properties.get("role") or each.properties.get("author")) == "assistant"
-        ]
+        replies = [each for each in following if read_message_role(each.properties) == "assistant"]
         return next(iter(self._create_turns(replies)), None)
 
     def _read_vectors(self, message: Message) -> Vectors:

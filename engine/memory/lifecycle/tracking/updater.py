@@ -10,7 +10,6 @@ import numpy as np
 import structlog
 
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import find_linked_memories, read_tracked_items
 from engine.memory.lifecycle.batch import WORKER, StepContext, is_temporary
@@ -60,7 +59,7 @@ class GroupUpdater:
 
         Raise `RefusedError` if a store or the embedder isn't available."""
         for _ in range(_MAX_ATTEMPTS):
-            with self.context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            with self.context.read_view() as view:
                 window = find_window(view, self.key, reads_all=reads_all)
             if has_backlog and len(window.versions) > view.limits.consolidation_events + _MEMORIES_PER_TURN:
                 break
@@ -76,7 +75,7 @@ class GroupUpdater:
         """Derive once the statements of the messages that an earlier release has tracked. Return the progress."""
         if find_statements_start(self.context.tenant.columns, self.key.owner, self.key.domain) is not None:
             return window.progress
-        with self.context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        with self.context.read_view() as view:
             whole = find_window(view, self.key, reads_all=True)
         has_earlier = len(whole.versions) > len(window.versions)
         if has_earlier and not (yield from replace(self, trackers=[STATEMENTS])._apply(whole)):

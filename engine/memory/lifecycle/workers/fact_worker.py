@@ -331,6 +331,6 @@ def _skip_removed_events(context: StepContext, ranges: Ranges) -> None:
     """End the waiting of ranges whose events were forgotten or erased."""
     columns = context.tenant.columns
     roots = [root for root, (after, _) in ranges.items() if read_state(columns, "facts_read", root) == after]
-    with context.tenant.read_view(WORKER, ANY_TIME) as view:
+    with context.read_view() as view:
         streams = view.index.items(roots).values() if roots else ()
     write_state(context, [StateInput(id=each.id, set={"facts_read": ranges[each.root][1]}) for each in streams])

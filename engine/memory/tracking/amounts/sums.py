@@ -23,13 +23,7 @@ from engine.memory.tracking.amounts.kinds import (
     stem,
 )
 from engine.memory.tracking.amounts.sum_text import Days, write_rest, write_sum
-from engine.memory.tracking.quantities import (
-    DISTANCES,
-    MAX_SENTENCE_LENGTH,
-    UNKNOWN_CURRENCY,
-    find_units,
-    is_currency,
-)
+from engine.memory.tracking.quantities import DISTANCES, MAX_SENTENCE_LENGTH, UNKNOWN_CURRENCY, find_units, is_currency
 from engine.text.english import amounts as english
 from engine.text.english.times import MONTHS
 from engine.text.folding import fold

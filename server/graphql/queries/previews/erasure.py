@@ -8,7 +8,7 @@ from typing import Annotated, Any, NamedTuple
 import strawberry
 from strawberry import UNSET
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.write.erasure.plan import ErasurePlan
 from engine.model.command_parsing import parse_command
 from engine.model.commands import Command, EraseItem
@@ -198,7 +198,7 @@ async def preview(
             return over_limit("read_rows", tenant.limits.read_rows, first, "first")
         assert isinstance(command, EraseItem)
         plan = tenant.plan_erasure(command, context.principal)
-        with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
+        with tenant.read_view(context.principal, ANY_TIME) as view:
             return build_preview(context.response_builder(view), plan, fields, first)
 
     return await context.run_on_tenant(work)

@@ -5,7 +5,7 @@ from typing import Annotated, Any
 
 import strawberry
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.write.decide.declarations import choose_labels
 from engine.memory.lifecycle.revision.preview import preview_labels
 from engine.model.catalog_commands import ConfigureTenant
@@ -76,7 +76,7 @@ async def _read_preview(
             position=Position(view.position),
         )
 
-    return await info.context.read(read, ReadOptions(valid_at=None))
+    return await info.context.read(read, ANY_TIME)
 
 
 LABEL_PREVIEW = strawberry.field(

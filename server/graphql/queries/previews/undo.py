@@ -6,7 +6,7 @@ from typing import Annotated, Any
 import strawberry
 
 from engine.database.query.write_summary import describe_changes
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.model.commands import Undo
 from engine.model.events import Event, ItemRetired, RelationRetired
 from engine.tenant.tenant import Tenant
@@ -72,7 +72,7 @@ async def read_undo_preview(
         if isinstance(decision, Refusal):
             return decision
         events = decision.events[: len(decision.ids)][:first]
-        with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
+        with tenant.read_view(context.principal, ANY_TIME) as view:
             builder = context.response_builder(view)
             nodes = builder.nodes(decision.ids[:first], fields, includes_ended=True)
             effects = [

@@ -8,7 +8,7 @@ import strawberry
 
 from engine.database.query.write_summary import Change, describe_changes
 from engine.database.read.answers import find_consequences
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.tenant.tenant import Tenant
@@ -76,7 +76,7 @@ async def read_write_preview(
         decision = tenant.preview(command, context.principal)
         if isinstance(decision, Refusal):
             return prefix_places(decision, request.place)
-        with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
+        with tenant.read_view(context.principal, ANY_TIME) as view:
             events = _visible_events(view, decision.events)
             changes = describe_changes(view, events)
             consequences = find_consequences(view, events) if answer_fields else {}
