@@ -104,7 +104,7 @@ NO_ENGLISH_READING = (
     "engine.text.parsing.worth",
     "engine.text.pasted_text._INLINE_TAGS",
     "engine.text.roles.ROLE_NAMES",
-    "engine.model.message_keys._CLIENT_KEY",
+    "engine.model.messages._CLIENT_KEY",
 )
 """Modules and constants whose words only look like English."""
 

@@ -6,9 +6,8 @@ from collections.abc import Collection, Mapping
 from enum import Enum, auto
 
 from engine.model.documents import is_section
-from engine.model.message_keys import is_client_key
+from engine.model.messages import is_client_key, is_transcript_only
 from engine.model.state import ItemState
-from engine.model.transcript import is_transcript_only
 from engine.text.english import read_words
 from engine.text.roles import ROLE_NAMES, read_message_role
 from memql.text.attachments import read_fields

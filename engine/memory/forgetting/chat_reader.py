@@ -14,9 +14,9 @@ from engine.memory.forgetting.chat import SITTING, Chat, ChatMessage, Speaker
 from engine.memory.profiles.own_profile import find_user_names
 from engine.memory.tracking.turns import PhraseModel
 from engine.model.documents import is_section
+from engine.model.messages import is_transcript_only
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
-from engine.model.transcript import is_transcript_only
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.annotation import Annotation, read_annotation
 from engine.text.corrections import still_says

@@ -10,8 +10,8 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.stream_events import read_earlier_events
 from engine.model.documents import is_section
+from engine.model.messages import is_transcript_only
 from engine.model.state import ItemState
-from engine.model.transcript import is_transcript_only
 from engine.runtime.turns import TURN_CHARACTERS, InTurns
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Duration, Surroundings, read_annotation
 from engine.text.event_text import read_content, read_memory_text

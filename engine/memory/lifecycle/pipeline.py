@@ -44,9 +44,9 @@ from engine.memory.lifecycle.runs import count_results, start_run
 from engine.memory.lifecycle.tracking.steps import track_batch
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import StateInput
+from engine.model.messages import is_transcript_only
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.model.transcript import is_transcript_only
 from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from engine.runtime.turns import TURN_CHARACTERS, InTurns
 from engine.text.annotated_text import AnnotatedText

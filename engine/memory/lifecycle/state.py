@@ -13,8 +13,8 @@ from engine.database.projections.columns.visibility import Numbers, Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
 from engine.model.commands import CONSOLIDATION_ID
+from engine.model.messages import is_transcript_only
 from engine.model.state import ItemState
-from engine.model.transcript import is_transcript_only
 from engine.runtime.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
 from memql.catalog.catalog import RUN_KIND

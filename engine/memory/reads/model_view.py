@@ -13,9 +13,9 @@ from engine.database.projections.columns.shared_access import unite
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.hidden_sentences import find_lost_sentences
 from engine.database.read.read_view import ReadView
+from engine.model.messages import is_transcript_only
 from engine.model.pleas import read_erased_ids
 from engine.model.state import NEVER
-from engine.model.transcript import is_transcript_only
 from engine.text.corrections import has_phrase
 from engine.text.gazetteer import is_extracted
 from engine.text.noise_filter import Noise

@@ -28,8 +28,8 @@ from engine.model.documents import (
     read_order,
 )
 from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
-from engine.model.inherited_metadata import inherit_metadata
 from engine.model.item_names import NameQuery, digest_texts
+from engine.model.messages import inherit_metadata
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.speakers import THE_USER

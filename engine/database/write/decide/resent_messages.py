@@ -19,7 +19,7 @@ from engine.model.commands import EventInput
 from engine.model.events import SAME_STATEMENT, ItemRecorded
 from engine.model.item_names import NameQuery
 from engine.model.local_time import local_time
-from engine.model.message_keys import is_client_key, read_predecessor
+from engine.model.messages import is_client_key, read_predecessor
 from engine.model.pleas import PLEA_REASON
 from engine.model.state import ItemState
 from engine.model.tombstones import (

@@ -12,8 +12,8 @@ from engine.database.write.decide.resent_messages import ResentMessages, mark_co
 from engine.database.write.decide.validation import MAX_PROBLEMS, Validator
 from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents, ReviseItem
 from engine.model.events import ItemRecorded, StateFolded
-from engine.model.inherited_metadata import inherit_metadata
 from engine.model.key_scopes import event_scope, item_scope
+from engine.model.messages import inherit_metadata
 from engine.model.pleas import OFF_RECORD_STATE
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference

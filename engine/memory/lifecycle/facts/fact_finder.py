@@ -22,8 +22,8 @@ from engine.memory.llm.reply_facts import REJECTED_FACT_CODES
 from engine.memory.reads.overrides import drop_removed_facts, is_unpinned, tell_recorded_facts
 from engine.model.documents import is_section
 from engine.model.item_names import normalize_name
+from engine.model.messages import is_transcript_only
 from engine.model.state import ItemState, RelationState
-from engine.model.transcript import is_transcript_only
 from engine.runtime.refusals import unwrap
 from engine.text.event_text import read_content
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction, FactExtractor

@@ -20,7 +20,7 @@ from engine.memory.tracking.turns import PhraseModel
 from engine.model.commands import Command
 from engine.model.events import SAME_STATEMENT
 from engine.model.item_names import NameQuery
-from engine.model.message_keys import read_predecessor
+from engine.model.messages import read_predecessor
 from engine.model.pleas import PLEA_REASON, read_erased_ids
 from engine.model.state import NEVER, ItemState
 from engine.text.annotated_text import AnnotatedSentence

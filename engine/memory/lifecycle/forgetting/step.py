@@ -24,10 +24,10 @@ from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.tracking.turns import PhraseModel
 from engine.model.commands import Command, FoldState, Principal, Propose
 from engine.model.documents import is_section
+from engine.model.messages import is_transcript_only
 from engine.model.pleas import OFF_RECORD_STATE, PLEAS_ID, create_plea_key
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.model.transcript import is_transcript_only
 from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.runtime.turns import InTurns
 from engine.text.annotated_text import AnnotatedText

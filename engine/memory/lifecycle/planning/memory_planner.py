@@ -8,8 +8,8 @@ from engine.memory.lifecycle.batch import Batch, EventPlan, PendingEvent, StepCo
 from engine.memory.lifecycle.planning.entity_linker import BatchNames, EntityLinker
 from engine.memory.lifecycle.planning.fact_planner import FactPlanner
 from engine.model.commands import Link, Remember, Time
-from engine.model.inherited_metadata import inherit_metadata
 from engine.model.local_time import known_from, known_until, local_time, utc_offset
+from engine.model.messages import inherit_metadata
 from engine.model.references import ItemReference
 from engine.text.annotation import ANNOTATION_PROPERTY, LIKELY, Annotation, format_annotation
 from engine.text.control_characters import remove_control_characters
