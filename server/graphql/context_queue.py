@@ -45,6 +45,8 @@ _OVERLOAD_SECONDS = 5.0
 """Time after a refusal in which the queue is kept shorter, and no burst is accepted."""
 _OVERLOAD_SHARE = 0.4
 """The share of `requests.context_queue_ms` that applies then."""
+_LAST_CHANCE_SHARE = 0.25
+"""The share of it that a request may spend in the queue, however long it has waited for its memories."""
 _RETRY_FACTOR = 10
 """The multiple of it that applies to a repeated request. Otherwise new ones could use up all retries of a client."""
 _RETRY_AFTER_MS = 1_000
@@ -201,18 +203,23 @@ class ContextQueue:
     def _drop_requests(self) -> None:
         """Drop the requests of callers who have left, and in an overload those that have waited for too long."""
         now, remaining = self._clock.monotonic(), list[_Request]()
-        earliest = now - self._max_seconds if now < self._overloaded_until else -math.inf
         for request in self._waiting:
             if request.turn.cancelled():
                 self.abandoned_count += 1
             elif request.cancellation.is_cancelled:
                 self.abandoned_count += 1
                 request.turn.set_exception(RefusalError(request.cancellation.refusal))
-            elif request.arrived_at < earliest and not request.ticket.is_retry:
+            elif now < self._overloaded_until and self._is_late(request, now):
                 request.turn.set_exception(self._refuse(request.ticket, _TOO_LATE))
             else:
                 remaining.append(request)
         self._waiting = remaining
+
+    def _is_late(self, request: _Request, now: float) -> bool:
+        """A person also waits while their request waits for its memories, so that time counts. Such a request comes
+        first in the queue, and gets a moment there."""
+        is_late = now - request.ticket.admitted_at > self._max_seconds and not request.ticket.is_retry
+        return is_late and now - request.arrived_at > self._max_seconds * _LAST_CHANCE_SHARE
 
     def _may_start(self, now: float) -> bool:
         if now - self._started_at > _STALL_SECONDS:

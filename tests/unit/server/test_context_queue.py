@@ -169,6 +169,19 @@ async def test_a_request_keeps_its_place_while_it_waits_for_memories():
         await turn.__aexit__(None, None, None)
 
 
+async def test_in_an_overload_the_wait_for_memories_counts():
+    async with run() as server:
+        turn = server.queue.take_turn(server.queue.admit("early"))
+        await overload(server, 8, 5)
+        entering = asyncio.create_task(turn.__aenter__())
+        await server.ask(0)
+        for seconds, is_refused in ((0.2, False), (0.1, True)):
+            server.clock.wait(seconds)
+            await asyncio.sleep(0.05)
+            assert entering.done() is is_refused
+        assert isinstance(entering.exception(), OverloadError)
+
+
 async def test_cancelled_requests_take_no_turn():
     async with run() as server:
         await server.ask(3)
