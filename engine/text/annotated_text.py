@@ -78,14 +78,15 @@ class AnnotatedText:
 
     @cached_property
     def sincere_words(self) -> str:
-        """The own words with spaces in place of material, of what is made up or taken back, and of the retractions."""
+        """The own words with spaces in place of material, of what is made up or taken back, and of the retractions.
+        The quotation marks of material stay, since the reader may have missed the rest of that quotation."""
         characters = list(self.own_words[: max(0, self.made_up_start)].ljust(len(self.text)))
         for each in self.retractions:
             characters[each.statement_start : each.end] = " " * (each.end - each.statement_start)
         for sentence in self.annotation.sentences if self.annotation else ():
             start, end = max(0, sentence.start - self.offset), min(len(self.text), sentence.end - self.offset)
             if start < end and not sentence.is_asserted:
-                characters[start:end] = " " * (end - start)
+                characters[start:end] = (each if each in '"“”' else " " for each in characters[start:end])
         return "".join(characters)
 
     @cached_property

@@ -5,7 +5,10 @@ import pytest
 from engine.runtime.turns import finish
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Annotation, SentenceAnnotation
+from engine.text.fact_conversion import create_event
 from engine.text.model_inputs import find_embedded_sentences, find_parsed_runs
+from engine.text.parsing.extractor import ParserFactExtractor
+from engine.text.rule_extractor import RuleFactExtractor
 from engine.text.sentences import find_sentences
 from tests.harness.parser_model import load_parser, needs_parser
 
@@ -85,3 +88,11 @@ def test_any_sentence_of_a_short_message_may_tell_of_a_thing():
 
 def test_without_the_reader_all_sentences_get_vectors():
     assert len(find_embedded_sentences(AnnotatedText(" ".join([DETAIL] * 7), ""))) == 7
+
+
+@pytest.mark.parametrize("by_parser", [False, pytest.param(True, marks=needs_parser)])
+def test_rest_of_a_quotation_tells_no_fact_if_the_reader_knows_only_its_start(by_parser):
+    message = annotate(("“Hello.", {"material": 0.9}), ("I live in Porto.", {"self": 0.9}), ("Bye.”", {}))
+    extractor = ParserFactExtractor(load_parser()) if by_parser else RuleFactExtractor()
+    event = create_event(message.text, "Ada", 0)
+    assert not extractor.extract([event], [event.id], [], messages={event.id: message}).facts
