@@ -13,6 +13,7 @@ from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.model.commands import Link, Propose, SupersedeItem
 from engine.model.item_names import NameQuery, fact_holders, fact_topic
 from engine.model.state import ItemState
+from engine.text.facts.changes import is_address
 from memql.catalog.predicates import OPPOSITES
 from memql.types.values import FOREVER
 
@@ -74,6 +75,9 @@ def _find_pairs(view: ReadView, fact: ItemState) -> Iterator[tuple[ItemState, It
     rivals.sort(key=lambda each: (each.valid_from, each.root))
     for old, new in pairwise(rivals):
         is_doubtful = new.properties.get("exclusivity") in _DOUBTFUL or old.properties.get("exclusivity") == "uncertain"
+        # An address may be in the town that the new fact has replaced.
+        is_street = name == "lives_in" and is_address(str(old.properties.get("object")))
+        is_doubtful |= is_street and len(view.expand([new.root], "out", ["SUPERSEDES"]).rows) > 0
         if is_doubtful and not says_same(old.properties, new.properties) and fact.root in (old.root, new.root):
             yield old, new
 

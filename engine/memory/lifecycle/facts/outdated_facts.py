@@ -23,14 +23,14 @@ from engine.text.english.changes import DOSE, ELLIPSIS, OTHER_SUBJECT
 from engine.text.english.grammar import BEFORE_SUBJECT, FIRST_PERSON, PHRASE_END
 from engine.text.event_text import clean_content
 from engine.text.fact_extractor import ExtractedFact
-from engine.text.facts.changes import is_address, is_background
+from engine.text.facts.changes import is_background
 from engine.text.facts.scope import OPENERS, has_doubt
 from engine.text.facts.vocabulary import OCCUPATIONS, TRAITS
 from engine.text.sentences import find_sentences
 from engine.text.speakers import find_speaker, is_from_person
 from memql.types.values import FOREVER
 
-MAX_COMPARED_FACTS = 1_000
+_MAX_COMPARED_FACTS = 1_000
 """The newest facts of an owner, with which a sentence is compared."""
 _MAX_CHARACTERS = 8_000
 """A longer text is a document rather than news."""
@@ -72,26 +72,6 @@ def link_outdated_facts(context: StepContext, batch: Batch) -> None:
             links = list(_find_links(view, key, clauses))
         for fact, clause in links:
             link_possibly_outdated(context, fact, clause.event, *clause.span)
-    for event in batch.events_with_memories:
-        for home in batch.facts.get(event.id, ()):
-            if home.predicate == "lives_in" and home.exclusivity is None and not is_address(home.object):
-                for address in _find_left_addresses(context, event):
-                    link_possibly_outdated(context, address, event, home.start, home.end)
-
-
-def _find_left_addresses(context: StepContext, event: ItemState) -> list[ItemState]:
-    """Return the current addresses of those whose town an event has replaced, without telling of a move."""
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
-        told = view.expand([event.root], "in", ["DERIVED_FROM"]).ends
-        ended = view.last_known_items(view.expand(told, "out", ["SUPERSEDES"]).ends.tolist())
-        subjects = {str(each.properties["subject"]) for each in ended if each.properties.get("predicate") == "lives_in"}
-        facts = view.expand(list(view.roots_of(subjects).values()), "in", ["SUBJECT"]).ends
-        return [
-            fact
-            for fact in view.last_known_items(facts[-MAX_COMPARED_FACTS:].tolist())
-            if fact.properties.get("predicate") == "lives_in" and is_address(str(fact.properties.get("object")))
-            if fact.valid_to == FOREVER and not fact.retired and _is_earlier(view, fact, event)
-        ]
 
 
 def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact], annotation: Annotation | None) -> Iterator[_Clause]:
@@ -115,7 +95,7 @@ def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact], annotation: 
 
 
 def _find_links(view: ReadView, key: GroupKey, clauses: Sequence[_Clause]) -> Iterator[tuple[ItemState, _Clause]]:
-    newest = view.items(group_versions(view, key, "Fact")[-MAX_COMPARED_FACTS:][::-1].tolist())
+    newest = view.items(group_versions(view, key, "Fact")[-_MAX_COMPARED_FACTS:][::-1].tolist())
     facts = [each for each in newest if each.valid_to == FOREVER and each.properties.get("category") in _STATES]
     objects = [_find_terms(str(fact.properties.get("object", ""))) for fact in facts]
     for clause in clauses:

@@ -1,24 +1,18 @@
 """Link a fact to a later sentence that may have outdated it. The fact stays valid, and is shown with that sentence."""
 
 import numpy as np
-import structlog
 
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.write.decide.fact_validity import read_assertion
-from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext
+from engine.memory.lifecycle.batch import WORKER, StepContext
+from engine.memory.lifecycle.proposals.proposal_writer import write_once
 from engine.memory.reads.overrides import has_recorded_link
 from engine.model.commands import Relate
 from engine.model.local_time import known_from
-from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.runtime.refusals import RefusedError, describe_for_log
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.types.values import instant
-
-log = structlog.get_logger(__name__)
-
-_GONE_CODES = ("RETIRED", "NOT_FOUND", *GONE_SOURCE_CODES)
 
 
 def link_possibly_outdated(context: StepContext, fact: ItemState, event: ItemState, start: int, end: int) -> None:
@@ -40,13 +34,7 @@ def link_possibly_outdated(context: StepContext, fact: ItemState, event: ItemSta
         valid_from=instant(known_from(event)),
         properties={"start": start, "end": end},
     )
-    result = tenant.write_sync(link, WORKER)
-    if isinstance(result, Receipt):
-        context.state.memory_position = max(context.state.memory_position, result.position)
-    elif result.is_temporary:
-        raise RefusedError(result)
-    elif result.problems[0].code not in _GONE_CODES:
-        log.warning("fact not linked as possibly outdated", problem=describe_for_log(result))
+    write_once(context, link)
 
 
 def _is_settled(view: ReadView, fact: ItemState, event: ItemState) -> bool:

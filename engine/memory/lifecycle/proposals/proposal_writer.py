@@ -31,8 +31,8 @@ def write_proposal(context: StepContext, proposal: Propose, *, accept: bool = Fa
 
 
 def write_once(context: StepContext, command: Command) -> Receipt | None:
-    """Write a command about a proposal; return None if it was made before, or is no longer possible. Raise
-    `RefusedError` if it may succeed later."""
+    """Write a command; return None if it was written before, or is no longer possible. Raise `RefusedError` if it may
+    succeed later."""
     return check_result(context, context.tenant.write_sync(command, WORKER))
 
 
@@ -59,7 +59,7 @@ def check_result(context: StepContext, result: Receipt | Refusal) -> Receipt | N
     if result.problems[0].code not in _REPEATED_CODES:
         if is_temporary(result):
             raise RefusedError(result)
-        log.warning("proposal not recorded", problem=describe_for_log(result))
+        log.warning("proposal or link not recorded", problem=describe_for_log(result))
     return None
 
 
