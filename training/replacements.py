@@ -20,7 +20,7 @@ from sklearn.model_selection import GroupKFold, cross_val_predict
 
 from engine.embedding.adapted_minilm import open_reader
 from engine.memory.context.messages import Message, Sentence
-from engine.memory.context.statements.replacement import WEIGHTS_FILE, ReplacementModel, find_min_probability
+from engine.memory.context.statements.replacement import WEIGHTS_FILE, ReadVector, find_min_probability, read_signals
 from engine.model.events import ItemRecorded
 from engine.model.state import create_item_state
 from engine.runtime.refusals import unwrap
@@ -42,8 +42,8 @@ class Pair(NamedTuple):
     is_replaced: bool
 
 
-def load_models() -> tuple[ReplacementModel, Callable[[str], Sentence]]:
-    """Return the model, and a function that reads a text as the first sentence of a conversation."""
+def load_models() -> tuple[ReadVector, Callable[[str], Sentence]]:
+    """Return a function for vectors, and one that reads a text as the first sentence of a conversation."""
     embedder, reader = open_embedder("minilm"), open_reader(Settings().embedding.minilm_directory)
     item = create_item_state(ItemRecorded("", 1, 1, 1, 0, "Memory", "", "user", 0), 0, 0)
 
@@ -61,7 +61,7 @@ def load_models() -> tuple[ReplacementModel, Callable[[str], Sentence]]:
         sentence.labels = load_classifier(embedder.model).classify(text, embed(text))
         return sentence
 
-    return ReplacementModel(lambda sentence: embed(sentence.text), embed), read
+    return lambda sentence: embed(sentence.text), read
 
 
 def read_pairs(path: Path, read: Callable[[str], Sentence]) -> Iterator[Pair]:
@@ -71,9 +71,9 @@ def read_pairs(path: Path, read: Callable[[str], Sentence]) -> Iterator[Pair]:
             yield Pair(read(later), read(earlier), Act(labels.split()[0]), labels.endswith("yes"))
 
 
-def fit(pairs: Sequence[Pair], model: ReplacementModel) -> dict[str, float]:
-    related = [each for each in pairs if model.are_related(each.later, each.earlier)]
-    signals = [model.read_signals(each.later, each.earlier, each.kind) for each in related]
+def fit(pairs: Sequence[Pair], read_vector: ReadVector) -> dict[str, float]:
+    scored = [(each, read_signals(each.later, each.earlier, each.kind, read_vector)) for each in pairs]
+    related, signals = [each for each, own in scored if own], [own for _, own in scored if own]
     counts, vectorizer = Counter(name for each in signals for name in each), DictVectorizer(sparse=False)
     rows = vectorizer.fit_transform([{it: each[it] for it in each if counts[it] >= _MIN_PAIRS} for each in signals])
     labels, groups = np.array([each.is_replaced for each in related]), [each.earlier.text for each in related]
@@ -91,8 +91,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="./run train replacements", description=__doc__)
     parser.add_argument("--write", action="store_true", help="replace the weights in the source")
     arguments = parser.parse_args()
-    model, read = load_models()
-    weights = fit(list(read_pairs(_PAIRS_FILE, read)), model)
+    read_vector, read = load_models()
+    weights = fit(list(read_pairs(_PAIRS_FILE, read)), read_vector)
     if arguments.write:
         WEIGHTS_FILE.write_text(json.dumps(weights, indent=0, ensure_ascii=False) + "\n", encoding="utf-8")
 

@@ -6,11 +6,11 @@
 import json
 import math
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from difflib import SequenceMatcher
 from functools import cache
 from itertools import pairwise
 from pathlib import Path
+from typing import TypeAlias
 
 from engine.memory.context.messages import Sentence, find_terms
 from engine.memory.context.statements.statement import SCOPED_KINDS
@@ -37,65 +37,51 @@ _CUES |= {"changes": CHANGE, "giving up": GIVING_UP, "addition": ALSO, "prohibit
 _REACH = 3
 """Words after a cue that it may be about."""
 
+ReadVector: TypeAlias = Callable[[Sentence], Vector]
+"""Returns a unit vector of the embedder for which the weights were fitted."""
 
-@dataclass(frozen=True, slots=True)
-class ReplacementModel:
-    """Both functions return unit vectors of the embedder for which the weights were fitted."""
 
-    read_vector: Callable[[Sentence], Vector]
-    embed: Callable[[str], Vector]
+def replaces(later: Sentence, earlier: Sentence, kind: Act, read_vector: ReadVector) -> bool:
+    if not (signals := read_signals(later, earlier, kind, read_vector)):
+        return False
+    score = sum(load_weights().get(name, 0) * value for name, value in signals.items())
+    return 1 / (1 + math.exp(-score)) >= find_min_probability(later, earlier, kind)
 
-    def replaces(self, later: Sentence, earlier: Sentence, kind: Act) -> bool:
-        if not self.are_related(later, earlier):
-            return False
-        weights = load_weights()
-        score = sum(weights.get(name, 0) * value for name, value in self.read_signals(later, earlier, kind).items())
-        return 1 / (1 + math.exp(-score)) >= find_min_probability(later, earlier, kind)
 
-    def are_related(self, one: Sentence, other: Sentence) -> bool:
-        """Without a common word, these signals can't tell a replacement from an addition."""
-        has_common_word = not (one.terms - _FRAME).isdisjoint(other.terms)
-        return has_common_word and float(self.read_vector(one) @ self.read_vector(other)) >= _MIN_COSINE
-
-    def read_signals(self, later: Sentence, earlier: Sentence, kind: Act) -> dict[str, float]:
-        """The factors say how much the fit may rely on a signal: single words get the least."""
-        old_words, words = (separate_words(each.lower.replace("'", "")).split() for each in (earlier, later))
-        old_terms, terms = earlier.terms - _FRAME, later.terms - _FRAME
-        shared, is_rule = terms & old_terms, kind in SCOPED_KINDS
-        coverage, cosine = len(shared) / len(old_terms), float(self.read_vector(later) @ self.read_vector(earlier))
-        negations = f"negations {earlier.has(PROHIBITION):d}{later.has(PROHIBITION):d}"
-        matcher = SequenceMatcher(None, old_words, words, autojunk=False)
-        swaps = [
-            (" ".join(old_words[start:end]), " ".join(words[first:last]))
-            for action, start, end, first, last in matcher.get_opcodes()
-            if action == "replace" and is_rule
-        ]
-        swaps = [pair for pair in swaps if all(find_terms(each) - shared - _FRAME for each in pair)]
-        swap = max((float(self.embed(old) @ self.embed(new)) for old, new in swaps), default=0)
-        signals = {
-            "bias": 3, f"kind {kind}": 1, "cosine": 4 * cosine, "coverage": 2 * coverage,
-            "coverage of the later": 2 * len(shared) / len(terms), "same frame": 2 * matcher.ratio(),
-            "swap": 3 * swap, f"swap, {negations}": 4 * swap * matcher.ratio(), "one swap": len(swaps) == 1,
-            negations: 1, f"{negations}, by coverage": 3 * coverage,
-            f"{negations}, nothing new": 2 * (terms == shared), f"{negations}, nothing lost": old_terms == shared,
-            "other number": all(any(map(str.isdigit, each.terms - shared)) for each in (later, earlier)),
-            "other name": bool(later.names - earlier.terms and earlier.names - later.terms),
-            "lost terms": math.log1p(len(old_terms - shared)), "new terms": math.log1p(len(terms - shared)),
-            "same subject": later.labels.match_subjects(earlier.labels), "asks": later.asks,
-        }  # fmt: skip
-        signals |= {f"{label} {is_rule:d}": to_signal(later.annotation[label]) for label in (*_ACTS, *_MEANINGS)}
-        signals |= {f"{label} alone {is_rule:d}": to_signal(later.labels[label]) for label in _ACTS}
-        for name, cue in _CUES.items():
-            if (match := cue.search(later.lower)) and not earlier.has(cue):
-                following = find_terms(" ".join(later.lower[match.end() :].split()[:_REACH]))
-                signals |= {name: 1, f"{name}, by coverage": 2 * coverage, f"{name} of it": bool(following & shared)}
-                signals[f"{name} of another"] = bool(following - shared)
-        signals |= {f"new: {word}": 0.7 for word in words if word not in old_words}
-        signals |= {f"new: {one} {other}": 0.5 for one, other in set(pairwise(words)) - set(pairwise(old_words))}
-        signals |= {f"both: {word}": 0.4 for word in words if word in old_words and is_rule}
-        for number in (number for number, word in enumerate(words) if find_terms(word) & shared):
-            signals |= {f"before: {it}": 0.4 for it in words[max(0, number - _REACH) : number] if it not in old_words}
-        return signals
+def read_signals(later: Sentence, earlier: Sentence, kind: Act, read_vector: ReadVector) -> dict[str, float]:
+    """Return none for unrelated sentences: without a common word, they can't tell a replacement from an addition. The
+    factors say how much the fit may rely on a signal: single words get the least."""
+    old_terms, terms = earlier.terms - _FRAME, later.terms - _FRAME
+    shared, is_rule = terms & old_terms, kind in SCOPED_KINDS
+    if not shared or (cosine := float(read_vector(later) @ read_vector(earlier))) < _MIN_COSINE:
+        return {}
+    old_words, words = (separate_words(each.lower.replace("'", "")).split() for each in (earlier, later))
+    coverage = len(shared) / len(old_terms)
+    negations = f"negations {earlier.has(PROHIBITION):d}{later.has(PROHIBITION):d}"
+    signals = {
+        "bias": 3, f"kind {kind}": 1, "cosine": 4 * cosine, "coverage": 2 * coverage,
+        "coverage of the later": 2 * len(shared) / len(terms),
+        "same frame": 2 * SequenceMatcher(None, old_words, words, autojunk=False).ratio(),
+        negations: 1, f"{negations}, by coverage": 3 * coverage,
+        f"{negations}, nothing new": 2 * (terms == shared), f"{negations}, nothing lost": old_terms == shared,
+        "other number": all(any(map(str.isdigit, each.terms - shared)) for each in (later, earlier)),
+        "other name": bool(later.names - earlier.terms and earlier.names - later.terms),
+        "lost terms": math.log1p(len(old_terms - shared)), "new terms": math.log1p(len(terms - shared)),
+        "same subject": later.labels.match_subjects(earlier.labels), "asks": later.asks,
+    }  # fmt: skip
+    signals |= {f"{label} {is_rule:d}": to_signal(later.annotation[label]) for label in (*_ACTS, *_MEANINGS)}
+    signals |= {f"{label} alone {is_rule:d}": to_signal(later.labels[label]) for label in _ACTS}
+    for name, cue in _CUES.items():
+        if (match := cue.search(later.lower)) and not earlier.has(cue):
+            following = find_terms(" ".join(later.lower[match.end() :].split()[:_REACH]))
+            signals |= {name: 1, f"{name}, by coverage": 2 * coverage, f"{name} of it": bool(following & shared)}
+            signals[f"{name} of another"] = bool(following - shared)
+    signals |= {f"new: {word}": 0.7 for word in words if word not in old_words}
+    signals |= {f"new: {one} {other}": 0.5 for one, other in set(pairwise(words)) - set(pairwise(old_words))}
+    signals |= {f"both: {word}": 0.4 for word in words if word in old_words and is_rule}
+    for number in (number for number, word in enumerate(words) if find_terms(word) & shared):
+        signals |= {f"before: {it}": 0.4 for it in words[max(0, number - _REACH) : number] if it not in old_words}
+    return signals
 
 
 def find_min_probability(later: Sentence, earlier: Sentence, kind: Act) -> float:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from engine.memory.context.messages import Sentence
 from engine.memory.context.statements import instructions, tastes
 from engine.memory.context.statements.reading import is_stated, may_matter, read_statement
-from engine.memory.context.statements.replacement import ReplacementModel
+from engine.memory.context.statements.replacement import ReadVector, replaces
 from engine.memory.context.statements.statement import OTHER_TOPIC, SCOPED_KINDS, FindNeighbour, Statement
 from engine.model.instruction_scope import read_scope
 from engine.text.corrections import join_words
@@ -19,12 +19,12 @@ MAX_COMPARED = 500
 
 @dataclass(frozen=True, slots=True)
 class StatementReader:
-    """`list_instructions` returns the speaker's clear instructions, also those for one conversation. Without a `model`,
-    only tastes and styles are replaced."""
+    """`list_instructions` returns the speaker's clear instructions, also those for one conversation. Without
+    `read_vector`, only tastes and styles are replaced."""
 
     find_neighbour: FindNeighbour
     list_instructions: Callable[[], Iterable[Sentence]]
-    model: ReplacementModel | None = None
+    read_vector: ReadVector | None = None
 
     def follow(self, sentences: Iterable[Sentence]) -> list[Statement]:
         statements: list[Statement] = []
@@ -86,7 +86,7 @@ class StatementReader:
                 return (may_last or later.annotation.is_lasting_instruction) and is_stated(later, kind)
         elif later.is_question or not (is_same_kind or tells_change(later)):
             return False
-        is_likely = self.model is not None and self.model.replaces(later, old, kind)
+        is_likely = self.read_vector is not None and replaces(later, old, kind, self.read_vector)
         return is_likely and is_stated(later, kind if kind in SCOPED_KINDS else None)
 
 

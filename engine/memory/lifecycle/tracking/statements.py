@@ -11,7 +11,6 @@ from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.messages import NEGATIONS, Message, Sentence, find_terms
 from engine.memory.context.statements import instructions, tastes
 from engine.memory.context.statements.reading import may_matter
-from engine.memory.context.statements.replacement import ReplacementModel
 from engine.memory.context.statements.sentence_facts import SentenceFacts, find_untold
 from engine.memory.context.statements.sequence import MAX_COMPARED, StatementReader
 from engine.memory.context.statements.statement import Statement
@@ -54,10 +53,8 @@ def derive_statements(update: Update, items: Sequence[ItemState]) -> Iterator[De
     is_hidden = tell_erased_facts(view, np.array([each.item.dense for each in messages], np.int64))
     messages = [it for it, hidden in zip(messages, is_hidden, strict=True) if not (hidden or _is_others(view, it))]
     model = update.reader.model
-    judge = (
-        ReplacementModel(chat.read_vector, model.embed_one) if model.classifier and not model.is_multilingual else None
-    )
-    reader = StatementReader(chat.find_neighbour, cache(chat.list_instructions), judge)
+    read_vector = chat.read_vector if model.classifier and not model.is_multilingual else None
+    reader = StatementReader(chat.find_neighbour, cache(chat.list_instructions), read_vector)
     statements = reader.follow(sentence for message in messages for sentence in message.sentences)
     facts, own_ids = SentenceFacts(view, {each.sentence.message for each in statements}), {turn.id for turn in own}
     for statement in statements:
