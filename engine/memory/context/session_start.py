@@ -15,6 +15,7 @@ from engine.memory.context.statements.own_statements import OwnStatements
 from engine.model.documents import is_section, read_metadata
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.time_zones import to_zone
+from engine.text.labels.labels import Act
 from engine.text.roles import read_role
 from memql.syntax.quoting import quote_string
 
@@ -25,9 +26,10 @@ _MIN_REQUEST_TERMS, _MIN_REPLY_TERMS = 4, 6
 
 
 def add_decisions(selection: Selection, own: OwnStatements, scope: RequestedScope) -> None:
-    for each in own.read_decisions():
-        if is_in_scope(each.sentence.message.item, scope):
-            selection.add_sentence(quote_statement(own.corpus, each)[0])
+    quotations = {each.sentence: quote_statement(own.corpus, each)[0] for each in own.read([Act.DECISION])}
+    for sentence in sorted({*quotations, *own.read_decided()}, key=lambda it: (it.message.order, it.number))[::-1]:
+        if is_in_scope(sentence.message.item, scope):
+            selection.add_sentence(quotations.get(sentence, sentence))
 
 
 def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements) -> None:

@@ -16,7 +16,7 @@ from engine.memory.context.corpus import Corpus
 from engine.memory.context.history import Histories
 from engine.memory.context.messages import Message, Sentence, find_terms
 from engine.memory.context.statements import instructions
-from engine.memory.context.statements.reading import read_statement
+from engine.memory.context.statements.reading import is_decision
 from engine.memory.context.statements.sentence_facts import SentenceFacts, find_untold
 from engine.memory.context.statements.sequence import StatementReader
 from engine.memory.context.statements.statement import GIVEN_UP, KINDS, Statement
@@ -87,23 +87,21 @@ class OwnStatements:
         stored = [each for own in by_kind for each in self._read_stored(own)]
         return self._select_holding([*stored, *self._read_notes(kinds)])
 
-    def read_decisions(self) -> list[OwnStatement]:
-        """Return the decisions, with those that have no statement since a fact tells them."""
-        view, roots, kind = self._view, self._view.scope.columns.column("root"), Act.DECISION
-        versions = self.items.select(Trait.DECISION)
-        sources = view.expand(roots[versions[-_MAX_STATEMENTS:]], "out", ["DERIVED_FROM"])
+    def read_decided(self) -> list[Sentence]:
+        """Return the sentences of lasting decisions that have no statement, since a fact that holds tells them."""
+        view, versions = self._view, self.items.select(Trait.DECISION)[-_MAX_STATEMENTS:]
+        sources = view.expand(view.scope.columns.column("root")[versions], "out", ["DERIVED_FROM"])
         events = view.last_known_items(np.unique(sources.ends)[-_MAX_STATEMENTS:].tolist())
         memories = [view.index.root_by_key(item_scope("Memory", self._owner), each.id) for each in events]
         messages = self._read_messages(dict.fromkeys(memories, 0)).values()
-        self.corpus.load_neighbours([each.item.dense for each in messages])
-        facts, statements = SentenceFacts(view, messages), self.read([kind])
-        for sentence in (each for message in messages for each in message.sentences):
-            told = facts.find(sentence, kind)
-            if told and not any(each.is_withdrawn(self._time) for each in told):
-                is_told = not find_untold(sentence.text, kind, told)
-                if is_told and (read := read_statement(sentence, self.find_neighbour)) and read.kind is kind:
-                    statements.append(OwnStatement(told[0].last, sentence, sentence.text, read.topic, read.tags))
-        return sorted(statements, key=lambda each: each.order, reverse=True)
+        facts = SentenceFacts(view, messages)
+        return [
+            sentence
+            for message in messages
+            for sentence in message.sentences
+            if (told := facts.find(sentence, Act.DECISION)) and is_decision(sentence)
+            if not any(each.is_withdrawn(self._time) for each in told)
+        ]
 
     def find_replaced(self, sentences: Iterable[Sentence]) -> set[Sentence]:
         """Return those of the sentences whose tastes have ended. Read the tastes first."""

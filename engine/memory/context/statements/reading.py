@@ -54,7 +54,7 @@ def read_statement(sentence: Sentence, find_neighbour: FindNeighbour) -> Stateme
         return Statement(sentence, Act.HEALTH, "health", subjects)
     if is_instruction:
         return instructions.create_instruction(sentence)
-    if _is_decision(sentence) and is_stated(sentence, Act.DECISION):
+    if is_decision(sentence):
         return Statement(sentence, Act.DECISION, "decision", subjects)
     is_about = _describes_speaker(sentence, Act.ABOUT) and is_stated(sentence, Act.ABOUT)
     may_be_taste = not (is_about and annotation[Act.ABOUT] > annotation[Act.TASTE]) and is_stated(sentence, None)
@@ -92,7 +92,7 @@ def is_stated(sentence: Sentence, act: Act | None) -> bool:
     return act is not Act.INSTRUCTION or can_instruct(message.text, sentence.start)
 
 
-def _is_decision(sentence: Sentence) -> bool:
+def is_decision(sentence: Sentence) -> bool:
     """Most of what a developer decides is a step of one task. Only what is clear by two signs outlasts that."""
     read, labelled = sentence.annotation[Act.DECISION], sentence.labels[Act.DECISION]
     is_clear = min(read, labelled) >= _LIKELY and max(read, labelled) >= _CLEAR
@@ -100,7 +100,7 @@ def _is_decision(sentence: Sentence) -> bool:
         _CLEAR if sentence.message.annotation else MIN_PROBABILITY
     )
     is_clear |= _chooses_by_name(sentence)
-    return is_clear and not (sentence.is_question or sentence.has(cues.REFERENCE))
+    return is_clear and not (sentence.is_question or sentence.has(cues.REFERENCE)) and is_stated(sentence, Act.DECISION)
 
 
 def _chooses_by_name(sentence: Sentence) -> bool:
