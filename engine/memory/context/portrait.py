@@ -10,7 +10,7 @@ from engine.database.read.tracked_items import read_tags
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.draft import Draft
 from engine.memory.context.history import History
-from engine.memory.context.messages import Sentence
+from engine.memory.context.messages import Sentence, find_terms
 from engine.memory.context.pinned_lines import quote_statement
 from engine.memory.context.profile_facts import ProfileStatement
 from engine.memory.context.quoted_profile import select_describing
@@ -22,7 +22,7 @@ from engine.memory.context.statements.reading import CIRCUMSTANCES, is_stated
 from engine.memory.context.statements.statement import OTHER_TOPIC
 from engine.memory.context.statements.tastes import SUBJECTS
 from engine.model.state import ItemState
-from engine.text.english.circumstances import PRAISE
+from engine.text.english.circumstances import PRAISE, TASTE_WORDS
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.labels import Act, Ask, to_signal
 
@@ -35,6 +35,7 @@ _PROFILE_TASTES = 8
 _MAX_UNPLACED = 5
 """Tastes of no known subject that come with those of a request."""
 _MAX_PRAISE_READ, _PRAISED, _MIN_PRAISE = 60, 0.4, 0.08
+_TASTE_TERMS = sorted(find_terms(" ".join(TASTE_WORDS)))
 
 
 class Portrait:
@@ -107,7 +108,7 @@ class Portrait:
         """Return the user's sentences on the request's subjects that praise something, the likeliest first."""
         history, wanted = self._history, np.array([self._subjects.get(each, 0) for each in SUBJECTS], np.float32)
         liking = to_signal(history.read_probabilities(Act.TASTE))
-        for _, rows, _ in history.find_terms(sorted(tastes.TASTE_TERMS)):
+        for _, rows, _ in history.find_terms(_TASTE_TERMS):
             liking[rows] += _PRAISED
         ranks = liking + to_signal(history.read_probabilities(*self._subjects))
         ranks[history.rows["question"]] = 0

@@ -32,8 +32,6 @@ HOUSEHOLD = compile_lazily(
     r"|\b(?:flat|house|apartment|room)(?: \w+)? shared with\b|\bshare an? (?:flat|house|apartment|room)\b"
     r"|\b(?:i am|im|i'm|we are|we're|got|been)(?: \w+ly)? (?:divorced|married|widowed)\b"
 )
-NAMED_ROLE = compile_lazily(rf"\b{_ROLE}\b[ ,(]*(?:is |called |named )?[A-Z0-9]|\w \((?:my |the )?{_ROLE}")
-"""A role with a name or an age, which is how somebody is introduced. This one reads the text as it is written."""
 
 # Tastes
 

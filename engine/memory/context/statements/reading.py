@@ -8,7 +8,6 @@ from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.messages import Sentence, find_terms
 from engine.memory.context.statements import instructions, tastes
 from engine.memory.context.statements.statement import KINDS, OTHER_TOPIC, FindNeighbour, Statement
-from engine.text.annotation import Attribution
 from engine.text.announcements import can_instruct
 from engine.text.english import circumstances as english
 from engine.text.english import cues
@@ -22,7 +21,7 @@ from engine.text.time_expressions import DAY
 _MAX_QUOTED_CHARACTERS = 300
 _MIN_ANNOUNCEMENT, _ANNOUNCEMENT_REACH = 0.7, 8
 """The probability from which a sentence introduces the words of others, and the sentences after it that it covers."""
-_LIKELY, _CLEAR, _CLEAR_DESCRIPTION, _CERTAIN = 0.5, 0.85, 0.92, 0.97
+_LIKELY, _CLEAR, _CLEAR_DESCRIPTION = 0.5, 0.85, 0.92
 _CLEAR_IN_CHAT = 0.75
 _AGREEMENT = 0.6
 """The probability that suffices if the reader and the linear classifier both give it."""
@@ -116,12 +115,10 @@ def _describes_speaker(sentence: Sentence, act: Act) -> bool:
     if annotation[act] < MIN_PROBABILITY or sentence.has(cues.REFERENCE) or not sentence.terms:
         return False
     has_cue = act is Act.ABOUT and any(sentence.has(cue) for cue, _ in _TOPICS.values())
-    is_introduction = has_cue and english.NAMED_ROLE.search(sentence.text) is not None
-    if is_introduction or (has_cue and annotation[act] >= _LIKELY and not sentence.is_question):
+    if has_cue and annotation[act] >= _LIKELY and not sentence.is_question:
         return True
     # Without "I", it is more often a line of a text to work on.
     is_own = sentence.is_about_speaker or sentence.message.is_note or find_language(sentence.text) is not None
-    is_own |= annotation[act] >= _CERTAIN and annotation[Attribution.SELF] >= _CERTAIN and not sentence.is_question
     is_agreed = min(annotation[act], sentence.labels[act]) >= _AGREEMENT
     if sentence.message.is_short:  # It has no room for a text to work on.
         is_agreed |= annotation[act] >= _CLEAR_IN_CHAT or min(annotation[act], sentence.labels[act]) >= _LIKELY

@@ -16,7 +16,6 @@ SUBJECTS = (
     Subject.FOOD, Subject.DRINK, Subject.SCREEN, Subject.MUSIC, Subject.READING, Subject.GAMES, Subject.TRAVEL,
     Subject.HOBBIES, Subject.EXERCISE, Subject.CLOTHES,
 )  # fmt: skip
-TASTE_TERMS = find_terms(" ".join(english.TASTE_WORDS))
 _MIN_TASTE, _LIKELY_TASTE, _CLEAR_TASTE, _CERTAIN_TASTE = 0.2, 0.45, 0.6, 0.75
 _POSSIBLE_SUBJECT, _MIN_SUBJECT, _MEDIUM = 0.11, 0.25, 0.3
 _NAMING_TERMS = 3
@@ -44,7 +43,7 @@ def may_tell_taste(sentence: Sentence) -> bool:
     """A title may be in quotation marks, but not the liking."""
     has_label = sentence.labels[Act.TASTE] >= _MIN_TASTE or sentence.annotation[Act.TASTE] >= _CERTAIN_TASTE
     is_change = sentence.labels.find_max((Act.CHANGE, Act.CORRECTION)) >= MIN_PROBABILITY
-    if sentence.is_question or not (has_label or is_change or sentence.terms & TASTE_TERMS):
+    if sentence.is_question or not (has_label or is_change):
         return False
     own = fold(sentence.sincere_words)
     if english.GIVING_UP.search(own) or english.STRONG_LIKING.search(own):
@@ -71,8 +70,6 @@ def read_possible_taste(sentence: Sentence, find_neighbour: FindNeighbour) -> St
 def read_things(sentence: Sentence) -> Things:
     if (things := _things.get(sentence)) is None:
         present, given_up = _split_things(sentence.lower)
-        if not (present - sentence.names or given_up) and sentence.has(english.GIVING_UP):
-            present, given_up = frozenset(), sentence.names  # "As for Verdi, I used to like him."
         present |= sentence.names - given_up - NO_THINGS  # "I read Emma, and I love how it ends."
         things = _things[sentence] = Things(present, given_up)
     return things
@@ -111,7 +108,7 @@ def read_subjects(sentence: Sentence, find_neighbour: FindNeighbour) -> Probabil
 
 def _refers_back(sentence: Sentence, find_neighbour: FindNeighbour) -> bool:
     """Return whether a sentence only says more about an earlier one: "I find his style too frantic"."""
-    if sentence.names or not sentence.has(english.PRONOUN) or _names_its_end(sentence):
+    if sentence.names or not sentence.has(english.PRONOUN):
         return False
     earlier, message = sentence.message.sentences[: sentence.number], sentence.message
     for _ in range(_ASIDE_REACH):
@@ -119,12 +116,6 @@ def _refers_back(sentence: Sentence, find_neighbour: FindNeighbour) -> bool:
             earlier, message = earlier + previous.sentences * previous.is_by_person, previous
     pronoun = (english.PRONOUN if any(map(may_tell_taste, earlier)) else english.PERSON_PRONOUN).search(sentence.lower)
     return pronoun is not None and len(_find_things(sentence.lower[: pronoun.start()])) < _NAMING_TERMS
-
-
-def _names_its_end(sentence: Sentence) -> bool:
-    """Return whether the first clause of a sentence gives up something that it names."""
-    clause = english.CLAUSE_END.split(sentence.lower)[0]
-    return bool(english.GIVING_UP.search(clause) and _find_things(clause) and not english.PRONOUN.search(clause))
 
 
 def _is_clear(taste: Statement) -> bool:
@@ -144,7 +135,7 @@ def _is_clear(taste: Statement) -> bool:
     if Act.SMALLTALK in sentence.labels or (not has_subject and probability < _CLEAR_TASTE and not sentence.names):
         return False
     if sentence.has(english.STRONG_LIKING) or sentence.has(english.GIVING_UP):
-        return bool(sentence.names) or probability >= _MIN_TASTE or has_subject
+        return bool(sentence.names) or probability >= _MIN_TASTE
     if sentence.asks:
         return False
     if not has_subject:
