@@ -36,6 +36,12 @@ def test_another_town_casts_doubt_on_the_street(ann):
     add_each(ann, [GHENT, BAKER, "I live in Porto."])
     doubts = {fact.properties["object"]: [each.text for each in fact.possibly_outdated_by] for fact in list_homes(ann)}
     assert doubts == {"Baker Street": ["I live in Porto."], "Porto": []}
+    assert len(ann.query("MATCH (p:Proposal {category: 'contradiction'}) RETURN p")) == 1
+
+
+def test_a_street_casts_no_doubt_on_its_town(ann):
+    add_each(ann, [GHENT, BAKER])
+    assert not any(fact.possibly_outdated_by for fact in list_homes(ann))
 
 
 @pytest.mark.parametrize(

@@ -36,13 +36,10 @@ def propose_pin(fact: Mapping[str, Value], pinned_labels: Collection[str], healt
     if labels := read_model_labels(fact):
         is_allergy = predicate == "allergic_to" and not fact.get("negated") and Act.HEALTH in pinned_labels
         return is_allergy or (labels[0] != Act.EVENT and any(each in pinned_labels for each in labels))
-    if predicate == "rule":
-        act: Act | None = Act.INSTRUCTION
-    elif read_section(fact) is Section.CONSTRAINTS and is_health_claim(fact):
+    act = find_act(predicate, str(fact.get("category")))
+    if predicate != "rule" and read_section(fact) is Section.CONSTRAINTS and is_health_claim(fact):
         is_confirmed = has_health_predicate(fact) or health >= SELECTION_WEIGHTS["standing health"]
         act = Act.HEALTH if is_confirmed else Act.ABOUT
-    else:
-        act = _ACTS.get(str(fact.get("category")))
     if act is None or act in pinned_labels:
         return act is not None
     subjects = [each for each in Subject if each in pinned_labels]
