@@ -8,7 +8,6 @@ from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.messages import Sentence, find_terms
 from engine.memory.context.statements import instructions, tastes
 from engine.memory.context.statements.statement import KINDS, OTHER_TOPIC, FindNeighbour, Statement
-from engine.text.annotation import Attribution
 from engine.text.announcements import can_instruct
 from engine.text.english import circumstances as english
 from engine.text.english import cues
@@ -22,7 +21,7 @@ from engine.text.time_expressions import DAY
 _MAX_QUOTED_CHARACTERS = 300
 _MIN_ANNOUNCEMENT, _ANNOUNCEMENT_REACH = 0.7, 8
 """The probability from which a sentence introduces the words of others, and the sentences after it that it covers."""
-_LIKELY, _CLEAR, _CLEAR_DESCRIPTION, _CERTAIN = 0.5, 0.85, 0.92, 0.97
+_LIKELY, _CLEAR, _CLEAR_DESCRIPTION = 0.5, 0.85, 0.92
 _CLEAR_IN_CHAT = 0.75
 _AGREEMENT = 0.6
 """The probability that suffices if the reader and the linear classifier both give it."""
@@ -54,7 +53,7 @@ def read_statement(sentence: Sentence, find_neighbour: FindNeighbour) -> Stateme
         return Statement(sentence, Act.HEALTH, "health", subjects)
     if is_instruction:
         return instructions.create_instruction(sentence)
-    if _is_decision(sentence) and is_stated(sentence, Act.DECISION):
+    if is_decision(sentence):
         return Statement(sentence, Act.DECISION, "decision", subjects)
     is_about = _describes_speaker(sentence, Act.ABOUT) and is_stated(sentence, Act.ABOUT)
     may_be_taste = not (is_about and annotation[Act.ABOUT] > annotation[Act.TASTE]) and is_stated(sentence, None)
@@ -92,7 +91,7 @@ def is_stated(sentence: Sentence, act: Act | None) -> bool:
     return act is not Act.INSTRUCTION or can_instruct(message.text, sentence.start)
 
 
-def _is_decision(sentence: Sentence) -> bool:
+def is_decision(sentence: Sentence) -> bool:
     """Most of what a developer decides is a step of one task. Only what is clear by two signs outlasts that."""
     read, labelled = sentence.annotation[Act.DECISION], sentence.labels[Act.DECISION]
     is_clear = min(read, labelled) >= _LIKELY and max(read, labelled) >= _CLEAR
@@ -100,7 +99,7 @@ def _is_decision(sentence: Sentence) -> bool:
         _CLEAR if sentence.message.annotation else MIN_PROBABILITY
     )
     is_clear |= _chooses_by_name(sentence)
-    return is_clear and not (sentence.is_question or sentence.has(cues.REFERENCE))
+    return is_clear and not (sentence.is_question or sentence.has(cues.REFERENCE)) and is_stated(sentence, Act.DECISION)
 
 
 def _chooses_by_name(sentence: Sentence) -> bool:
@@ -116,12 +115,10 @@ def _describes_speaker(sentence: Sentence, act: Act) -> bool:
     if annotation[act] < MIN_PROBABILITY or sentence.has(cues.REFERENCE) or not sentence.terms:
         return False
     has_cue = act is Act.ABOUT and any(sentence.has(cue) for cue, _ in _TOPICS.values())
-    is_introduction = has_cue and english.NAMED_ROLE.search(sentence.text) is not None
-    if is_introduction or (has_cue and annotation[act] >= _LIKELY and not sentence.is_question):
+    if has_cue and annotation[act] >= _LIKELY and not sentence.is_question:
         return True
     # Without "I", it is more often a line of a text to work on.
     is_own = sentence.is_about_speaker or sentence.message.is_note or find_language(sentence.text) is not None
-    is_own |= annotation[act] >= _CERTAIN and annotation[Attribution.SELF] >= _CERTAIN and not sentence.is_question
     is_agreed = min(annotation[act], sentence.labels[act]) >= _AGREEMENT
     if sentence.message.is_short:  # It has no room for a text to work on.
         is_agreed |= annotation[act] >= _CLEAR_IN_CHAT or min(annotation[act], sentence.labels[act]) >= _LIKELY
