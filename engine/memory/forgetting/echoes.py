@@ -1,6 +1,7 @@
-"""Find the sentences in which others repeat what a person has told, above all the assistant in its replies."""
+"""Find where others repeat what a person has told: the assistant in its replies, and tools in their calls."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from itertools import pairwise
 
 from engine.memory.forgetting.chat import (
     Chat,
@@ -13,7 +14,10 @@ from engine.memory.forgetting.chat import (
     read_terms,
 )
 from engine.memory.tracking.turns import PhraseModel
+from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence
+from engine.text.roles import read_role
+from engine.text.speakers import is_by_product, is_from_person
 
 _ALIKE, _ALIKE_WITH_WORD = 0.4, 0.25
 """Cosines from which a sentence repeats another: by its meaning alone, and if it also has one of its words."""
@@ -22,6 +26,7 @@ _TELLING_LETTERS = 7
 """A stem of this length is rare enough to give a matter away, as a long number does."""
 _MAX_VECTORS = 80
 """Sentences after the matter that are compared by their meaning alone. Each vector takes milliseconds."""
+_READ_CHARACTERS = 20_000
 
 
 def find_echoes(
@@ -84,3 +89,20 @@ def _repeats(
     if shared_count:
         return cosine >= _ALIKE_WITH_WORD
     return cosine >= _ALIKE and cosine > compare(model, [sentence.text], list_texts(kept)) - _MARGIN
+
+
+def find_by_products(events: Sequence[ItemState], hidden_ids: Set[str], terms: Set[str]) -> Iterator[str]:
+    """Yield the IDs of the events without a memory that an erasure of hidden messages has to reach: calls of tools with
+    their results, and discarded answers. They are in a turn with a hidden message, or have one of the telling `terms`.
+    All of a turn go together, since a model refuses a transcript with a call but no result."""
+    starts = [index for index, event in enumerate(events) if is_from_person(event)]
+    for turn in (events[start:end] for start, end in pairwise([0, *starts, len(events)])):
+        calls = [call for call, result in pairwise(turn) if _is_result(result) and not is_from_person(call)]
+        found = [event for event in turn if is_by_product(event) or event in calls or _is_result(event)]
+        texts = (str(it.properties.get(name, ""))[:_READ_CHARACTERS] for it in found for name in ("content", "payload"))
+        if any(event.id in hidden_ids for event in turn) or any(terms & read_terms(text) for text in texts):
+            yield from (event.id for event in found)
+
+
+def _is_result(event: ItemState) -> bool:
+    return read_role(event.properties.get("role")) == "tool"

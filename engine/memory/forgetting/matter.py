@@ -25,9 +25,8 @@ from engine.memory.forgetting.chat import (
     remove_plea_words,
 )
 from engine.memory.forgetting.directions import is_direction
-from engine.memory.forgetting.extent import Extent, find_extent
 from engine.memory.forgetting.other_languages import LocalCandidates, only_announces, read_local_reply
-from engine.memory.forgetting.pleas import Plea, normalize
+from engine.memory.forgetting.pleas import Extent, Plea, find_extent, normalize
 from engine.memory.forgetting.weights import (
     LOCAL_MATTER_WEIGHTS,
     MATTER_WEIGHTS,

@@ -8,7 +8,7 @@ from engine.database.read.edited_messages import find_replaced_events
 from engine.database.read.hidden_sentences import read_memory_versions
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext
-from engine.memory.lifecycle.stream_events import read_earlier_events
+from engine.memory.lifecycle.store_reads import read_earlier_events
 from engine.model.documents import is_section
 from engine.model.messages import is_transcript_only
 from engine.model.state import ItemState

@@ -27,18 +27,16 @@ from engine.memory.lifecycle.batch import (
     write_state,
 )
 from engine.memory.lifecycle.edits import carry_over_edits
-from engine.memory.lifecycle.entities.alias_proposals import propose_aliases
+from engine.memory.lifecycle.entities.aliases import merge_own_entities, propose_aliases, read_own_names
 from engine.memory.lifecycle.entities.entity_names import find_new_names, parse_events
-from engine.memory.lifecycle.entities.owner_entities import merge_own_entities, read_own_names
-from engine.memory.lifecycle.facts.contradiction_proposals import propose_replacements
 from engine.memory.lifecycle.facts.fact_finder import plan_facts
-from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts
+from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts, propose_replacements
 from engine.memory.lifecycle.forgetting.step import honour_pleas
 from engine.memory.lifecycle.ignored_sentences import create_messages, mark_ignored
 from engine.memory.lifecycle.links.section_mentions import link_section_mentions
 from engine.memory.lifecycle.links.similar_memories import find_similar_memories
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
-from engine.memory.lifecycle.proposals.task_proposals import propose_tasks
+from engine.memory.lifecycle.proposals.work_proposals import propose_tasks
 from engine.memory.lifecycle.reading_progress import plan_unread, plan_waiting
 from engine.memory.lifecycle.runs import count_results, start_run
 from engine.memory.lifecycle.tracking.steps import track_batch

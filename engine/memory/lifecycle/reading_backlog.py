@@ -11,6 +11,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.visibility import Numbers, Scope
 from engine.database.read.tracked_items import list_own_versions
 from engine.memory.lifecycle.facts.fact_background import INSTRUCTIONS, MAX_INSTRUCTION_CHARACTERS
+from engine.memory.lifecycle.facts.model_input import CONTEXT_CHARACTERS, REPLY_CHARACTERS, find_long_pastes, may_matter
 from engine.memory.lifecycle.reading_progress import (
     find_unread_ranges,
     find_waiting_ranges,
@@ -20,7 +21,6 @@ from engine.memory.lifecycle.reading_progress import (
 from engine.memory.llm.background import MAX_KNOWN_FACTS, Background
 from engine.memory.llm.fact_prompt import create_prompt
 from engine.memory.llm.model_extractor import ModelFactExtractor
-from engine.memory.llm.screening import CONTEXT_CHARACTERS, REPLY_CHARACTERS, find_long_pastes, may_matter
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.text.annotation import read_annotation

@@ -144,13 +144,8 @@ class ConsolidationState:
             self.last_memories.pop(event.stream, None)
 
 
-def count_pending_events(scope: Scope) -> int:
-    """Return the number of visible events that are not consolidated yet."""
-    return len(find_pending_events(scope))
-
-
 def find_pending_events(scope: Scope) -> Numbers:
-    """Return the dense ids of these events."""
+    """Return the dense ids of the visible events that are not consolidated yet."""
     events = np.flatnonzero(scope.visible_of_kinds("Event"))
     pending: Numbers = events[events > _stream_progress(scope)[scope.columns.column("stream")[events]]]
     return pending

@@ -1,12 +1,13 @@
-"""Let a step of consolidation read stores that have yet to apply the last records."""
+"""The reads that steps of consolidation share: of stores that may be behind, and of the events before a batch."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import TypeVar
 
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER
+from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.runtime.turns import InTurns
 from memql.compiler import Store
@@ -15,6 +16,7 @@ T = TypeVar("T")
 
 _MAX_STORE_WAIT_MS = 500
 """Longest time that one turn waits for a store, so that closing doesn't wait longer."""
+_EVENTS_PER_READ = 8
 
 
 def read_when_ready(tenant: TenantInterface, stores: Sequence[Store], read: Callable[[ReadView], T]) -> InTurns[T]:
@@ -40,3 +42,13 @@ def wait_for_texts(tenant: TenantInterface, owner: str, position: int) -> None:
     """Wait within `read_when_ready` until the text index has the documents of an owner up to a position. To wait for
     all records would make the index commit for each batch."""
     tenant.wait_for_store("texts", position, _MAX_STORE_WAIT_MS / 1000, {owner})
+
+
+def read_earlier_events(view: ReadView, event: ItemState, *, backwards: bool) -> Iterator[ItemState]:
+    """Yield the events before `event` in its stream. Each is read only shortly before it is needed."""
+    columns = view.scope.columns
+    versions = columns.by_stream.find([event.stream], event.dense)
+    events = versions[columns.are_of_kinds(versions, ["Event"]) & (columns.column("died")[versions] > view.position)]
+    events = events[::-1] if backwards else events
+    for start in range(0, len(events), _EVENTS_PER_READ):
+        yield from view.items(events[start : start + _EVENTS_PER_READ].tolist())

@@ -9,8 +9,7 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers, Scope
 from engine.database.read.read_view import ReadView
-from engine.memory.profiles.own_names import find_authored_events, find_own_names
-from engine.memory.profiles.own_profile import find_human_authors
+from engine.memory.profiles.own_profile import find_authored_events, find_human_authors, find_own_names
 from engine.model.references import DOMAINS
 from engine.text.speakers import is_from_person, is_unnamed_speaker
 

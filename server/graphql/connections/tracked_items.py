@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import cast
 
 from engine.database.read.tracked_items import read_cited_sentences
-from engine.memory.reads.goal_periods import OwnerAmounts
+from engine.memory.reads.amounts import OwnerAmounts
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.errors import invalid

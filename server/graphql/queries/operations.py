@@ -13,7 +13,7 @@ from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.database.read.slow_queries import SlowQuery as MeasuredQuery
 from engine.memory.lifecycle.revision.label_changes import find_outdated_streams
-from engine.memory.lifecycle.state import count_pending_events
+from engine.memory.lifecycle.state import find_pending_events
 from engine.memory.lifecycle.workers.fact_worker import FactWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker
 from engine.memory.llm.model_extractor import ModelFactExtractor
@@ -169,7 +169,7 @@ async def read_consolidation(context: Context) -> Consolidation | None:
         if status is None:
             return (None,)
         with tenant.read_view(context.principal, ANY_TIME) as view:
-            pending_count = count_pending_events(view.scope)
+            pending_count = len(find_pending_events(view.scope))
             streams = len(view.last_known_items(it for it in find_outdated_streams(tenant) if it < view.scope.count))
         return (Consolidation(pending_events=pending_count, pending_streams=streams, problem=status.problem or None),)
 
@@ -190,7 +190,7 @@ async def read_operations(info: ResolverInfo) -> Any:
 
     def work(tenant: Tenant) -> Operations | Refusal:
         with tenant.read_view(context.principal, ANY_TIME) as view:
-            pending_events, performance = count_pending_events(view.scope), measure_performance(tenant, view)
+            pending_events, performance = len(find_pending_events(view.scope)), measure_performance(tenant, view)
             embedder = _embedder_state(tenants, view)
         return Operations(
             version=__version__,

@@ -13,12 +13,12 @@ from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import read_tags
 from engine.memory.lifecycle.annotation_step import lacks_annotation, read_stored_annotation
 from engine.memory.lifecycle.batch import Batch
-from engine.memory.lifecycle.entities.owner_entities import plan_unnaming
+from engine.memory.lifecycle.entities.aliases import plan_unnaming
 from engine.memory.lifecycle.facts.meant_facts import find_annotations, is_meant, is_pinned_claim
 from engine.memory.lifecycle.facts.noted_facts import find_read_memory
 from engine.memory.lifecycle.ignored_sentences import find_ignored, locate_spans
-from engine.memory.lifecycle.proposals.task_proposals import WORK_CATEGORY
 from engine.memory.lifecycle.proposals.verdicts import find_memory
+from engine.memory.lifecycle.proposals.work_proposals import WORK_CATEGORY
 from engine.memory.lifecycle.runs import read_run
 from engine.memory.lifecycle.tracking.earlier_readings import select_annotation
 from engine.memory.llm.grounding import find_stems

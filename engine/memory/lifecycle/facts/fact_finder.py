@@ -14,7 +14,7 @@ from engine.memory.lifecycle.facts.meant_facts import find_annotations, is_meant
 from engine.memory.lifecycle.facts.model_input import Segment, prepare_segments
 from engine.memory.lifecycle.ignored_sentences import find_ignored, locate_spans
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
-from engine.memory.lifecycle.stream_events import read_earlier_events
+from engine.memory.lifecycle.store_reads import read_earlier_events
 from engine.memory.llm.findings import ModelExtraction, ModelFact
 from engine.memory.llm.model_annotation import create_annotation
 from engine.memory.llm.model_extractor import ModelFactExtractor

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from engine.limits import Limits
 from engine.memory.lifecycle.entities.entity_names import read_plain_text
-from engine.memory.profiles.own_names import choose_own_entities
+from engine.memory.profiles.own_profile import choose_own_entities
 from engine.model.commands import Command, Curate, Link, NameEntity, Relate, ReviseItem
 from engine.model.local_time import known_from
 from engine.model.state import ItemState

@@ -1,28 +1,36 @@
-"""Propose the goals and tasks that a language model finds in talk, and their changes. They are never written without a
-person, since agents act on them. A change of what is still proposed goes into that proposal."""
+"""Propose goals and tasks: what the author of an event promises by some time, and what a language model finds in talk.
+
+They are never written without a person, since agents act on them. A change of what is still proposed goes into that
+proposal.
+"""
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from datetime import datetime
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
-from engine.memory.lifecycle.proposals.proposal_writer import find_proposal, read_input, write_once
-from engine.memory.lifecycle.proposals.task_proposals import WORK_CATEGORY
+from engine.memory.lifecycle.proposals.proposal_writer import find_proposal, read_input, write_once, write_proposal
 from engine.memory.lifecycle.proposals.verdicts import is_open, is_told_after
 from engine.memory.llm.background import KnownWork
 from engine.memory.llm.findings import Source, Work
 from engine.model.commands import AddTask, Command, Curate, Propose, Relate, ReviseItem, ReviseRelation, SetGoal, Values
-from engine.model.local_time import known_until
+from engine.model.documents import is_section
+from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
+from engine.text.annotated_text import AnnotatedText
+from engine.text.commitments import find_commitments
+from engine.text.event_text import clean_content
+from engine.text.time_expressions import to_datetime
 from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
 from memql.types.values import iso, micros
 
 _MAX_CANDIDATES, _MAX_TITLE_CHARACTERS = 1_000, 200
 """The newest goals, tasks and proposals of an owner and domain that are read, and what is shown of each."""
 _STATEMENT = "// what an event says about a proposed goal or task"
+WORK_CATEGORY = "commitment"
 
 
 def read_open_work(view: ReadView, key: GroupKey, *, tracks_plans: bool) -> list[KnownWork]:
@@ -144,3 +152,44 @@ def _is_goal(item: ItemState) -> bool:
 def _read_values(item: ItemState) -> Values:
     values = read_input(item) if item.kind == "Proposal" else item.properties
     return {name: iso(micros(value)) if isinstance(value, datetime) else value for name, value in values.items()}
+
+
+def propose_tasks(context: StepContext, batch: Batch) -> None:
+    """Propose a task for each commitment. It is written before the memory of its event, so that none is lost, and has a
+    key, so that none is proposed twice."""
+    for pending in batch.pending:
+        for command in _plan_proposals(pending.event, batch.messages[pending.event.id], context.tenant.clock.now()):
+            write_proposal(context, command)
+
+
+def _plan_proposals(event: ItemState, message: AnnotatedText, now: int) -> Iterator[Propose]:
+    """Yield the proposals for an event. What was due before `now`, as in an old conversation, is left out."""
+    if event.valid_to <= now or is_section(event):
+        return
+    author = event.properties.get("author")
+    name = author if isinstance(author, str) else ""
+    for commitment in find_commitments(message, local_time(event)):
+        if commitment.due_at <= now:
+            continue
+        start, end = clean_content(event).locate(commitment.start, commitment.end)
+        span = {"start": start, "end": end}
+        task = {
+            "title": commitment.title,
+            "description": message.text[commitment.start : commitment.end],
+            "due_at": to_datetime(commitment.due_at).isoformat(),
+            "domain": event.domain,
+            "links": [{"kind": "DERIVED_FROM", "target": event.id, "properties": span}],
+        } | ({"assignee": name} if name else {})
+        yield Propose.model_validate(
+            {
+                "text": commitment.title,
+                "command": AddTask.__name__,
+                "input": task,
+                "category": WORK_CATEGORY,
+                "owner": event.owner,
+                "domain": event.domain,
+                "valid_to": known_until(event),
+                "external_key": f"{event.id}/{start}",
+                "links": ({"kind": "DERIVED_FROM", "target": event.id, "properties": span},),
+            }
+        )

@@ -16,14 +16,13 @@ from engine.memory.lifecycle.annotation_step import annotate_events, lacks_annot
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_state
 from engine.memory.lifecycle.doubts.reply_verdicts import write_with_verdicts
 from engine.memory.lifecycle.edits import carry_over_edits
+from engine.memory.lifecycle.entities.aliases import read_own_names
 from engine.memory.lifecycle.entities.entity_names import find_new_names, parse_events
-from engine.memory.lifecycle.entities.owner_entities import read_own_names
 from engine.memory.lifecycle.facts.comparison import Comparison
-from engine.memory.lifecycle.facts.contradiction_proposals import propose_replacements
 from engine.memory.lifecycle.facts.fact_finder import find_facts
 from engine.memory.lifecycle.facts.model_entries import wait_for_tracking, write_entries
 from engine.memory.lifecycle.facts.noted_facts import write_notes
-from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts
+from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts, propose_replacements
 from engine.memory.lifecycle.forgetting.step import honour_model_requests
 from engine.memory.lifecycle.ignored_sentences import create_messages, find_ignored, mark_ignored
 from engine.memory.lifecycle.planning.memory_planner import plan_memories

@@ -10,11 +10,12 @@ from engine.database.read.tracked_items import SentenceLink, read_sentence_links
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.insights.reconciliation import SUCCESSOR_MARK, find_free_key
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem, read_origin
-from engine.memory.lifecycle.tracking.kept_values import find_expired_report, inherit_values
 from engine.memory.lifecycle.tracking.predecessors import (
     Predecessor,
     find_erased_siblings,
+    find_expired_report,
     find_predecessors,
+    inherit_values,
     read_earlier_items,
 )
 from engine.memory.reads.overrides import find_overrides, has_overridden_end, is_forgotten

@@ -9,8 +9,7 @@ from itertools import takewhile
 from engine.database.read.read_view import ReadView
 from engine.database.read.tracked_items import read_sentence_links
 from engine.memory.lifecycle.tracking.derived_item import DerivedItem, describe_task, read_origin
-from engine.memory.lifecycle.tracking.kept_values import find_expired_report
-from engine.memory.lifecycle.tracking.predecessors import find_erased_siblings, read_earlier_items
+from engine.memory.lifecycle.tracking.predecessors import find_erased_siblings, find_expired_report, read_earlier_items
 from engine.memory.lifecycle.tracking.update import Update
 from engine.memory.reads.overrides import find_overrides
 from engine.memory.tracking.tasks.tracker import Ending, track_tasks

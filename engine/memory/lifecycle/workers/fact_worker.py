@@ -35,8 +35,7 @@ from engine.memory.lifecycle.reading_progress import (
 )
 from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again
 from engine.memory.lifecycle.state import ConsolidationState
-from engine.memory.llm.fact_reading import STALL_CODES
-from engine.memory.llm.model_extractor import ModelFactExtractor
+from engine.memory.llm.model_extractor import STALL_CODES, ModelFactExtractor
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Record
 from engine.runtime.refusals import RefusedError, describe_bug, describe_for_log
