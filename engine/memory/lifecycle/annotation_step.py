@@ -15,6 +15,7 @@ from engine.model.state import ItemState
 from engine.runtime.turns import TURN_CHARACTERS, InTurns
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Duration, Surroundings, read_annotation
 from engine.text.event_text import read_content, read_memory_text
+from engine.text.fact_conversion import create_message
 from engine.text.roles import read_message_role
 from engine.text.speakers import is_from_person
 from engine.text.time_expressions import DAY
@@ -64,7 +65,12 @@ class _Conversation:
 
 
 def annotate_events(context: StepContext, batch: Batch) -> InTurns[None]:
-    """Annotate the messages of people that get a memory, and take the annotations of those that have one from there."""
+    """Make the messages that the later steps share. Those of people get the reader's annotation, or their memory's."""
+    yield from _read_turns(context, batch)
+    batch.messages = {it.id: create_message(it, batch.annotations.get(it.id)) for it in batch.events_with_memories}
+
+
+def _read_turns(context: StepContext, batch: Batch) -> InTurns[None]:
     reader, turns = context.tenant.reader, list(filter(_is_turn, batch.events))
     streams = {event.stream for event in turns if is_from_person(event)}
     if not streams:

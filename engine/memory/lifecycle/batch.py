@@ -27,9 +27,10 @@ from engine.model.commands import (
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import unwrap
+from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Annotation
 from engine.text.entity_patterns import EntityMention
-from engine.text.fact_extractor import ExtractedFact, FactExtractor, Messages, ModelUsage
+from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage
 from engine.text.gazetteer import EntityRef
 from engine.text.noise_filter import Noise
 from engine.text.passages import Span
@@ -120,7 +121,7 @@ class Batch:
     """The characters of the clean texts from which nothing is derived, by the ids of the events that have any."""
     fiction: Set[int] = frozenset()
     """The roots of the streams that are marked as fiction."""
-    messages: Messages = field(default_factory=dict)
+    messages: dict[str, AnnotatedText] = field(default_factory=dict)
     """Those of the events that have or get a memory, each with the annotation by which something is derived from it."""
     mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)
     """This and the next two are by the ids of events."""
@@ -171,8 +172,8 @@ def is_temporary(refusal: Refusal) -> bool:
     return refusal.is_temporary or refusal.reason is Reason.UNAVAILABLE or is_embedder_problem
 
 
-def write_state(context: StepContext, updates: Sequence[StateInput]) -> None:
+def write_state(tenant: TenantInterface, updates: Sequence[StateInput]) -> None:
     """Record state values, in as many commands as the limit needs."""
-    size = context.tenant.limits.state_per_command
+    size = tenant.limits.state_per_command
     for start in range(0, len(updates), size):
-        unwrap(context.tenant.write_sync(FoldState(items=tuple(updates[start : start + size])), WORKER))
+        unwrap(tenant.write_sync(FoldState(items=tuple(updates[start : start + size])), WORKER))

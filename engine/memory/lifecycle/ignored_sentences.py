@@ -6,10 +6,9 @@ from dataclasses import replace
 
 import numpy as np
 
-from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.annotation_step import read_stored_annotation
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_state
+from engine.memory.lifecycle.batch import Batch, StepContext, write_state
 from engine.memory.reads.fiction import tell_fiction
 from engine.model.commands import StateInput
 from engine.model.state import ItemState
@@ -24,21 +23,19 @@ IGNORED_STATE = "ignored_sentences"
 """Of an event, the digest of the sentences that were left out. If they change, it is read for facts again."""
 
 
-def create_messages(context: StepContext, batch: Batch) -> None:
-    """Note what the later steps leave out of the annotated events, and make the messages that they share."""
+def ignore_sentences(context: StepContext, batch: Batch) -> None:
+    """Note what the later steps leave out of the events."""
     tenant, events = context.tenant, batch.events_with_memories
     if tenant.catalog.settings.ignored_labels or tenant.columns.state.get(FICTION_STATE):
-        with tenant.read_view(WORKER, ANY_TIME) as view:
+        with context.read_view() as view:
             batch.ignored = find_ignored(view, events, batch.annotations)
             batch.fiction = _find_fiction(view, batch.events)
-    batch.messages = {event.id: create_message(event, _mark_as_fiction(batch, event)) for event in events}
+    for event in (each for each in events if each.id in batch.ignored):
+        annotation = _mark_as_fiction(batch.annotations.get(event.id), batch.ignored[event.id])
+        batch.messages[event.id] = create_message(event, annotation)
 
 
-def _mark_as_fiction(batch: Batch, event: ItemState) -> Annotation | None:
-    """Return the annotation of an event, with its ignored sentences as fiction."""
-    annotation = batch.annotations.get(event.id)
-    if not (spans := batch.ignored.get(event.id)):
-        return annotation
+def _mark_as_fiction(annotation: Annotation | None, spans: Sequence[Span]) -> Annotation:
     sentences = [it for it in (annotation.sentences if annotation else ()) if not overlaps(it.start, it.end, spans)]
     sentences += (SentenceAnnotation(*span, {Attribution.FICTION: 1}, ()) for span in spans)
     return Annotation("", sorted(sentences, key=lambda each: each.start))
@@ -89,4 +86,4 @@ def mark_ignored(context: StepContext, batch: Batch) -> None:
         with context.read_view() as view:
             ignored = find_ignored(view, batch.events_with_memories, batch.annotations | batch.model_annotations)
     new = (each for each in batch.events if each.id in ignored and not marks.get(each.root))
-    write_state(context, [StateInput(id=it.id, set={IGNORED_STATE: digest_spans(ignored[it.id])}) for it in new])
+    write_state(context.tenant, [StateInput(id=it.id, set={IGNORED_STATE: digest_spans(ignored[it.id])}) for it in new])

@@ -28,17 +28,16 @@ from engine.memory.lifecycle.batch import (
 )
 from engine.memory.lifecycle.edits import carry_over_edits
 from engine.memory.lifecycle.entities.aliases import merge_own_entities, propose_aliases, read_own_names
-from engine.memory.lifecycle.entities.entity_names import find_new_names, parse_events
+from engine.memory.lifecycle.entities.entity_names import find_new_names, link_section_mentions, parse_events
 from engine.memory.lifecycle.facts.fact_finder import plan_facts
 from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts, propose_replacements
 from engine.memory.lifecycle.forgetting.step import honour_pleas
-from engine.memory.lifecycle.ignored_sentences import create_messages, mark_ignored
-from engine.memory.lifecycle.links.section_mentions import link_section_mentions
-from engine.memory.lifecycle.links.similar_memories import find_similar_memories
+from engine.memory.lifecycle.ignored_sentences import ignore_sentences, mark_ignored
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
 from engine.memory.lifecycle.proposals.work_proposals import propose_tasks
 from engine.memory.lifecycle.reading_progress import plan_unread, plan_waiting
 from engine.memory.lifecycle.runs import count_results, start_run
+from engine.memory.lifecycle.similar_memories import find_similar_memories
 from engine.memory.lifecycle.tracking.steps import track_batch
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import StateInput
@@ -47,9 +46,7 @@ from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from engine.runtime.turns import TURN_CHARACTERS, InTurns
-from engine.text.annotated_text import AnnotatedText
 from engine.text.event_text import clean_content, read_content, read_memory_text
-from engine.text.fact_conversion import create_message
 from engine.text.measures import question_share
 from engine.text.model_inputs import find_embedded_sentences
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
@@ -95,8 +92,8 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
     batch.texts = [clean_content(event) for event in batch.events if not is_transcript_only(event)]
     flag_noise(context, batch)
     yield from annotate_events(context, batch)
-    create_messages(context, batch)
     yield from embed_events(context, batch)
+    ignore_sentences(context, batch)
     yield from parse_events(context, batch)
     yield from find_similar_memories(context, batch)
     is_long = sum(len(each.text) for each in batch.texts) > TURN_CHARACTERS
@@ -144,7 +141,7 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
     texts = [read_memory_text(pending.event) for pending in batch.pending]
     people = [each.event for each in batch.pending if is_from_person(each.event)]
     spoken = [(event.owner, read_content(event)) for event in people]
-    sentences = {read_content(event): find_embedded_sentences(_find_searched(batch, event)) for event in people}
+    sentences = {read_content(event): find_embedded_sentences(batch.messages[event.id]) for event in people}
     recent = batch.recent_results if context.embedder.is_symmetric and len(spoken) <= MAX_TEXTS else None
     vectors = {text: vector for owner, text in spoken if recent and (vector := recent.find_vector(owner, text))}
     outlined = {text for each, text in zip(batch.pending, texts, strict=True) if is_outlined(each.event, text)}
@@ -159,12 +156,6 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
             log.warning("event not embedded", id=pending.event.id, problem=describe_for_log(result))
         embedded_events.append(pending if isinstance(result, Refusal) else replace(pending, embedding=result))
     batch.pending = embedded_events
-
-
-def _find_searched(batch: Batch, event: ItemState) -> AnnotatedText:
-    """Return the message of an event without the marks of ignored sentences, since those are searched like others."""
-    is_marked = event.id in batch.ignored
-    return create_message(event, batch.annotations.get(event.id)) if is_marked else batch.messages[event.id]
 
 
 def write_memories(context: StepContext, batch: Batch) -> None:
@@ -243,7 +234,7 @@ def record_progress(context: StepContext, batch: Batch) -> None:
     updates += batch.tracking_progress
     memory_count = sum(event.id not in batch.flags for event in batch.events)
     updates += count_results(context, batch, event_count=len(batch.events), memory_count=memory_count)
-    write_state(context, updates)
+    write_state(context.tenant, updates)
     context.state.mark_processed(batch.events)
 
 

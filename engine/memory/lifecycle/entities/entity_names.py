@@ -1,4 +1,4 @@
-"""The step of consolidation that finds the names which a text introduces.
+"""The steps of consolidation that find the names which a text introduces, and link sections of documents to them.
 
 Only people and documents introduce names, and not in fiction. What an assistant writes mentions the entities that
 exist, and a tool adds addresses and tickets.
@@ -6,9 +6,11 @@ exist, and a tool adds addresses and tickets.
 
 from collections.abc import Iterator
 
-from engine.memory.lifecycle.batch import Batch, StepContext
+from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
+from engine.model.commands import Command, Relate
 from engine.model.documents import is_section
 from engine.model.state import ItemState
+from engine.runtime.refusals import RefusedError
 from engine.runtime.turns import InTurns
 from engine.text.analyzer import compose
 from engine.text.annotated_text import AnnotatedText
@@ -28,6 +30,7 @@ from engine.text.parse_tree import ParsedText
 from engine.text.parsing.names import find_names
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
+from memql.errors import Refusal
 
 
 def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
@@ -72,3 +75,27 @@ def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[E
     for name, category in dict.fromkeys(names):
         if (start := rest.find(compose(name))) >= 0:
             yield EntityMention(compose(name), category, start)
+
+
+def link_section_mentions(context: StepContext, batch: Batch) -> None:
+    """Write the links that sections lack: their memories are written with the document, before the names are known.
+    A link that is refused for good has an end that was forgotten meanwhile."""
+    plans = [plan for plan in batch.plans if plan.memory is None and plan.names and is_section(plan.event)]
+    if not plans:
+        return
+    links: list[tuple[Command, None]] = []
+    with context.read_view() as view:
+        for plan in plans:
+            for memory in view.last_known_items([view.index.memory_root(plan.event)]):
+                if not len(view.expand([memory.root], "out", ["MENTIONS"]).ends):
+                    entities = {each.identity: each for each in plan.names.values()}.values()
+                    targets = (
+                        each.reference.model_copy(update={} if each.id else {"owner": each.named_by})
+                        for each in entities
+                    )
+                    links += ((Relate(source=memory.id, kind="MENTIONS", target=target), None) for target in targets)
+    for result in context.tenant.write_batch(links, WORKER) if links else ():
+        if not isinstance(result, Refusal):
+            context.state.memory_position = max(context.state.memory_position, result.position)
+        elif is_temporary(result):
+            raise RefusedError(result)

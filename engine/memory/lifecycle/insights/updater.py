@@ -12,7 +12,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.embedding.contract import Embedder
-from engine.memory.lifecycle.batch import WORKER
+from engine.memory.lifecycle.batch import WORKER, write_state
 from engine.memory.lifecycle.insights.compression.compressor import Compression, Compressor
 from engine.memory.lifecycle.insights.compression.episodes import Episode
 from engine.memory.lifecycle.insights.compression.transcript import Transcript
@@ -36,10 +36,10 @@ from engine.memory.lifecycle.insights.theme_insights import (
 from engine.memory.llm.insight_writer import InsightWriter
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.memory.llm.usage import UsageBudget
-from engine.model.commands import FoldState, StateInput
+from engine.model.commands import StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
-from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
+from engine.runtime.refusals import RefusedError, describe_for_log
 from memql.compiler import Store
 from memql.errors import Reason, Refusal
 
@@ -241,10 +241,7 @@ class InsightUpdater:
         return False
 
     def _fold(self, name: str, values: Mapping[str, float]) -> None:
-        updates = [StateInput(id=id_, set={name: value}) for id_, value in values.items()]
-        max_updates = self.tenant.limits.state_per_command
-        for start in range(0, len(updates), max_updates):
-            unwrap(self.tenant.write_sync(FoldState(items=tuple(updates[start : start + max_updates])), WORKER))
+        write_state(self.tenant, [StateInput(id=id_, set={name: value}) for id_, value in values.items()])
 
 
 def _state_changes(view: ReadView, name: str, values: Mapping[str, float]) -> dict[str, float]:

@@ -24,7 +24,7 @@ from engine.memory.lifecycle.facts.model_entries import wait_for_tracking, write
 from engine.memory.lifecycle.facts.noted_facts import write_notes
 from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts, propose_replacements
 from engine.memory.lifecycle.forgetting.step import honour_model_requests
-from engine.memory.lifecycle.ignored_sentences import create_messages, find_ignored, mark_ignored
+from engine.memory.lifecycle.ignored_sentences import find_ignored, ignore_sentences, mark_ignored
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
 from engine.memory.lifecycle.proposals.proposal_writer import write_planned
 from engine.memory.lifecycle.proposals.work_proposals import propose_work
@@ -71,7 +71,7 @@ def derive_again(context: StepContext, dense_ids: Sequence[int], *, counts_event
         with tenant.read_view(WORKER, ANY_TIME) as view:
             values = plan_read(view.scope, stream, consolidated)
             updates = [StateInput(id=each.id, set=values) for each in view.last_known_items([stream]) if values]
-        write_state(context, updates)
+        write_state(context.tenant, updates)
     return batch
 
 
@@ -106,7 +106,7 @@ def _read_batch(context: StepContext, dense_ids: Sequence[int]) -> Batch:
 
 def _read_sentences(context: StepContext, batch: Batch) -> None:
     finish(annotate_events(context, batch))
-    create_messages(context, batch)
+    ignore_sentences(context, batch)
 
 
 def plan_missing_facts(context: StepContext, batch: Batch) -> None:
@@ -133,7 +133,7 @@ def write_facts(context: StepContext, batch: Batch, *, event_count: int) -> None
     if batch.findings.forget_requests:
         finish(honour_model_requests(context, TurnReader(context.embedder, context.tenant.reader).model, batch))
     wait_for_tracking(context, batch)
-    write_state(context, count_results(context, batch, event_count=event_count, memory_count=0))
+    write_state(context.tenant, count_results(context, batch, event_count=event_count, memory_count=0))
 
 
 def _write_differences(context: StepContext, batch: Batch) -> None:

@@ -72,7 +72,7 @@ def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InT
     if streams:
         with tenant.read_view(WORKER, ANY_TIME) as view:
             revised = view.last_known_items(streams) if view.catalog.settings == settings else []
-        write_state(context, [StateInput(id=each.id, set={_POSITION_STATE: position}) for each in revised])
+        write_state(context.tenant, [StateInput(id=each.id, set={_POSITION_STATE: position}) for each in revised])
 
 
 def _apply_labels(context: StepContext, versions: Sequence[int]) -> None:
@@ -86,5 +86,5 @@ def _apply_labels(context: StepContext, versions: Sequence[int]) -> None:
     elif changed and (values := plan_waiting(columns, changed[0].stream, changed[0].dense)):  # For `FactWorker`.
         with context.read_view() as view:
             (stream,) = view.last_known_items([changed[0].stream])
-        write_state(context, [StateInput(id=stream.id, set=values)])
-    write_state(context, [StateInput(id=each.id, set={IGNORED_STATE: digests[each.id]}) for each in changed])
+        write_state(context.tenant, [StateInput(id=stream.id, set=values)])
+    write_state(context.tenant, [StateInput(id=each.id, set={IGNORED_STATE: digests[each.id]}) for each in changed])

@@ -332,4 +332,4 @@ def _skip_removed_events(context: StepContext, ranges: Ranges) -> None:
     roots = [root for root, (after, _) in ranges.items() if read_state(columns, "facts_read", root) == after]
     with context.read_view() as view:
         streams = view.index.items(roots).values() if roots else ()
-    write_state(context, [StateInput(id=each.id, set={"facts_read": ranges[each.root][1]}) for each in streams])
+    write_state(context.tenant, [StateInput(id=each.id, set={"facts_read": ranges[each.root][1]}) for each in streams])

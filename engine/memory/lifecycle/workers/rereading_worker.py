@@ -64,7 +64,7 @@ class RereadingWorker(RetryingWorker):
         revise_events(self._context, [event.dense for event in events])
         # 0.5.0 stored no annotations for reports, so its `reread_through` doesn't tell where to continue.
         progress: Values = dict.fromkeys((ANNOTATED_STATE, "reread_through"), events[-1].dense)
-        write_state(self._context, [StateInput(id=each.id, set=progress) for each in streams[:1]])
+        write_state(self._context.tenant, [StateInput(id=each.id, set=progress) for each in streams[:1]])
         track_again(self._context, events, int(remaining[-1]))
         self._remaining, self._position = remaining[_EVENTS_PER_TURN:], events[-1].born
         return self._sleep(_REST * (time.perf_counter() - start))

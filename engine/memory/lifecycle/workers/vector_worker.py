@@ -20,7 +20,7 @@ from engine.database.tenant_interface import TenantInterface
 from engine.embedding.contract import Embedder
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.lifecycle.batch import WORKER, PendingEvent, is_temporary
-from engine.memory.lifecycle.links.similar_memories import relate_memories
+from engine.memory.lifecycle.similar_memories import relate_memories
 from engine.model.commands import RecordVectors, VectorInput
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record

@@ -1,1 +1,0 @@
-"""The steps that link a memory to similar ones, and a section to the entities that it names."""
