@@ -41,6 +41,9 @@ _MAX_STALL_FACTOR = 4
 _BURST_RATIO = 3
 """Arrivals for each finished context from which they are a burst, after one second. The ratio grows with the time, so
 that no lasting overload passes for one. While none finishes, as when the models are loaded, all are a burst."""
+_HELD_BACK_RATE = 10
+"""Contexts that count as finished in a second while consolidation holds them back. Hardly any finish then, so steady
+arrivals would pass for a burst just when an overload begins."""
 _OVERLOAD_SECONDS = 5.0
 """Time after a refusal in which the queue is kept shorter, and no burst is accepted."""
 _OVERLOAD_SHARE = 0.4
@@ -179,7 +182,9 @@ class ContextQueue:
             self._arrival_count = self._finished_count = self._burst_size = 0
             self._formed_at = now
         self._arrival_count += 1
-        if self._arrival_count > _BURST_RATIO * (now - self._formed_at) * self._finished_count:
+        seconds, is_held_back = now - self._formed_at, self._priorities.count(Priority.CHAT) >= CHAT_BACKLOG
+        finished = max(self._finished_count, _HELD_BACK_RATE * seconds if is_held_back else 0)
+        if self._arrival_count > _BURST_RATIO * seconds * finished:
             self._burst_size = self._arrival_count
 
     def _advance(self) -> None:

@@ -157,6 +157,16 @@ async def test_contexts_start_as_fast_as_consolidation_proceeds():
         assert len(server.answered) == 7
 
 
+@pytest.mark.parametrize(("seconds", "is_refused"), [(0.06, True), (0.005, False)])
+async def test_only_fast_arrivals_are_a_burst_while_consolidation_holds_contexts_back(seconds, is_refused):
+    async with run() as server:
+        server.priorities.report("worker", Priority.CHAT, 2 * CHAT_BACKLOG)
+        for _ in range(round(1.5 / seconds)):
+            await server.ask()
+            await server.step(seconds)
+        assert bool(server.refused) is is_refused
+
+
 async def test_a_request_keeps_its_place_while_it_waits_for_memories():
     async with run() as server:
         turn = server.queue.take_turn(server.queue.admit("early"))
