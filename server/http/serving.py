@@ -6,7 +6,9 @@ import gc
 import socket
 import threading
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
+from functools import partial
+from types import FrameType
 from typing import TYPE_CHECKING, TypeAlias
 
 import structlog
@@ -62,12 +64,27 @@ class Server(uvicorn.Server):
         self._peers = peers
         self._on_started = on_started
         self._background = background or ExitStack()
+        self._wake: Callable[[], object] = lambda: None
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
         await super().startup(sockets)
         if isinstance(self._peers, ServerProcess):
             self.servers.append(await self._peers.listen(self._create_protocol))
         self._on_started(lambda: not self.should_exit)
+
+    async def main_loop(self) -> None:
+        """Renew the header `Date` once a second until a signal comes. uvicorn's own loop polls ten times as often, which
+        is most of the processor time of an idle server."""
+        is_signalled = asyncio.Event()
+        self._wake = partial(asyncio.get_running_loop().call_soon_threadsafe, is_signalled.set)
+        while not await self.on_tick(0):
+            with suppress(TimeoutError):
+                await asyncio.wait_for(is_signalled.wait(), 1)
+        self._wake = lambda: None
+
+    def handle_exit(self, sig: int, frame: FrameType | None) -> None:
+        super().handle_exit(sig, frame)
+        self._wake()
 
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
         if isinstance(self._peers, ServerProcess):

@@ -24,7 +24,7 @@ _FLUSH_DELAY_FACTOR = 4
 """A store buffers records for this many times the duration of its last write, unless a reader waits for them."""
 _MAX_FLUSH_DELAY = 5.0
 """Longest time in seconds that a store buffers records."""
-_GATHER_SECONDS = 0.05
+_GATHER_SECONDS = 0.25
 """Time for which a store that buffers records anyway waits for more of them, unless a reader needs them. Waking its
 thread takes a tenth as long as a small write."""
 _MAX_GATHERED_RECORDS = 64

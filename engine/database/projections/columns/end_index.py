@@ -46,8 +46,7 @@ class EndIndex:
             begins, ends = (self.recent_ends.searchsorted(roots, side) for side in ("left", "right"))
             parts.append(np.unique(self.recent_rows[concatenate_ranges(begins, ends)]))
         if len(unsorted := column[self.end_row :]):
-            is_match = unsorted == roots[0] if len(roots) == 1 else isin_sorted(unsorted, np.sort(roots))
-            parts.append(is_match.nonzero()[0] + self.end_row)
+            parts.append(isin_sorted(unsorted, np.sort(roots)).nonzero()[0] + self.end_row)
         return np.concatenate(parts, dtype=np.int64)
 
     def extend(self, column: Numbers) -> Self:

@@ -47,8 +47,8 @@ NO_SHARED_ACCESS = SharedAccess()
 
 def isin_sorted(numbers: NDArray[np.int64], ascending: NDArray[np.int64]) -> NDArray[np.bool_]:
     """Return which of the numbers are in an ascending array."""
-    if not len(ascending):
-        return np.zeros(np.shape(numbers), np.bool_)
+    if len(ascending) < 2:
+        return np.equal(numbers, ascending[0]) if len(ascending) else np.zeros(np.shape(numbers), np.bool_)
     is_included: NDArray[np.bool_] = ascending.take(ascending.searchsorted(numbers), mode="clip") == numbers
     return is_included
 
