@@ -416,3 +416,10 @@ def test_preview_writes_nothing(tenant: Tenant) -> None:
     assert profile.rows == [("coffee",)]
     assert "Write" in profile.plan_text
     assert tenant.position == position + 1
+
+
+@pytest.mark.parametrize("verb", ["FORGET m", "CORRECT m SET m.text = 'x'"])
+def test_a_statement_that_can_match_nothing_returns_no_rows(tenant: Tenant, verb: str) -> None:
+    execute(tenant, "REMEMBER (m:Memory {text: 'a'})")
+    result = execute(tenant, f"MATCH (m:Memory) WHERE false {verb} RETURN m")
+    assert (result.rows, result.receipt) == ([], None)
