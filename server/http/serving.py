@@ -73,8 +73,8 @@ class Server(uvicorn.Server):
         self._on_started(lambda: not self.should_exit)
 
     async def main_loop(self) -> None:
-        """Renew the header `Date` once a second until a signal comes. uvicorn's own loop polls ten times as often, which
-        is most of the processor time of an idle server."""
+        """Renew the header `Date` once a second until a signal comes. uvicorn's own loop polls ten times as often,
+        which is most of the processor time of an idle server."""
         is_signalled = asyncio.Event()
         self._wake = partial(asyncio.get_running_loop().call_soon_threadsafe, is_signalled.set)
         while not await self.on_tick(0):
