@@ -199,7 +199,9 @@ async def test_administrator_gets_every_record(http: httpx.AsyncClient, url: str
         await socket.subscribe(query)
         await socket.data()
         receipt = await run_mutation(http, url, "remember", text="audited")
-        record = await socket.data()
+        # Consolidation may still be recording what follows from the writes of earlier tests.
+        while (record := await socket.data())["position"] < receipt["position"]:
+            assert record["actor"].startswith("memql:")
     assert record == {
         "actor": "local", "command": "remember", "ids": receipt["ids"], "reason": None, "position": receipt["position"],
     }  # fmt: skip
