@@ -1,8 +1,9 @@
-"""Commands that declare the names of a tenant: kinds, relation kinds, properties, labels, predicates and indexes."""
+"""Commands that declare the names of a tenant: kinds, properties, labels, predicates, indexes and types."""
 
 from engine.model.commands import Command
 from engine.model.references import FrozenModel
 from memql.catalog.indexes import IndexType
+from memql.catalog.type_constraints import TypeConstraints
 
 
 class PropertyInput(FrozenModel):
@@ -65,6 +66,13 @@ class DropIndex(Command):
     name: str
     is_constraint: bool
     if_exists: bool = False
+
+
+class DeclareTypes(Command):
+    """Replace the type definitions by `text`, from which the `constraints` follow. An empty text removes them."""
+
+    text: str
+    constraints: TypeConstraints
 
 
 class SetCatalog(Command):

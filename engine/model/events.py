@@ -13,6 +13,7 @@ from memql.catalog.catalog import COMMON_PROPERTIES, Catalog, Kind, Property, Re
 from memql.catalog.indexes import IndexDefinition, IndexType
 from memql.catalog.predicates import Predicate
 from memql.catalog.tenant_settings import DEFAULT_LABELS, TenantSettings
+from memql.catalog.type_constraints import TypeConstraints
 from memql.types.values import FOREVER, Value
 
 
@@ -238,6 +239,17 @@ class IndexDropped:
 
 
 @dataclass(slots=True)
+class TypesDeclared:
+    """The type definitions of the tenant were replaced by `text`. The engine uses only the `constraints` that follow
+    from it, so replaying the journal doesn't depend on how a release reads GraphQL."""
+
+    tag: ClassVar[str] = "types"
+
+    text: str
+    constraints: TypeConstraints
+
+
+@dataclass(slots=True)
 class CatalogSet:
     tag: ClassVar[str] = "catalog"
 
@@ -307,7 +319,7 @@ Event: TypeAlias = (
     ItemRecorded | VectorRecorded | ItemRetired | ItemErased | VersionsErased | RelationRecorded | RelationRetired
     | RelationsErased | KindDeclared | RelationKindDeclared | PropertyDeclared | LabelDeclared | PredicateDeclared
     | IndexDeclared | IndexDropped | CatalogSet | StateFolded | StatementExecuted | RecordUndone | LossAccepted
-    | TenantConfigured
+    | TenantConfigured | TypesDeclared
 )  # fmt: skip
 
 EVENTS: Mapping[str, type[Event]] = {event.tag: event for event in get_args(Event)}
@@ -322,7 +334,7 @@ person chose."""
 
 DECLARATION_EVENTS = (
     KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet,
-    IndexDeclared, IndexDropped, TenantConfigured,
+    IndexDeclared, IndexDropped, TenantConfigured, TypesDeclared,
 )  # fmt: skip
 """The events that change the catalog."""
 
@@ -349,6 +361,8 @@ def apply_declaration(catalog: Catalog, event: Event) -> Catalog:
             return catalog.with_indexes(*(each for each in catalog.indexes if each.name != name))
         case TenantConfigured():
             return catalog.with_settings(event.settings)
+        case TypesDeclared(text, constraints):
+            return catalog.with_types(text, constraints)
         case CatalogSet(is_open):
             return catalog.with_open(is_open)
     return catalog

@@ -10,9 +10,11 @@ import hashlib
 import struct
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from functools import cache
 from typing import Any, TypeAlias
 
 import orjson
+from pydantic import TypeAdapter
 
 from engine.model.events import (
     EVENTS,
@@ -27,20 +29,22 @@ from engine.model.events import (
     RelationsErased,
     StateFolded,
     TenantConfigured,
+    TypesDeclared,
     Vector,
     VectorRecorded,
     VersionsErased,
 )
 from engine.model.state import ItemState, create_item_state
 from memql.catalog.tenant_settings import DEFAULT_LABELS
+from memql.catalog.type_constraints import TypeConstraints
 from memql.errors import Problem
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER, Value, properties_from_json, properties_to_json
 
-RECORD_VERSION = 6
+RECORD_VERSION = 7
 """Version 2 added the events `VersionsErased` and `RelationsErased`; version 3 added `RecordUndone`, and vectors of
 passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped`, `TenantConfigured` and
-plain nodes; version 6 added the labels of `TenantConfigured`."""
+plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `TypesDeclared`."""
 GENESIS = bytes(32)
 """The previous hash of the first record."""
 
@@ -131,6 +135,8 @@ def _encode_structure(event: Event) -> dict[str, Any]:
             fields["valid_to"] = event.valid_to
         fields["read_version"] = event.read_version
         return fields
+    if isinstance(event, TypesDeclared):
+        return {"t": event.tag, "text": event.text, "constraints": encode_constraints(event.constraints)}
     if not isinstance(event, ItemRecorded):
         fields = {"t": event.tag} | {
             name: getattr(event, name) for name in event.__slots__ if name not in _FRAME_FIELDS
@@ -157,6 +163,21 @@ def _encode_structure(event: Event) -> dict[str, Any]:
     if event.by:
         fields["by"] = event.by
     return fields
+
+
+@cache
+def _constraints_adapter() -> TypeAdapter[TypeConstraints]:
+    return TypeAdapter(TypeConstraints)
+
+
+def encode_constraints(constraints: TypeConstraints) -> Any:
+    """Return the constraints of types as JSON data, without the fields that have their defaults."""
+    return _constraints_adapter().dump_python(constraints, mode="json", exclude_defaults=True)
+
+
+def decode_constraints(data: Any) -> TypeConstraints:
+    """Return the constraints that `encode_constraints` has made the data of. Raise `ValueError` if it is invalid."""
+    return _constraints_adapter().validate_python(data)
 
 
 def encode_content(event: Event) -> bytes:
@@ -187,6 +208,8 @@ def _decode_event(structure: dict[str, Any], content: bytes | None) -> Event:
     event_type = EVENTS[structure.pop("t")]
     if event_type is VectorRecorded:
         return VectorRecorded(**structure, vector=_decode_vector(content))
+    if event_type is TypesDeclared:
+        return TypesDeclared(structure["text"], decode_constraints(structure["constraints"]))
     if content:
         structure |= orjson.loads(content_json(content))
     for name in _TUPLE_FIELDS:
@@ -249,6 +272,8 @@ def _required_version(events: Iterable[Event]) -> int:
     """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
     it would misread."""
     types = set(map(type, events))
+    if TypesDeclared in types:
+        return 7
     if TenantConfigured in types and any(
         type(it) is TenantConfigured and (it.labels_since or it.settings.changed_labels) for it in events
     ):
@@ -337,7 +362,7 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
 
 Upgrade: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
 
-UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4, 5), lambda header: header)
+UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4, 5, 6), lambda header: header)
 """Functions that convert the header of a record of version n to version n + 1. They run when a record is read; the
 journal itself is not rewritten, so that hashes stay valid."""
 

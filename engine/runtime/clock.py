@@ -2,6 +2,7 @@
 
 import os
 import time
+import uuid
 from functools import lru_cache
 from typing import Protocol
 
@@ -70,6 +71,11 @@ def create_ulid(clock: Clock) -> str:
 @lru_cache(maxsize=8)
 def _time_digits(milliseconds: int) -> str:
     return "".join([_DIGITS[milliseconds >> shift & 31] for shift in range(45, -1, -5)])
+
+
+def create_uuid(clock: Clock) -> str:
+    """Return a random UUID (version 4)."""
+    return str(uuid.UUID(bytes=clock.entropy(16), version=4))
 
 
 def generate_id(prefix: str, timestamp: int, entropy: bytes) -> str:

@@ -24,6 +24,7 @@ from memql.limits import QUERY_CLAUSES
 from memql.syntax import ast
 from memql.syntax.traversal import walk_syntax
 from memql.types.expression_types import Type
+from memql.types.plain_nodes import PLAIN_KIND
 
 
 def bind(statement: ast.Statement, catalog: Catalog, text: str) -> ir.Query | Refusal:
@@ -138,7 +139,13 @@ def bind_item_condition(
     syntax: ast.Expression, name: str, kinds: Iterable[str], catalog: Catalog, text: str = ""
 ) -> Condition | Refusal:
     """Bind a condition in which `name` is an item of one of these kinds."""
-    return _bind_condition(syntax, name, Type("node", nullable=False, kinds=frozenset(kinds) or None), catalog, text)
+    return _bind_condition(syntax, name, _item_type(kinds, catalog), catalog, text)
+
+
+def _item_type(kinds: Iterable[str], catalog: Catalog) -> Type:
+    """Return the type of an item. As in a pattern, one that may be a plain node with known names has no kinds."""
+    names = frozenset(kinds)
+    return Type("node", nullable=False, kinds=None if PLAIN_KIND in names and catalog.plain_names else names or None)
 
 
 def bind_relation_condition(
@@ -163,8 +170,21 @@ def bind_item_expressions(
     expressions: Sequence[ast.Expression], name: str, kinds: Iterable[str], catalog: Catalog
 ) -> ItemExpressions | Refusal:
     """Bind expressions in which `name` is an item of one of these kinds."""
+    return _bind_expressions(expressions, name, _item_type(kinds, catalog), catalog)
+
+
+def bind_relation_expressions(
+    expressions: Sequence[ast.Expression], name: str, catalog: Catalog
+) -> ItemExpressions | Refusal:
+    """Bind expressions in which `name` is a relation of any kind."""
+    return _bind_expressions(expressions, name, Type("relation", nullable=False), catalog)
+
+
+def _bind_expressions(
+    expressions: Sequence[ast.Expression], name: str, value_type: Type, catalog: Catalog
+) -> ItemExpressions | Refusal:
     context = BindingContext(catalog, "")
-    variable = context.create_variable(name, Type("node", nullable=False, kinds=frozenset(kinds) or None))
+    variable = context.create_variable(name, value_type)
     scope = VariableScope().with_variables(variable)
     bound_expressions = tuple(bind_expression(context, scope, expression) for expression in expressions)
     if context.problems:
@@ -184,4 +204,5 @@ __all__ = [
     "bind_item_condition",
     "bind_item_expressions",
     "bind_relation_condition",
+    "bind_relation_expressions",
 ]

@@ -12,6 +12,7 @@ from types import MappingProxyType
 from memql.catalog.indexes import IndexDefinition
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.catalog.tenant_settings import TenantSettings
+from memql.catalog.type_constraints import NO_TYPES, TypeConstraints
 from memql.types.plain_nodes import PLAIN_KIND, PlainNames, join_texts
 from memql.types.values import SCALARS
 
@@ -591,10 +592,14 @@ class Catalog:
     indexes: tuple[IndexDefinition, ...] = ()
     """The declared indexes, including the constraints."""
     settings: TenantSettings = field(default_factory=TenantSettings)
+    typedefs: str = ""
+    """The type definitions in GraphQL, as they were applied; empty if there are none."""
+    types: TypeConstraints = NO_TYPES
 
     @property
     def constraints(self) -> tuple[IndexDefinition, ...]:
-        return tuple(each for each in self.indexes if each.is_constraint)
+        """The unique keys: those that were declared, and those of the types."""
+        return (*(each for each in self.indexes if each.is_constraint), *self.types.unique_keys)
 
     @property
     def kind_names(self) -> list[str]:
@@ -636,6 +641,10 @@ class Catalog:
         """Return whether the tenant has declared the kind or relation kind with that name."""
         return any(name in kinds and kinds[name].is_declared for kinds in (self.kinds, self.relations))
 
+    def is_own_kind(self, name: str) -> bool:
+        """Return whether the items of a kind are the tenant's own data: it is plain, or isn't built in."""
+        return name not in self.kinds or self.kinds[name].is_declared
+
     def is_built_in(self, kind: str, id_: str) -> bool:
         """Return whether an item is of one of `ADDED_KINDS`, and not of the tenant's own kind with that name."""
         return kind in _ADDED_PREFIXES and not is_lookalike(kind, id_) and not self.is_declared(kind)
@@ -668,6 +677,9 @@ class Catalog:
 
     def with_settings(self, settings: TenantSettings) -> "Catalog":
         return replace(self, settings=settings, version=self.version + 1)
+
+    def with_types(self, typedefs: str, types: TypeConstraints) -> "Catalog":
+        return replace(self, typedefs=typedefs, types=types, version=self.version + 1)
 
     def with_open(self, is_open: bool) -> "Catalog":
         return replace(self, open=is_open, was_open=self.was_open or self.open, version=self.version + 1)

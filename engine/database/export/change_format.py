@@ -30,10 +30,12 @@ from engine.model.events import (
     StateFolded,
     StatementExecuted,
     TenantConfigured,
+    TypesDeclared,
     Vector,
     VectorRecorded,
     VersionsErased,
 )
+from engine.model.record_format import decode_constraints, encode_constraints
 from engine.model.references import DOMAINS
 from engine.runtime.refusals import RefusedError
 from engine.text.labels.labels import CONTENT_LABELS
@@ -165,6 +167,11 @@ def _read_item(id_: Any, find_root: RootLookup) -> int:
 TEXT, INTEGER = _value_of("a text", str), _value_of("a whole number", int)
 NUMBER, FLAG = _value_of("a number", int, float), _value_of("true or false", bool)
 DOMAIN = _one_of(DOMAINS)
+_TYPE_CONSTRAINTS = ValueFormat(
+    "a map with the constraints of types",
+    lambda data, find_root: decode_constraints(data),
+    lambda constraints, ids: encode_constraints(constraints),
+)
 _LABELS = _list_of("a list of labels of sentences", _one_of(tuple(map(str, CONTENT_LABELS))))
 INDEX_TYPE = _one_of(get_args(IndexType))
 TIME = ValueFormat("a time such as 2026-03-14T09:26:53Z", _read_time, lambda time, ids: iso(time))
@@ -259,6 +266,7 @@ CHANGES = (
         Field("name", TEXT), Field("type", INDEX_TYPE), Field("label", TEXT), Field("keys", TEXTS),
     )),
     ChangeFormat("droppedIndex", IndexDropped, (Field("name", TEXT),)),
+    ChangeFormat("declaredTypes", TypesDeclared, (Field("text", TEXT, ""), Field("constraints", _TYPE_CONSTRAINTS))),
     ChangeFormat("catalog", CatalogSet, (Field("open", FLAG),)),
     ChangeFormat("settings", TenantConfigured, (
         Field("activation_half_life_days", INTEGER, 0), Field("default_ttl_days", INTEGER, 0),

@@ -24,8 +24,10 @@ SCHEMA_VERSION = 4
 PACKED_FILE_VERSION = 6
 """The same schema, once it holds a packed row or a record of version 5; files of version 5 have only the latter. An
 older release reads only the last records when it opens a journal, so the file itself has to say that it is newer."""
-MAX_FILE_VERSION = 7
-"""The same schema, once it holds a record of version 6."""
+MAX_FILE_VERSION = 8
+"""The same schema, once it holds a record of version 7. With one of version 6, it has version 7."""
+_FILE_VERSIONS = {b'{"v":5,': PACKED_FILE_VERSION, b'{"v":6,': 7, b'{"v":7,': MAX_FILE_VERSION}
+"""The version that a file needs for a header with this start."""
 APPLICATION_ID = 0x4D656D51
 _CREATE = """
 CREATE TABLE meta (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
@@ -312,13 +314,8 @@ def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> N
 
 def _raise_file_version(db: sqlite3.Connection, headers: Sequence[bytes]) -> None:
     """Give the file the number that rows with these headers need, in the open transaction."""
-    if any(header.startswith(b'{"v":6,') for header in headers):
-        version = MAX_FILE_VERSION
-    elif any(is_packed(header) or header.startswith(b'{"v":5,') for header in headers):
-        version = PACKED_FILE_VERSION
-    else:
-        return
-    if db.execute("PRAGMA user_version").fetchone()[0] < version:
+    versions = (_FILE_VERSIONS.get(each[:7], PACKED_FILE_VERSION if is_packed(each) else 0) for each in headers)
+    if (version := max(versions, default=0)) and db.execute("PRAGMA user_version").fetchone()[0] < version:
         db.execute(f"PRAGMA user_version = {version}")
 
 

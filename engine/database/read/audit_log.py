@@ -36,6 +36,7 @@ from engine.model.events import (
     StateFolded,
     StatementExecuted,
     TenantConfigured,
+    TypesDeclared,
     VersionsErased,
 )
 from engine.model.record_format import Record, decode_record
@@ -174,6 +175,8 @@ def _event_changes(event: Event) -> Iterator[AuditedChange]:
             yield AuditedChange("declared", name=f"dropped {event.name}")
         case TenantConfigured():
             yield AuditedChange("declared", name=event.settings.describe())
+        case TypesDeclared():
+            yield AuditedChange("declared", name=f"types: {', '.join(event.constraints.by_label) or 'none'}")
         case CatalogSet():
             yield AuditedChange("declared", name="open catalog" if event.open else "closed catalog")
         case StateFolded():

@@ -23,9 +23,11 @@ from engine.database.write.erasure.decision import decide_erasure
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.prepared_decision import PreparedDecision
 from engine.database.write.recorded_vectors import RecordedVectors, decide_vectors
+from engine.database.write.type_checks import check_types
 from engine.database.write.undo import decide_undo
 from engine.database.write.uniqueness import GroupKeys, check_uniqueness
 from engine.limits import Limits
+from engine.model.catalog_commands import DeclareTypes
 from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, Principal, RecordVectors, Undo
 from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
 from engine.model.grant import GrantResponse, find_response_roots
@@ -37,7 +39,7 @@ from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import STREAM_KINDS, Catalog
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 
-EXCLUSIVE_COMMANDS = (EraseItem, Undo, RecordVectors)
+EXCLUSIVE_COMMANDS = (EraseItem, Undo, RecordVectors, DeclareTypes)
 """Commands that are decided on all committed data, and committed alone."""
 
 MAX_KEY_CHARACTERS = 200
@@ -217,7 +219,9 @@ class CommitGroup:
         # An erasure may rename an entity, and no constraint may prevent it.
         if isinstance(decision, Refusal) or isinstance(request.command, EraseItem):
             return decision
-        return check_uniqueness(self, self.unique_keys, request, decision) or decision
+        keys = self.unique_keys
+        refusal = check_types(self, keys, self.adjacency, request, decision)
+        return refusal or check_uniqueness(self, keys, request, decision) or decision
 
     def _decide_within_budget(self, request: CommandRequest) -> Decision | Refusal:
         """Raise `RefusedError` if the request would write too much. No size prevents an erasure, or a single undo."""
@@ -234,7 +238,7 @@ class CommitGroup:
 
     def _decide_events(self, request: CommandRequest) -> Decision | Refusal:
         command = request.command
-        if not isinstance(command, EXCLUSIVE_COMMANDS):
+        if not isinstance(command, EraseItem | Undo | RecordVectors):
             self.read_items = self._read_link_targets(command)
             return decide(self, request)
         data = StoredItems(self.index, self.columns, self.adjacency, self.record)

@@ -36,6 +36,7 @@ from engine.model.events import (
     RelationRecorded,
     RelationRetired,
     RelationsErased,
+    TypesDeclared,
     VersionsErased,
 )
 from engine.model.pleas import PLEAS_ID, read_erased_ids
@@ -44,6 +45,7 @@ from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import is_tracked, read_first_memory
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RULE_KIND, RUN_KIND
+from memql.catalog.type_constraints import NO_TYPES
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found
 from memql.types.plain_nodes import PLAIN_KIND
 
@@ -78,6 +80,8 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
     """Decide a command on the committed data. Raise `RefusedError` if it is refused."""
     check_reason(view, command.reason)
     records = _select_records(data, command, principal, view.limits)
+    if len(records) == 1 and principal.admin and _find_types(records[0]):
+        return _undo_types(data, records[0].position)
     changes = _read_changes(data, records)
     _check_access(view, changes, command.position or 0, principal)
     remaining_changes = {id_: change for id_, change in changes.items() if not change.is_undone}
@@ -97,6 +101,22 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
     _check_result(view, result, remaining_changes, principal)
     ids = tuple(event.id for event in result.events if isinstance(event, _ChangeEvent))
     return Decision((*result.events, *(RecordUndone(record.position) for record in records)), ids)
+
+
+def _find_types(record: Record) -> TypesDeclared | None:
+    return next((event for event in record.events if isinstance(event, TypesDeclared)), None)
+
+
+def _undo_types(data: StoredItems, position: int) -> Decision:
+    """Declare the types again that the tenant had before a record. The data must fit them, as for any declaration."""
+    declarations = {
+        each: types for each in data.index.declaration_positions() if (types := _find_types(data.record(each)))
+    }
+    if declarations[last := max(declarations)] != declarations[position]:
+        message = f"the types have changed since, at position {last}"
+        raise RefusedError(conflict("CHANGED", message, "position", f"undo position {last} first"))
+    previous = max((each for each in declarations if each < position), default=0)
+    return Decision((declarations.get(previous, TypesDeclared("", NO_TYPES)), RecordUndone(position)))
 
 
 def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Change]:

@@ -21,7 +21,7 @@ from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState, create_item_state
 from memql.catalog.catalog import Catalog
 from memql.catalog.indexes import IndexDefinition
-from memql.errors import Refusal, conflict
+from memql.errors import Problem, Refusal, conflict
 from memql.functions.function import describe_value
 from memql.types.comparison import is_equal
 from memql.types.graph_values import Node, entity_property
@@ -81,30 +81,35 @@ class GroupKeys:
     """The keys as one commit group sees them. `count` is always the dense id after the group's last version."""
 
     def __init__(self, committed: CommittedKeys, index: ItemIndex) -> None:
-        self._committed, self._index, self._columns = committed, index, committed.columns
+        self._committed, self.index, self.columns = committed, index, committed.columns
         self._uncommitted: defaultdict[tuple[IndexDefinition, Key | None], list[int]] = defaultdict(list)
         self._next_dense: dict[IndexDefinition, int] = {}
 
-    def scan_label(self, catalog: Catalog, label: str, count: int) -> Iterator[ItemState]:
-        """Yield versions among which are all current ones with the label."""
-        for items in self._committed.read_current(self._index, catalog, {label}, 1):
+    def scan_labels(self, catalog: Catalog, labels: Set[str], count: int) -> Iterator[ItemState]:
+        """Yield versions among which are all current ones with one of the labels."""
+        for items in self._committed.read_current(self.index, catalog, labels, 1):
             yield from items
-        yield from self._index.items(range(self._columns.count, count)).values()
+        yield from self.index.items(range(self.columns.count, count)).values()
+
+    def read_current(self, roots: Set[int]) -> dict[int, ItemState]:
+        """Return the newest committed versions of these items, by root."""
+        versions = self.columns.newest_versions(np.fromiter(roots, np.int64), self.columns.position)
+        return {item.root: item for item in self.index.items(versions.tolist()).values()}
 
     def find_holders(
         self, catalog: Catalog, constraint: IndexDefinition, keys: Sequence[Key], owners: Set[str], count: int
     ) -> list[ItemState]:
         """Return versions among which are all current ones with these keys, of these owners or of the organization."""
-        columns = self._columns
-        _, versions = self._committed.update_indexes(self._index, catalog)[constraint].find(keys, columns.count)
+        columns = self.columns
+        _, versions = self._committed.update_indexes(self.index, catalog)[constraint].find(keys, columns.count)
         mask = isin_codes(columns.column("owner")[versions], [columns.codes.get(owner, -1) for owner in owners])
         mask |= columns.column("domain")[versions] == DOMAINS.index("organization")
         dense_ids = set(versions[mask & (columns.column("died")[versions] == NEVER)].tolist())
-        for item in self._index.items(range(self._next_dense.get(constraint, columns.count), count)).values():
+        for item in self.index.items(range(self._next_dense.get(constraint, columns.count), count)).values():
             self._uncommitted[constraint, _read_unique_key(constraint, item)].append(item.dense)
         self._next_dense[constraint] = count
         dense_ids.update(dense for key in keys for dense in self._uncommitted.get((constraint, key), ()))
-        return list(self._index.items(sorted(dense_ids)).values())
+        return list(self.index.items(sorted(dense_ids)).values())
 
 
 def check_uniqueness(
@@ -114,7 +119,7 @@ def check_uniqueness(
     match decision.events:
         case (IndexDeclared(type="unique") as declaration,):
             return _check_existing_nodes(view, keys, declaration.definition)
-    if not view.catalog.indexes:
+    if not (constraints := view.catalog.constraints):
         return None
     results: dict[int, ItemState | None] = {}
     for event in decision.events:
@@ -123,7 +128,7 @@ def check_uniqueness(
         elif isinstance(event, ItemRetired):
             results[event.root] = None
     labels = {label for item in results.values() if item for label in (item.kind, *item.labels)}
-    for constraint in (each for each in view.catalog.constraints if each.label in labels):
+    for constraint in (each for each in constraints if each.label in labels):
         if item := next(_find_duplicates(view, keys, constraint, results, request.principal), None):
             message = f"another `{constraint.label}` has {_describe_key(constraint, item)}, which {constraint} forbids"
             refusal = conflict("NOT_UNIQUE", message, "", "MERGE by the key alone, and SET the other properties")
@@ -163,17 +168,32 @@ def _find_duplicates(
 
 def _check_existing_nodes(view: DecisionView, keys: GroupKeys, constraint: IndexDefinition) -> Refusal | None:
     """Return a refusal if one owner, or the organization, has a key twice. It is for an administrator, who sees all."""
-    roots: defaultdict[tuple[Key, str | None], list[int]] = defaultdict(list)
-    for item in keys.scan_label(view.catalog, constraint.label, view.next_dense):
+    finder = DuplicateFinder(view, constraint)
+    for item in keys.scan_labels(view.catalog, {constraint.label}, view.next_dense):
+        if problem := finder.add(item):
+            return conflict(problem.code, problem.message, "", problem.hint)
+    return None
+
+
+class DuplicateFinder:
+    """Finds the existing nodes that break a constraint, while it is shown one after the other."""
+
+    def __init__(self, view: DecisionView, constraint: IndexDefinition) -> None:
+        self._view, self._constraint = view, constraint
+        self._roots: defaultdict[tuple[Key, str | None], list[int]] = defaultdict(list)
+
+    def add(self, item: ItemState) -> Problem | None:
+        """Return a problem if an earlier node has the key of this one. Its place is the name of the constraint."""
+        view, constraint = self._view, self._constraint
         if item.valid_to <= view.recorded_at or not (key := _read_unique_key(constraint, item)):
-            continue
+            return None
         for space in _list_key_spaces(item):
-            for other in map(view.item_by_root, roots[key, space]):
+            for other in map(view.item_by_root, self._roots[key, space]):
                 if _conflict(view, constraint, item, other):
                     message = f"`{other.id}` and `{item.id}` both have {_describe_key(constraint, item)}"
-                    return conflict("NOT_UNIQUE", message, "", "change or delete the duplicates first")
-            roots[key, space].append(item.root)
-    return None
+                    return Problem("NOT_UNIQUE", message, constraint.name, "change or delete the duplicates first")
+            self._roots[key, space].append(item.root)
+        return None
 
 
 def _list_key_spaces(item: ItemState) -> tuple[str | None, ...]:

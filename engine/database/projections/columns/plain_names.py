@@ -45,6 +45,8 @@ class PlainNameCollector:
         """Return the catalog with the names that the principal sees. Equal results are one object, and share plans."""
         with self._lock:
             names = self._find_names(principal) if PLAIN_KIND in self._columns.codes else _NO_NAMES
+            if catalog.types.nodes:
+                names = names.union(catalog.types.names)
             if not names.has_nodes and not self._limits.allows_plain_nodes(is_admin=principal.admin):
                 return catalog
             if (key := (catalog.version, names)) not in self._catalogs:

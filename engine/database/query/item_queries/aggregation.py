@@ -4,8 +4,9 @@ If a key has several values for an item, such as its tags, the item is in the gr
 no group. For other keys, null is a group of its own.
 """
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import islice
 from typing import Literal, TypeAlias
 
 import numpy as np
@@ -84,7 +85,7 @@ class Measure:
 
 @dataclass(frozen=True, slots=True)
 class GroupAggregates:
-    """One group: its keys, the number of its items, and the results of `FUNCTIONS` for each measure; null without
+    """One group: its keys, the number of its items, and the results of the functions of each measure; null without
     values."""
 
     keys: tuple[Datum, ...]
@@ -108,6 +109,31 @@ def group_items(
         return bound_expressions
     execution = QueryExecution(view, LazyGraph(view, view.scope.valid_at or 0), {})
     return run_or_refuse(lambda: _GroupBuilder(execution, bound_expressions, keys, measures).aggregate(dense_ids))
+
+
+def aggregate_columns(
+    execution: QueryExecution, size: int, keys: Sequence[Column], measures: Sequence[tuple[Column, Sequence[str]]]
+) -> Iterator[GroupAggregates]:
+    """Group `size` rows by the `keys`, and apply the named aggregate functions to the column of each measure."""
+    columns = {Variable(n, "", ANY): column for n, column in enumerate((*keys, *(column for column, _ in measures)))}
+    key_variables, measure_variables = tuple(columns)[: len(keys)], tuple(columns)[len(keys) :]
+    calls = [AggregateCall("count", None, False, type=Type("integer"))]
+    for variable, (_, functions) in zip(measure_variables, measures, strict=True):
+        calls += (AggregateCall(name, ir.local(variable), False, type=ANY) for name in functions)
+    aggregates = tuple((Variable(-1 - n, call.function, ANY), call) for n, call in enumerate(calls))
+    key_expressions = tuple((variable, ir.local(variable)) for variable in key_variables)
+    operator = operators.Aggregate(operators.Argument(tuple(columns)), key_expressions, aggregates)
+    output = (*key_variables, *(variable for variable, _ in aggregates))
+    for part in run_operator(execution, operator, Batch(size, columns)):
+        for row in zip(*(part.columns[variable].datums(execution.graph) for variable in output), strict=True):
+            results = iter(row[len(keys) + 1 :])
+            values = tuple(tuple(islice(results, len(functions))) for _, functions in measures)
+            yield GroupAggregates(row[: len(keys)], row[len(keys)], values)
+
+
+def sort_groups(groups: Iterable[GroupAggregates]) -> list[GroupAggregates]:
+    """Sort groups by their size, largest first, and then by their keys."""
+    return sorted(groups, key=lambda group: (-group.count, [sort_key(key) for key in group.keys]))
 
 
 class _GroupBuilder:
@@ -136,31 +162,13 @@ class _GroupBuilder:
             batch = self._add_key_column(batch, n, key)
         for n, measure in enumerate(self._measures, len(self._keys)):
             batch = batch.with_columns({self._variables[n]: self._measure_column(batch, n - len(self._keys), measure)})
-        key_variables = self._variables[: len(self._keys)]
-        aggregates = [(Variable(-1, "count", ANY), AggregateCall("count", None, False, type=Type("integer")))]
-        for n, variable in enumerate(self._variables[len(self._keys) :]):
-            aggregates += [
-                (
-                    Variable(-2 - n * len(FUNCTIONS) - position, name, ANY),
-                    AggregateCall(name, ir.local(variable), False, type=ANY),
-                )
-                for position, name in enumerate(FUNCTIONS)
-            ]
-        operator = operators.Aggregate(
-            operators.Argument((self._item, *self._variables)),
-            tuple((variable, ir.local(variable)) for variable in key_variables),
-            tuple(aggregates),
-        )
-        output = (*key_variables, *(name for name, _ in aggregates))
+        columns, key_count = [batch.columns[variable] for variable in self._variables], len(self._keys)
+        measures = [(column, FUNCTIONS) for column in columns[key_count:]]
         formatters = [_key_formatter(key, self._view) for key in self._keys]
-        groups, key_count = [], len(key_variables)
-        for part in run_operator(self._execution, operator, batch):
-            for row in zip(*(part.columns[variable].datums(self._execution.graph) for variable in output), strict=True):
-                keys = tuple(format_key(key) for format_key, key in zip(formatters, row[:key_count], strict=True))
-                starts = range(key_count + 1, len(row), len(FUNCTIONS))
-                values = tuple(row[start : start + len(FUNCTIONS)] for start in starts)
-                groups.append(GroupAggregates(keys, row[key_count], values))
-        return sorted(groups, key=lambda group: (-group.count, [sort_key(key) for key in group.keys]))
+        return sort_groups(
+            replace(group, keys=tuple(format_key(key) for format_key, key in zip(formatters, group.keys, strict=True)))
+            for group in aggregate_columns(self._execution, batch.size, columns[:key_count], measures)
+        )
 
     def _add_key_column(self, batch: Batch, n: int, key: GroupingKey) -> Batch:
         """Return the batch with the column of a key. An item with several values gets a row for each."""

@@ -99,9 +99,11 @@ class RelationQuantifier:
 
 @dataclass(frozen=True, slots=True)
 class OtherEndFilter:
-    """Relations whose item at the other end satisfies a filter."""
+    """Relations whose item at the other end satisfies a filter. `kinds` are those that can satisfy it; empty if any
+    can."""
 
     item_filter: "Filter"
+    kinds: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -318,7 +320,7 @@ class _StepFilterEvaluator(_FilterEvaluator):
         versions = np.where(visible_versions > 0, visible_versions, scope.last_known_versions(ends))
         item_candidates = np.zeros(scope.count, np.bool_)
         item_candidates[versions[candidates]] = True
-        items = _ItemFilterEvaluator(self._view, ())
+        items = _ItemFilterEvaluator(self._view, predicate.kinds)
         item_matches = items.where(predicate.item_filter, expected_value, item_candidates)
         matches: Mask = candidates & item_matches[versions]
         return matches

@@ -24,7 +24,9 @@ _LINK_FIELDS = {"Goal": ("part_of",), "Task": ("part_of", "depends_on"), "Fact":
 def create_node(graph: DraftGraph, template: NodeTemplate, values: Mapping[str, Datum]) -> Node:
     principal, span = graph.stored.scope.principal, template.span
     owner = principal.id if values.get("owner") is None else values["owner"]
-    domain = "user" if values.get("domain") is None else values["domain"]
+    types = graph.stored.catalog.types.by_label if graph.stored.catalog.is_own_kind(template.kind) else {}
+    default_domain = next((types[each].domain for each in (template.kind, *template.labels) if each in types), "user")
+    domain = default_domain if values.get("domain") is None else values["domain"]
     if not (isinstance(owner, str) and owner and (principal.admin or principal.owns(owner))):
         raise query_error(
             "Q313", f"you cannot act for the owner {describe_value(owner)}", span, ACCESS_HINT.format("owner")

@@ -6,9 +6,9 @@ reads again at its original position, and so returns its original result. Refusa
 """
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, TypeVar
 
 import numpy as np
 import orjson
@@ -42,6 +42,8 @@ from memql.ir import Variable
 from memql.planner import operators, traversal
 from memql.types.graph_values import Datum, Node, Path, Relation
 from memql.types.values import FOREVER, to_json
+
+T = TypeVar("T")
 
 MAX_RETRIES = 32
 """While a statement is retried, each one that had started before can overtake it once, and mutations at any time."""
@@ -195,18 +197,26 @@ def write_with_retries(
             draft = draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now)))
         return draft, _write_draft(statement, draft, key, budget)
 
-    if has_updates:
-        with tenant.retry_lock:
-            pass  # Statements that are retried go first.
-    draft, outcome = attempt(0)
-    if has_updates and _is_conflict(outcome):
+    draft, outcome = retry_conflicts(tenant, attempt) if has_updates else attempt(0)
+    return draft, unwrap(outcome)
+
+
+def retry_conflicts(
+    tenant: TenantInterface, attempt: Callable[[int], tuple[T, Receipt | Refusal | None]]
+) -> tuple[T, Receipt | Refusal | None]:
+    """Call `attempt` until nobody has changed what it has read, and return its last result. It takes a position that it
+    must read at least, and returns a value with the outcome of its write."""
+    with tenant.retry_lock:
+        pass  # Statements that are retried go first.
+    value, outcome = attempt(0)
+    if _is_conflict(outcome):
         with tenant.retry_lock:
             deadline = tenant.clock.monotonic() + tenant.limits.read_ms / 1000
             for _ in range(MAX_RETRIES):
-                draft, outcome = attempt(tenant.position)
+                value, outcome = attempt(tenant.position)
                 if not _is_conflict(outcome) or tenant.clock.monotonic() > deadline:
                     break
-    return draft, unwrap(outcome)
+    return value, outcome
 
 
 def _is_conflict(outcome: Receipt | Refusal | None) -> bool:

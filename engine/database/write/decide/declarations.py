@@ -15,6 +15,7 @@ from engine.model.catalog_commands import (
     DeclarePredicate,
     DeclareProperty,
     DeclareRelationKind,
+    DeclareTypes,
     DropIndex,
     PropertyInput,
     SetCatalog,
@@ -31,6 +32,7 @@ from engine.model.events import (
     RelationKindDeclared,
     StateFolded,
     TenantConfigured,
+    TypesDeclared,
     apply_declaration,
 )
 from engine.runtime.refusals import RefusedError
@@ -246,6 +248,14 @@ def choose_labels(old: TenantSettings, command: ConfigureTenant) -> TenantSettin
         pinned_labels=choose("pinned_labels", PINNABLE_LABELS),
         withheld_labels=choose("withheld_labels", CONTENT_LABELS),
     )
+
+
+def declare_types(view: DecisionView, command: DeclareTypes, principal: Principal) -> Decision:
+    """`write/type_checks.py` checks the data."""
+    if not principal.admin:
+        raise RefusedError(forbidden("FORBIDDEN", "only administrators change the types of a tenant", "", "ask one"))
+    is_same = (command.text, command.constraints) == (view.catalog.typedefs, view.catalog.types)
+    return Decision(() if is_same else (TypesDeclared(command.text, command.constraints),))
 
 
 def set_catalog(view: DecisionView, command: SetCatalog) -> Decision:

@@ -34,6 +34,7 @@ from engine.model.catalog_commands import (
     DeclarePredicate,
     DeclareProperty,
     DeclareRelationKind,
+    DeclareTypes,
     DropIndex,
     SetCatalog,
 )
@@ -183,6 +184,8 @@ def _decide_command(
             return declarations.drop_index(view, command, principal)
         case ConfigureTenant():
             return declarations.configure_tenant(view, command, principal)
+        case DeclareTypes():
+            return declarations.declare_types(view, command, principal)
         case SetCatalog():
             return declarations.set_catalog(view, command)
         case RecordAnswer():

@@ -1,0 +1,211 @@
+"""Enforce the tenant's type definitions on the events of a whole record, so that they hold for every command, and check
+the existing data when the definitions change.
+
+Like a unique key, the limit of one relation counts only what the writer sees: a refusal must not tell of a hidden node.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
+
+import numpy as np
+
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
+from engine.database.write.decide.staged_view import StagedView
+from engine.database.write.decide.validation import MAX_PROBLEMS
+from engine.database.write.uniqueness import DuplicateFinder, GroupKeys
+from engine.model.commands import CommandRequest, Curate, Principal
+from engine.model.events import ItemRecorded, RelationRecorded, TypesDeclared
+from engine.model.state import NEVER, ItemState, RelationState
+from memql.catalog.catalog import Catalog
+from memql.catalog.type_constraints import PropertyConstraint, RelationConstraint, TypeConstraints
+from memql.errors import Problem, Reason, Refusal
+from memql.functions.function import describe_value
+from memql.types.graph_values import Node, Relation, entity_property
+from memql.types.plain_nodes import PLAIN_KIND, find_caption
+
+TYPE_VIOLATION, DATA_MISMATCH = "TYPE_VIOLATION", "DATA_MISMATCH"
+_ROWS_PER_READ = 2_000
+_EXAMPLES_PER_FIELD = 3
+
+
+def check_types(
+    view: DecisionView, keys: GroupKeys, adjacency: Adjacency, request: CommandRequest, decision: Decision
+) -> Refusal | None:
+    """Return a refusal if the types would not hold after the decision. `view` is the state before it."""
+    match decision.events:
+        case (TypesDeclared(constraints=types), *_):
+            return None if types == view.catalog.types else _check_existing_data(view, keys, adjacency, types)
+    types = view.catalog.types
+    events = [
+        event
+        for event in (decision.events if types.nodes else ())
+        if (isinstance(event, ItemRecorded) and view.catalog.is_own_kind(event.kind))
+        or (isinstance(event, RelationRecorded) and event.kind in types.by_relation_type)
+    ]
+    if not events:
+        return None
+    result = StagedView(view, decision.events)
+    checker = _TypeChecker(result, types, request.principal)
+    for event in events:
+        if problems := tuple(islice(checker.check_event(view, event), MAX_PROBLEMS)):
+            refusal = Refusal(Reason.INVALID, problems)
+            is_step = isinstance(request.command, Curate) and event.id in decision.ids
+            return with_step_number(refusal, decision.ids.index(event.id)) if is_step else refusal
+    return None
+
+
+def find_typed_labels(catalog: Catalog, types: TypeConstraints, item: ItemState) -> list[str]:
+    """Return the labels of an item that have a type."""
+    labels = (item.kind, *item.labels) if catalog.is_own_kind(item.kind) else ()
+    return [label for label in labels if label in types.by_label]
+
+
+class _TypeChecker:
+    """Finds the violations in a view. The place of each is the field of the definitions that it violates."""
+
+    def __init__(self, view: DecisionView, types: TypeConstraints, principal: Principal) -> None:
+        self._view, self._types, self._principal = view, types, principal
+
+    def check_event(self, before: DecisionView, event: ItemRecorded | RelationRecorded) -> Iterator[Problem]:
+        if isinstance(event, RelationRecorded):
+            relation = self._view.relation(event.id)
+            yield from self._check_relations([relation] if relation else [])
+            return
+        item = self._view.item_by_root(event.root)
+        if not self._exists(item):
+            return
+        yield from self.check_node(item)
+        # Other labels, or its return after a deletion, change what its relations connect.
+        old = before.item(event.id) if event.previous else None
+        if old and not (self._exists(old) and self._find_labels(old) == self._find_labels(item)):
+            yield from self._check_relations(self._view.relations_at(item.root))
+
+    def check_node(self, item: ItemState) -> Iterator[Problem]:
+        node = Node(item.id, item.kind, item.labels, item.properties, item)
+        for label in self._find_labels(item):
+            yield from _check_properties(node, self._types.by_label[label].properties)
+
+    def _check_relations(self, relations: Iterable[RelationState]) -> Iterator[Problem]:
+        for relation in relations:
+            if relation.kind in self._types.by_relation_type:
+                yield from self.check_relation(relation, *map(self._view.item_by_root, _list_ends(relation)))
+
+    def check_relation(self, relation: RelationState, source: ItemState, target: ItemState) -> Iterator[Problem]:
+        if not (self._exists(relation) and self._is_seen(source) and self._is_seen(target)):
+            return
+        catalog, allowed = self._view.catalog, self._types.by_relation_type[relation.kind]
+        sources, targets = self._find_labels(source), self._find_labels(target)
+        matches = [each for each in allowed if each.source in sources and each.target in targets]
+        is_built_in = relation.kind in catalog.relations and not catalog.is_declared(relation.kind)
+        has_own_ends = catalog.is_own_kind(source.kind) and catalog.is_own_kind(target.kind)
+        if not matches and (sources or targets) and (has_own_ends or not is_built_in):
+            actual = f"{_format_labels(source)}-[:{relation.kind}]->{_format_labels(target)}"
+            hint = f"they have {' and '.join(dict.fromkeys(map(str, allowed)))}"
+            yield Problem(TYPE_VIOLATION, f"the types don't allow {actual}", allowed[0].field, hint)
+        is_plain = PLAIN_KIND in (source.kind, target.kind)
+        value = Relation(relation.id, relation.kind, relation.weight, relation.properties, relation, is_plain=is_plain)
+        yield from _check_properties(value, dict.fromkeys(each for match in matches for each in match.properties))
+        for match in matches:
+            if match.single_end and self._has_several(match, getattr(relation, match.single_end)):
+                message = f"`{match.field}` is a single node, but there are several relations {match}"
+                yield Problem(TYPE_VIOLATION, message, match.field, "delete the other one, or make the field a list")
+
+    def _has_several(self, constraint: RelationConstraint, root: int) -> bool:
+        is_source = constraint.single_end == "source"
+        if len(self._view.current_neighbours(constraint.type, root, "out" if is_source else "in")) < 2:
+            return False
+        ends = (
+            _list_ends(each)[:: 1 if is_source else -1]
+            for each in self._view.relations_at(root)
+            if each.kind == constraint.type and self._exists(each)
+        )
+        others = (self._view.item_by_root(far) for near, far in ends if near == root)
+        label = constraint.target if is_source else constraint.source
+        return sum(self._is_seen(other) and label in self._find_labels(other) for other in others) > 1
+
+    def _find_labels(self, item: ItemState) -> list[str]:
+        return find_typed_labels(self._view.catalog, self._types, item)
+
+    def _exists(self, state: ItemState | RelationState) -> bool:
+        return not state.retired and state.valid_to > self._view.recorded_at
+
+    def _is_seen(self, item: ItemState) -> bool:
+        return self._exists(item) and self._principal.can_see(item.owner, item.domain)
+
+
+def _check_properties(entity: Node | Relation, constraints: Iterable[PropertyConstraint]) -> Iterator[Problem]:
+    for each in constraints:
+        if not each.value.accepts(value := entity_property(entity, each.name)):
+            actual = "missing" if value is None else describe_value(value)
+            hint = f"use one of {', '.join(each.value.choices)}" if each.value.choices else "give a value of that type"
+            message = f"`{each.field}` is `{each.value.text}`, but the property `{each.name}` is {actual}"
+            yield Problem(TYPE_VIOLATION, message, each.field, hint)
+
+
+def _list_ends(relation: RelationState) -> tuple[int, int]:
+    return relation.source, relation.target
+
+
+def _format_labels(item: ItemState) -> str:
+    return f"({''.join(f':{label}' for label in (item.kind, *item.labels) if label != PLAIN_KIND)})"
+
+
+# Existing data
+
+
+def _check_existing_data(
+    view: DecisionView, keys: GroupKeys, adjacency: Adjacency, types: TypeConstraints
+) -> Refusal | None:
+    """Return a refusal with examples of the data that doesn't fit each field. It is for an administrator, who sees all.
+    The view must have no uncommitted records."""
+    counts: Counter[str] = Counter()
+    examples: list[tuple[str, Problem]] = []
+    for subject, problem in _find_violations(view, keys, adjacency, types):
+        counts[problem.place] += 1
+        if counts[problem.place] <= _EXAMPLES_PER_FIELD and len(examples) < MAX_PROBLEMS:
+            examples.append((subject, problem))
+    problems = tuple(
+        Problem(
+            DATA_MISMATCH, f"{subject}: {problem.message}", problem.place,
+            f"change the data or the field; {counts[problem.place]:,} of this kind in all",
+        )
+        for subject, problem in sorted(examples, key=lambda example: example[1].place)
+    )  # fmt: skip
+    return Refusal(Reason.CONFLICT, problems) if problems else None
+
+
+def _find_violations(
+    view: DecisionView, keys: GroupKeys, adjacency: Adjacency, types: TypeConstraints
+) -> Iterator[tuple[str, Problem]]:
+    """Yield each violation with a description of its node or relation."""
+    checker = _TypeChecker(view, types, Principal("", admin=True))
+    finders = {label: list[DuplicateFinder]() for label in types.by_label}
+    for key in types.unique_keys:
+        finders[key.label].append(DuplicateFinder(view, key))
+    for item in keys.scan_labels(view.catalog, types.by_label.keys(), view.next_dense):
+        if item.valid_to <= view.recorded_at:
+            continue
+        problems = list(checker.check_node(item))
+        for label in find_typed_labels(view.catalog, types, item):
+            problems += filter(None, (finder.add(item) for finder in finders[label]))
+        yield from ((_describe_item(item), problem) for problem in problems)
+    for relations in _scan_relations(keys, adjacency, list(types.by_relation_type)):
+        ends = keys.read_current({root for each in relations for root in _list_ends(each)})
+        for relation in relations:
+            source, target = ends[relation.source], ends[relation.target]
+            for problem in checker.check_relation(relation, source, target):
+                yield f"from {_describe_item(source)} to {_describe_item(target)}", problem
+
+
+def _scan_relations(keys: GroupKeys, adjacency: Adjacency, kinds: Sequence[str]) -> Iterator[list[RelationState]]:
+    is_current = (adjacency.column("died") == NEVER) & ~adjacency.column("erased")
+    rows = np.flatnonzero(is_current & np.isin(adjacency.column("kind"), keys.columns.find_codes(kinds)))
+    for start in range(0, len(rows), _ROWS_PER_READ):
+        yield list(keys.index.relations(rows[start : start + _ROWS_PER_READ].tolist()).values())
+
+
+def _describe_item(item: ItemState) -> str:
+    caption = find_caption(item.properties)
+    return f"`{item.id}` ({caption[:40]!r})" if caption else f"`{item.id}`"

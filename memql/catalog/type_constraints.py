@@ -1,0 +1,133 @@
+"""What the type definitions of a tenant demand of its nodes and relations.
+
+Types are a view of labels: they apply to plain nodes and to the tenant's own kinds, never to the built-in ones.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Literal, TypeAlias
+
+from memql.catalog.indexes import IndexDefinition
+from memql.types.comparison import as_time
+from memql.types.graph_values import Datum
+from memql.types.plain_nodes import PlainNames
+from memql.types.temporal import TEMPORAL_TYPES, type_name
+
+ScalarName: TypeAlias = Literal[
+    "string", "boolean", "int32", "integer", "float", "date", "datetime", "localdatetime", "time", "localtime",
+    "duration", "any",
+]  # fmt: skip
+INT32 = range(-(2**31), 2**31)
+_PYTHON_TYPES: Mapping[str, tuple[type, ...]] = {
+    "string": (str,), "boolean": (bool,), "int32": (int,), "integer": (int,), "float": (int, float),
+}  # fmt: skip
+
+
+@dataclass(frozen=True, slots=True)
+class ValueConstraint:
+    """The values of a field. `text` is its type as the definitions write it, and `choices` are those of an enum."""
+
+    text: str
+    scalar: ScalarName
+    is_required: bool = False
+    is_list: bool = False
+    has_required_members: bool = False
+    choices: tuple[str, ...] = ()
+
+    def accepts(self, value: Datum) -> bool:
+        """Return whether a value has this type. As in comparisons, a string in ISO 8601 counts as the time it spells.
+
+        >>> ValueConstraint("[Float!]", "float", is_list=True, has_required_members=True).accepts([1, 2.5])
+        True
+        """
+        if value is None:
+            return not self.is_required
+        if not self.is_list:
+            return self._accepts_scalar(value)
+        return type(value) is list and all(
+            not self.has_required_members if member is None else self._accepts_scalar(member) for member in value
+        )
+
+    def _accepts_scalar(self, value: Datum) -> bool:
+        if self.choices:
+            return value in self.choices
+        if python_types := _PYTHON_TYPES.get(self.scalar):
+            return type(value) in python_types and (self.scalar != "int32" or value in INT32)
+        return self.scalar == "any" or (
+            type(time := as_time(value)) in TEMPORAL_TYPES and type_name(time) == self.scalar
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class PropertyConstraint:
+    """The values of a property. `field` names it in the definitions, as `Product.price`."""
+
+    field: str
+    name: str
+    value: ValueConstraint
+    is_unique: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class NodeConstraint:
+    """The properties of the nodes with a label, and the domain of new ones."""
+
+    label: str
+    domain: Literal["user", "agent", "organization"]
+    properties: tuple[PropertyConstraint, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class RelationConstraint:
+    """Allows relations of a type from one label to another. A node at the `single_end` has at most one of them."""
+
+    field: str
+    type: str
+    source: str
+    target: str
+    properties: tuple[PropertyConstraint, ...] = ()
+    single_end: Literal["source", "target"] | None = None
+
+    def __str__(self) -> str:
+        return f"(:{self.source})-[:{self.type}]->(:{self.target})"
+
+
+@dataclass(frozen=True)
+class TypeConstraints:
+    """The constraints of all types of a tenant."""
+
+    nodes: tuple[NodeConstraint, ...] = ()
+    relations: tuple[RelationConstraint, ...] = ()
+
+    @cached_property
+    def by_label(self) -> Mapping[str, NodeConstraint]:
+        return {each.label: each for each in self.nodes}
+
+    @cached_property
+    def by_relation_type(self) -> Mapping[str, tuple[RelationConstraint, ...]]:
+        types = dict.fromkeys(each.type for each in self.relations)
+        return {type_: tuple(each for each in self.relations if each.type == type_) for type_ in types}
+
+    @cached_property
+    def unique_keys(self) -> tuple[IndexDefinition, ...]:
+        return tuple(
+            IndexDefinition(each.field, "unique", node.label, (each.name,))
+            for node in self.nodes
+            for each in node.properties
+            if each.is_unique
+        )
+
+    @cached_property
+    def names(self) -> PlainNames:
+        """The names that queries may use before any node has them."""
+        return PlainNames(
+            bool(self.nodes),
+            frozenset(self.by_label),
+            frozenset(self.by_relation_type),
+            frozenset(each.name for node in self.nodes for each in node.properties),
+            frozenset(each.name for relation in self.relations for each in relation.properties),
+        )
+
+
+NO_TYPES = TypeConstraints()
