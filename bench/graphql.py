@@ -57,7 +57,8 @@ from server.graphql.connections.cursors import PageCursor, format_cursor
 from server.graphql.connections.field_loaders import FIELD_LOADERS
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context
-from server.graphql.schema import Schema, make_schema
+from server.graphql.executable_schema import Schema
+from server.graphql.schema import make_schema
 from server.http.app import make_app_from_settings
 
 ROWS, HUBS, RELATIONS = 1_000, 50, 20
@@ -295,7 +296,7 @@ async def _read_cached(
     code, cells = build.__code__, build.__closure__ or ()
     listing = cells[code.co_freevars.index("listing")].cell_contents
     key = (listing.paging.first, *(field.name for field in listing.fields))
-    tenant = await self._get_tenant()
+    tenant = await self.get_tenant()
     assert isinstance(tenant, Tenant), tenant
     if key not in _CACHED_RESULTS:
         _CACHED_RESULTS[key] = await tenant.read(lambda view: build(self.response_builder(view)), self.principal)

@@ -19,6 +19,7 @@ from .local_server import PRIVATE_SETTINGS, LocalServer, to_options
 from .queries import AsyncQueries
 from .results import Item
 from .retention import RetentionPreview, RetentionTemplate
+from .typedefs import TypedefsChange
 from .user import AsyncUser
 
 if TYPE_CHECKING:
@@ -150,6 +151,28 @@ class AsyncDatabase(AsyncQueries):
             properties["erase_after_days"] = erase_after_days
         variables = {"input": {"kind": "RetentionRule", "properties": properties}}
         return Item.parse((await self._connection.execute(operations.REMEMBER_ITEM, variables))["result"]["item"])
+
+    async def typedefs(self) -> str | None:
+        """Return the type definitions of your own graph, as they were applied; None if there are none."""
+        text: str | None = (await self._connection.execute(operations.TYPEDEFS, {}))["result"]["text"]
+        return text
+
+    async def infer_typedefs(self) -> str:
+        """Return type definitions that fit the plain nodes and declared kinds of the tenant."""
+        text: str = (await self._connection.execute(operations.INFER_TYPEDEFS, {}))["result"]["inferred"]
+        return text
+
+    async def apply_typedefs(self, text: str | None, *, preview: bool = False, force: bool = False) -> TypedefsChange:
+        """Replace the type definitions by `text`; None removes them. They then hold for every write, and `/graphql/app`
+        serves their API. With `preview`, they are only checked.
+
+        >>> db.apply_typedefs("type Customer @node { code: String! @unique }")
+
+        Raise `InvalidInputError` for an invalid text, and `ConflictError` if data doesn't fit it, or if it can break a
+        client and there is no `force`.
+        """
+        variables = {"input": {"text": text, "dryRun": preview, "force": force}}
+        return TypedefsChange.parse((await self._connection.execute(operations.APPLY_TYPEDEFS, variables))["result"])
 
     @property
     def url(self) -> str:

@@ -20,6 +20,7 @@ from .local_server import PRIVATE_SETTINGS, LocalServer, to_options
 from .queries_sync import Queries
 from .results import Item
 from .retention import RetentionPreview, RetentionTemplate
+from .typedefs import TypedefsChange
 from .user_sync import User
 
 if TYPE_CHECKING:
@@ -147,6 +148,28 @@ class Database(Queries):
             properties["erase_after_days"] = erase_after_days
         variables = {"input": {"kind": "RetentionRule", "properties": properties}}
         return Item.parse((self._connection.execute(operations.REMEMBER_ITEM, variables))["result"]["item"])
+
+    def typedefs(self) -> str | None:
+        """Return the type definitions of your own graph, as they were applied; None if there are none."""
+        text: str | None = (self._connection.execute(operations.TYPEDEFS, {}))["result"]["text"]
+        return text
+
+    def infer_typedefs(self) -> str:
+        """Return type definitions that fit the plain nodes and declared kinds of the tenant."""
+        text: str = (self._connection.execute(operations.INFER_TYPEDEFS, {}))["result"]["inferred"]
+        return text
+
+    def apply_typedefs(self, text: str | None, *, preview: bool = False, force: bool = False) -> TypedefsChange:
+        """Replace the type definitions by `text`; None removes them. They then hold for every write, and `/graphql/app`
+        serves their API. With `preview`, they are only checked.
+
+        >>> db.apply_typedefs("type Customer @node { code: String! @unique }")
+
+        Raise `InvalidInputError` for an invalid text, and `ConflictError` if data doesn't fit it, or if it can break a
+        client and there is no `force`.
+        """
+        variables = {"input": {"text": text, "dryRun": preview, "force": force}}
+        return TypedefsChange.parse((self._connection.execute(operations.APPLY_TYPEDEFS, variables))["result"])
 
     @property
     def url(self) -> str:

@@ -179,7 +179,14 @@ RETENTION_PREVIEW = _query(
     "$rule: RetentionPreviewInput!, $first: Int!",
     f"retentionPreview(rule: $rule, first: $first) {{ query itemCount isCountExact derivedCount items {{ {_ITEM} }} }}",
 )
+TYPEDEFS = Document("Typedefs", "query Typedefs { result: typedefs { text } }")
+INFER_TYPEDEFS = Document("InferTypedefs", "query InferTypedefs { result: typedefs { inferred } }")
 
+APPLY_TYPEDEFS = _mutation(
+    "applyTypedefs",
+    "... on ApplyTypedefsPayload { position isChanged additions breakingChanges brokenOperations }",
+    has_key=False,
+)
 RECORD_EVENTS = _mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }")
 REMEMBER = _mutation("remember", f"... on RememberPayload {{ memory {{ {_VERSION} }} }}")
 REMEMBER_ITEM = _mutation("rememberItem", f"... on RememberItemPayload {{ item {{ {_VERSION} }} }}")

@@ -11,6 +11,7 @@ from server.cli.catalog import CatalogFile, load_catalog
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import FormatOption, print_json, print_rows, replace_control_characters
 from server.cli.query_files import is_query_file, read_text_or_exit
+from server.cli.typedefs import generate_schema
 from server.text_files import read_text
 
 if TYPE_CHECKING:
@@ -107,6 +108,10 @@ def codegen(
         bool, typer.Option("--trusted", help="Make the client send the IDs of operations instead of their texts.")
     ] = False,
     catalog_file: CatalogFile = None,
+    typedefs_file: Annotated[
+        str | None,
+        typer.Option("--typedefs", metavar="FILE", help="Your type definitions: the client is for /graphql/app then."),
+    ] = None,
 ) -> None:
     """Generate typed code: functions from .memql files, a client from .graphql files. One command may take both, into
     one directory.
@@ -133,12 +138,21 @@ def codegen(
 
     [bold]memql codegen queries/*.graphql --lang ts --out src/memory[/bold]
 
+    [bold]memql codegen app/*.graphql --typedefs shop.graphql --lang ts --out src/shop[/bold]
+
     [bold]memql codegen queries/* --out app/memory --catalog catalog.json --check[/bold]
     """
-    texts = _read_files(files)
+    if schema_file and typedefs_file:
+        raise typer.BadParameter("give either --schema or --typedefs")
+    # A pattern such as *.graphql may include the definitions.
+    texts = _read_files(
+        [it for it in files if not typedefs_file or Path(it).resolve() != Path(typedefs_file).resolve()]
+    )
+    if not texts:
+        raise typer.BadParameter("give at least one file of operations, beside the type definitions")
     operations = {name: text for name, text in texts.items() if name.lower().endswith((".graphql", ".gql"))}
     queries = {name: text for name, text in texts.items() if name not in operations}
-    client = _generate_client(operations, lang, schema_file, trusted) if operations else {}
+    client = _generate_client(operations, lang, schema_file, typedefs_file, trusted) if operations else {}
     functions: Mapping[str, str] = {}
     if queries:
         functions = _generate_functions(queries, lang, load_catalog(catalog_file, connection))
@@ -171,13 +185,15 @@ def _generate_functions(texts: Mapping[str, str], lang: "Language", catalog: "Ca
 
 
 def _generate_client(
-    texts: dict[str, str], lang: "Language", schema_file: str | None, trusted: bool
+    texts: dict[str, str], lang: "Language", schema_file: str | None, typedefs_file: str | None, trusted: bool
 ) -> Mapping[str, str]:
     """Generate a client from operations."""
     from server.codegen.generator import generate_client
     from server.codegen.graphql_clients.operations import parse_schema
 
-    if schema_file is None:
+    if typedefs_file:
+        text = generate_schema(typedefs_file)
+    elif schema_file is None:
         from server.graphql.schema import schema_text
 
         text = schema_text()

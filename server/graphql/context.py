@@ -118,7 +118,7 @@ class Context:
         """Write one command."""
         if isinstance(command, RecordEvents) and len(command.events) > _TURN_EVENTS:
             await self.tenants.contexts.give_way()
-        tenant = await self._get_tenant(for_write=True)
+        tenant = await self.get_tenant(for_write=True)
         if isinstance(tenant, Refusal):
             return tenant
         self._mark_writer(tenant)
@@ -174,7 +174,7 @@ class Context:
     ) -> T:
         """Return what `build` makes of one read of the tenant. Raise `RefusalError` if the read is refused. With a
         `ticket`, it waits for its turn among the contexts."""
-        tenant = await self._get_tenant()
+        tenant = await self.get_tenant()
         if isinstance(tenant, Refusal):
             raise RefusalError(tenant)
         # Of this moment: during an import, each later write would prolong the wait.
@@ -225,7 +225,7 @@ class Context:
 
     async def count_use(self, items: Iterable[ItemState]) -> None:
         """Count that a search has returned these items. An end user changes nothing that others read, not even this."""
-        tenant = await self._get_tenant()
+        tenant = await self.get_tenant()
         if isinstance(tenant, Tenant):
             hits = list(items)
             tenant.count_use(item.id for item in hits if self.principal.can_change(item.owner, item.domain))
@@ -233,7 +233,7 @@ class Context:
 
     async def count_search(self, *, is_empty: bool) -> None:
         """Count a search of the caller, for analytics."""
-        tenant = await self._get_tenant()
+        tenant = await self.get_tenant()
         if isinstance(tenant, Tenant):
             tenant.count_search(self.principal.id, is_empty=is_empty)
 
@@ -249,7 +249,7 @@ class Context:
 
         This can take a minute, so it occupies no thread, and the deadline of the operation does not count it.
         """
-        tenant = await self._get_tenant(for_write=for_write) if options.wait_for_memories else None
+        tenant = await self.get_tenant(for_write=for_write) if options.wait_for_memories else None
         if not isinstance(tenant, Tenant):
             return tenant or options
         try:
@@ -277,7 +277,7 @@ class Context:
     async def wait_for_recent_memories(self, options: ReadOptions) -> tuple[ReadOptions, list[str]]:
         """Wait for a moment for the memories of the caller's last events. Return the options for reading them, and a
         notice if some are missing."""
-        tenant = await self._get_tenant(for_write=False)
+        tenant = await self.get_tenant(for_write=False)
         if self._reads_copy:
             return options, []  # It has no later data than the client accepts.
         position = 0 if isinstance(tenant, Refusal) else tenant.readiness.last_writes.event_position(self.principal)
@@ -304,7 +304,7 @@ class Context:
 
     async def run_on_tenant(self, work: Callable[[Tenant], T | Refusal], *, for_write: bool = False) -> T | Refusal:
         """Run `work` on the tenant in a thread of its own. Return its result, or the refusal that it raises."""
-        tenant = await self._get_tenant(for_write=for_write)
+        tenant = await self.get_tenant(for_write=for_write)
         if isinstance(tenant, Refusal):
             return tenant
         if for_write:
@@ -352,7 +352,8 @@ class Context:
         self.show_position(view.position)
         return ResponseBuilder(withhold_labels(view) if self.is_for_prompt else view, self.limits, FIELD_LOADERS)
 
-    async def _get_tenant(self, *, for_write: bool = False) -> Tenant | Refusal:
+    async def get_tenant(self, *, for_write: bool = False) -> Tenant | Refusal:
+        """Return the tenant, which stays open until `close`."""
         if self.is_misplaced:
             return NOT_OWNER
         if tenant := self._find_open_tenant():

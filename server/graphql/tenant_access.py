@@ -2,9 +2,11 @@
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Any, TypeAlias, TypeVar
+
+from graphql import DocumentNode
 
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
@@ -60,6 +62,8 @@ class TenantAccess:
         """This process, if the server has several."""
         self.count_subscriptions: Callable[[str], Counter[tuple[str, str | None]]] = lambda tenant: Counter()
         """Returns the number of running subscriptions of a tenant by principal and name."""
+        self.list_app_documents: Callable[[Tenant], Awaitable[list[DocumentNode]]] = _list_no_documents
+        """Returns the documents of the known clients of a tenant's typed API."""
         self.contexts = ContextQueue(registry.priorities, registry.clock, RequestLimits(), LOCAL_CONCURRENCY)
         self._default = default
         self._create_tenants = create_tenants
@@ -141,6 +145,10 @@ class TenantAccess:
         else:
             hint = "ask an administrator of the server to create it"
         return Refusal(Reason.NOT_FOUND, (Problem("NOT_FOUND", f"there is no tenant `{name}`", "tenant", hint),))
+
+
+async def _list_no_documents(tenant: Tenant) -> list[DocumentNode]:
+    return []
 
 
 MaintenanceWork: TypeAlias = Callable[[TenantAccess], T | Refusal]

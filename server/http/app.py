@@ -44,7 +44,8 @@ from server.config.fact_extractor_choice import MISSING_PARSER_NOTICE, choose_fa
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.context_queue import LOCAL_CONCURRENCY, REMOTE_CONCURRENCY, ContextQueue
-from server.graphql.schema import INTERNAL_ERROR, Schema
+from server.graphql.executable_schema import INTERNAL_ERROR, Schema
+from server.graphql.subscriptions.operation_stream import APP_PATH, MAIN_PATH
 from server.graphql.subscriptions.webhook_batches import read_webhook_batch
 from server.graphql.tenant_access import TenantAccess
 from server.http.console import PAGE, Console
@@ -147,8 +148,7 @@ def make_app(
 
     app = Starlette(
         routes=[
-            Route("/graphql", endpoint),
-            WebSocketRoute("/graphql", endpoint),
+            *(route(path, endpoint) for path in (MAIN_PATH, APP_PATH) for route in (Route, WebSocketRoute)),
             Route("/mcp", McpEndpoint(endpoint, settings), methods=["POST"]),
             *create_metadata_routes(settings),
             Route("/livez", livez),

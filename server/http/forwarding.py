@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import orjson
 import structlog
 from graphql import OperationType
-from starlette.requests import Request
+from starlette.requests import HTTPConnection, Request
 from starlette.responses import Response
 
 from engine.runtime.cancellation import current_cancellation
@@ -23,7 +23,14 @@ from engine.tenant.tenant import Tenant
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, read_principal
 from server.auth.identity import Identity
 from server.graphql.execution.documents import DocumentRegistry, resolve_document_id
-from server.graphql.subscriptions.operation_stream import Caller, Operation, OwnerLostError, StreamMessage
+from server.graphql.subscriptions.operation_stream import (
+    APP_PATH,
+    MAIN_PATH,
+    Caller,
+    Operation,
+    OwnerLostError,
+    StreamMessage,
+)
 from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_sse import EVENT_STREAM, MOVING, POSITION
 from server.http.request_spans import create_trace_headers
@@ -63,6 +70,12 @@ class _ForwardedRequest(NamedTuple):
     headers: Mapping[str, str]
     query: bytes
     content: bytes
+    path: str
+
+
+def find_endpoint(connection: HTTPConnection) -> str:
+    """Return which of the GraphQL endpoints a request is for."""
+    return APP_PATH if connection.scope["path"].endswith(APP_PATH) else MAIN_PATH
 
 
 class RequestForwarder:
@@ -115,7 +128,8 @@ class RequestForwarder:
             identity, request.headers.get("authorization"), read_principal(request.headers)
         )
         headers["x-request-id"] = request_id
-        forwarded = _ForwardedRequest(request.method, headers, request.scope["query_string"], await request.body())
+        query, content = request.scope["query_string"], await request.body()
+        forwarded = _ForwardedRequest(request.method, headers, query, content, find_endpoint(request))
         try:
             response = await self._request_owner(tenant, owner, forwarded)
         except TimeoutError:
@@ -139,8 +153,9 @@ class RequestForwarder:
         headers = {"accept": EVENT_STREAM, "content-type": "application/json", "x-request-id": caller.request_id}
         headers |= dict(caller.headers) | ({AFTER_HEADER: after} if after else {})
         content = orjson.dumps({name: value for name, value in body.items() if value is not None})
+        request = _ForwardedRequest("POST", headers, b"", content, caller.path)
         try:
-            return await self._request_owner(caller.tenant, owner, _ForwardedRequest("POST", headers, b"", content))
+            return await self._request_owner(caller.tenant, owner, request)
         except TimeoutError:
             raise OwnerLostError from None
 
@@ -174,7 +189,8 @@ class RequestForwarder:
         """Return the response of the owner. Raises what `NodeClient.send` does, also if the tenant gets another owner
         before that."""
         self._client = self._client or self._create_client()
-        task = asyncio.create_task(self._client.send(f"{owner}/graphql", *request))
+        method, headers, query, content, path = request
+        task = asyncio.create_task(self._client.send(owner + path, method, headers, query, content))
         try:
             while not (await asyncio.wait([task], timeout=_CHECK_SECONDS))[0]:
                 if current_cancellation().is_cancelled:

@@ -1,4 +1,4 @@
-"""The GraphQL endpoint: one operation per HTTP request, as the GraphQL-over-HTTP specification defines it, any number
+"""The GraphQL endpoints: one operation per HTTP request, as the GraphQL-over-HTTP specification defines it, any number
 over a WebSocket, and operations with many results as server-sent events.
 
 Oversized requests are refused before they are read, and error messages of Python and of libraries are never exposed.
@@ -37,14 +37,17 @@ from server.auth.identity import FORBIDDEN, AuthenticationFunction, Identity
 from server.auth.origins import may_be_forged
 from server.config.request_limits import RequestLimits
 from server.graphql.admission import is_rate_limited, is_subscription
+from server.graphql.app.schemas import AppSchemas
 from server.graphql.connections.ranking_cache import RankingCache
 from server.graphql.context import Context
 from server.graphql.context_queue import OVERLOADED
+from server.graphql.executable_schema import NO_SUCH_OPERATION, Schema, format_errors
 from server.graphql.execution.documents import resolve_document_id
 from server.graphql.policy.cost_rates import WINDOW_SECONDS
-from server.graphql.schema import NO_SUCH_OPERATION, Schema, format_errors, make_schema
+from server.graphql.schema import make_schema
 from server.graphql.subscriptions.cluster import watches_cluster
 from server.graphql.subscriptions.operation_stream import (
+    APP_PATH,
     Caller,
     Operation,
     OperationStreams,
@@ -52,12 +55,14 @@ from server.graphql.subscriptions.operation_stream import (
     StreamMessage,
 )
 from server.graphql.tenant_access import TenantAccess
+from server.graphql.types.errors import RefusalError
 from server.http.forwarding import (
     AFTER_HEADER,
     NODE_HEADER,
     TENANT_HEADER,
     RequestForwarder,
     create_caller_headers,
+    find_endpoint,
     read_messages,
 )
 from server.http.graphql_sse import EventStream, read_accepted_responses, wait_for_disconnect
@@ -74,7 +79,7 @@ DISCONNECT_WATCH_SECONDS = 0.02
 
 
 class Endpoint(GraphQL[Context, None]):
-    """The GraphQL endpoint of a server, for all transports."""
+    """Both GraphQL endpoints of a server, for all transports."""
 
     schema: Schema
 
@@ -99,7 +104,16 @@ class Endpoint(GraphQL[Context, None]):
         self.body_limiter = BodyLimiter(limits)
         self.credentials = CredentialMonitor(tenants.keys, tenants.registry.clock, limits.recheck_seconds)
         self.forwarder = RequestForwarder(tenants, self.schema.documents, tenants.registry.clock)
-        self.streams = OperationStreams(self.schema, self._format_result, tenants, limits, self._rankings)
+        self.streams = OperationStreams(self._find_schema, self._format_result, tenants, limits, self._rankings)
+        self._app_schemas = AppSchemas(limits, self.schema.rates)
+        tenants.list_app_documents = self._app_schemas.list_documents
+
+    async def _find_schema(self, context: Context, path: str) -> Schema | Refusal:
+        """Return the schema of an endpoint. That of the typed API depends on the tenant."""
+        if path != APP_PATH:
+            return self.schema
+        tenant = await context.get_tenant()
+        return tenant if isinstance(tenant, Refusal) else await self._app_schemas.find(tenant)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] == "websocket":
@@ -215,7 +229,7 @@ class Endpoint(GraphQL[Context, None]):
             raise HTTPException(405, "event streams are requested by POST")
         operation, is_node = await self._parse_operation(request), NODE_HEADER in request.headers
         headers = create_caller_headers(identity, request.headers.get("authorization"), read_principal(request.headers))
-        caller = Caller(identity, tenant, request.state.request_id, headers, is_node)
+        caller = Caller(identity, tenant, request.state.request_id, headers, is_node, find_endpoint(request))
         after = request.headers.get(AFTER_HEADER) if is_node else None
         messages = self.streams.run(operation, caller, after) if is_node else self.run_operation(operation, caller)
 
@@ -262,13 +276,13 @@ class Endpoint(GraphQL[Context, None]):
             return identity
         authorization = credentials.get("authorization", socket.headers.get("authorization"))
         headers = create_caller_headers(identity, authorization, principal)
-        return Caller(identity, tenant, socket.state.request_id, headers)
+        return Caller(identity, tenant, socket.state.request_id, headers, path=find_endpoint(socket))
 
     async def run_operation(self, operation: Operation, caller: Caller) -> AsyncGenerator[StreamMessage, None]:
         """Yield the messages of an operation from the node that has its tenant. If another node takes over, a
         subscription goes on there behind the last message. Raises `OwnerLostError` if that is not possible."""
         after: str | None = None
-        is_local = watches_cluster(operation, caller, self.schema.documents)
+        is_local = caller.path != APP_PATH and watches_cluster(operation, caller, self.schema.documents)
         while True:
             response = None if is_local else await self.forwarder.open_stream(operation, caller, after)
             is_remote, closing = response is not None, self.streams.closing
@@ -352,8 +366,12 @@ class Endpoint(GraphQL[Context, None]):
         if request.method not in ("GET", "POST"):
             raise HTTPException(405, "send operations by POST, or queries by GET")
         operation = await self._parse_operation(request)
+        schema = await self._find_schema(context, find_endpoint(request))
+        if isinstance(schema, Refusal):
+            context.needs_owner(is_read_only=False)  # A copy may lack the types only because it is behind.
+            return self._create_response(request, PreExecutionError(None, [RefusalError(schema)]))
         try:
-            result = await self.schema.execute(
+            result = await schema.execute(
                 operation.document,
                 operation.variables,
                 context,

@@ -22,8 +22,8 @@ from strawberry.subscriptions.protocols.graphql_transport_ws.types import Connec
 
 from memql.errors import Reason, Refusal
 from server.auth.credential_expiry import CredentialMonitor, EndReason
+from server.graphql.executable_schema import INTERNAL_ERROR, Schema
 from server.graphql.execution.documents import resolve_document_id
-from server.graphql.schema import INTERNAL_ERROR, Schema
 from server.graphql.subscriptions.operation_stream import Caller, OperationStreams, OwnerLostError, StreamMessage
 from server.graphql.subscriptions.operation_stream import Operation as OperationRequest
 

@@ -44,7 +44,9 @@ class RequestStatistics:
 
     def add(self, path: str, status: int, seconds: float, *, is_websocket: bool) -> None:
         """Count a request that has ended. The duration of a WebSocket says nothing about the server."""
-        endpoint = "graphql" if path.endswith("/graphql") else "rest" if find_prefix(path) else "other"
+        endpoint = (
+            "graphql" if path.endswith(("/graphql", "/graphql/app")) else "rest" if find_prefix(path) else "other"
+        )
         endpoint = "websocket" if is_websocket else endpoint
         self.counts[endpoint, status] += 1
         if not is_websocket:

@@ -12,7 +12,7 @@ from engine.runtime import tracing
 if TYPE_CHECKING:
     from opentelemetry.trace import Tracer
 
-TRACED_PATHS = frozenset({"/graphql", "/mcp", "/imports", "/session"})
+TRACED_PATHS = frozenset({"/graphql", "/graphql/app", "/mcp", "/imports", "/session"})
 """Other paths are those of probes and of the console's pages, whose addresses may have what somebody searched for."""
 
 

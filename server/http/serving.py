@@ -28,7 +28,7 @@ from server.config.trace_export import (
     find_tracing_problem,
     remove_missing_propagators,
 )
-from server.graphql.schema import Schema
+from server.graphql.executable_schema import Schema
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.http.app import make_app_from_settings
 from server.http.http_protocol import ConnectionLimiter, HttpProtocol, WebSocketProtocol

@@ -40,7 +40,7 @@ from server.auth.identity import AuthenticationFunction, Identity, Scope
 from server.config.request_limits import RequestLimits
 from server.config.settings import Settings
 from server.graphql.context_queue import ContextQueue
-from server.graphql.schema import Schema
+from server.graphql.executable_schema import Schema
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.graphql.tenant_access import TenantAccess
 from server.http.app import RequestMiddleware, make_app

@@ -45,6 +45,7 @@ class Transport:
     """
 
     _default_max_reconnects: ClassVar[int] = 30
+    _endpoint: ClassVar[str] = "/graphql"
 
     def __init__(
         self,
@@ -56,7 +57,8 @@ class Transport:
         retries: Retries | None = None,
         http: httpx.AsyncClient | None = None,
     ) -> None:
-        self._urls = [each.strip().rstrip("/").removesuffix("/graphql") + "/graphql" for each in url.split(",")]
+        servers = (each.strip().rstrip("/") for each in url.split(","))
+        self._urls = [each.removesuffix("/graphql/app").removesuffix("/graphql") + self._endpoint for each in servers]
         if not all(each.startswith(("http://", "https://")) for each in self._urls):
             raise ValueError(f"`{url}` is not the URL of a server, such as http://127.0.0.1:8484")
         self._identity_headers = {"x-memql-tenant": tenant} if tenant else {}

@@ -46,6 +46,7 @@ class SyncTransport:
     """
 
     _default_max_reconnects: ClassVar[int] = 30
+    _endpoint: ClassVar[str] = "/graphql"
 
     def __init__(
         self,
@@ -57,7 +58,8 @@ class SyncTransport:
         retries: Retries | None = None,
         http: httpx.Client | None = None,
     ) -> None:
-        self._urls = [each.strip().rstrip("/").removesuffix("/graphql") + "/graphql" for each in url.split(",")]
+        servers = (each.strip().rstrip("/") for each in url.split(","))
+        self._urls = [each.removesuffix("/graphql/app").removesuffix("/graphql") + self._endpoint for each in servers]
         if not all(each.startswith(("http://", "https://")) for each in self._urls):
             raise ValueError(f"`{url}` is not the URL of a server, such as http://127.0.0.1:8484")
         self._identity_headers = {"x-memql-tenant": tenant} if tenant else {}

@@ -131,3 +131,5 @@ class ClientModel:
     results: list[Record | Union] = field(default_factory=list)
     inputs: list[Input] = field(default_factory=list)
     enums: list[Enum] = field(default_factory=list)
+    endpoint: str | None = None
+    """The path that the client calls, if it isn't that of MemQL's own schema."""

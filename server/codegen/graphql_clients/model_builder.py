@@ -55,6 +55,9 @@ from server.codegen.graphql_clients.selections import (
 )
 from server.codegen.naming import join_type_names, pascal_case, singular, unused_name
 
+_APP_PATH = "/graphql/app"
+"""The description of its `Query` names it, so that a saved schema is recognized too."""
+
 
 def build_client_model(operations: AugmentedOperations, schema: GraphQLSchema, reserved: frozenset[str]) -> ClientModel:
     """Return the types and methods for all operations. No type has a reserved name."""
@@ -63,7 +66,8 @@ def build_client_model(operations: AugmentedOperations, schema: GraphQLSchema, r
 
 class _ModelBuilder:
     def __init__(self, operations: AugmentedOperations, schema: GraphQLSchema, reserved: frozenset[str]) -> None:
-        self.model = ClientModel()
+        is_typed = schema.query_type is not None and _APP_PATH in (schema.query_type.description or "")
+        self.model = ClientModel(endpoint=_APP_PATH if is_typed else None)
         self._operations, self._schema = operations, schema
         self._selections = SelectionReader(operations.fragments, schema)
         self._used_names = set(reserved)
@@ -124,7 +128,8 @@ class _ModelBuilder:
         if isinstance(type_, GraphQLEnumType):
             self._add_enum(type_)
             return EnumType(self._input_names[type_.name])
-        return ScalarType(type_.name) if isinstance(type_, GraphQLScalarType) else convert_object(type_)
+        # In a typed API, a scalar has an underscore at its end if a type of the user has its name.
+        return ScalarType(type_.name.rstrip("_")) if isinstance(type_, GraphQLScalarType) else convert_object(type_)
 
     # Methods and their results
 

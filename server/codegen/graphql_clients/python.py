@@ -42,7 +42,8 @@ from server.codegen.python_source import (
 TEMPLATES = ("__init__.py", "errors.py", "forks.py", "protocol.py", "transport.py", "values.py")
 _SCALARS = {
     "ID": "str", "String": "str", "Int": "int", "Float": "float", "Boolean": "bool", "DateTime": "datetime",
-    "Date": "Date", "Time": "Time", "Position": "int",
+    "Date": "Date", "Time": "Time", "Position": "int", "BigInt": "int", "LocalDateTime": "str", "LocalTime": "str",
+    "Duration": "str",
 }  # fmt: skip
 """Python types of scalars. Any other scalar is JSON."""
 RESERVED_TYPES = frozenset(
@@ -246,6 +247,8 @@ def _document(method: Method, constant: str, is_trusted: bool) -> Iterator[str]:
 
 def _client(model: ClientModel, constants: Sequence[str]) -> Iterator[str]:
     yield from ["", "", "class Client(Transport):", '    """A method for each operation."""']
+    if model.endpoint:
+        yield from ["", f'    _endpoint = "{model.endpoint}"']
     names = [python_name(snake_case(method.name), _RESERVED_METHODS, "operation") for method in model.methods]
     for method, name, constant in zip(model.methods, number_duplicates(names), constants, strict=True):
         yield ""

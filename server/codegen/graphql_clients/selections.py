@@ -49,6 +49,8 @@ class SelectionReader:
         self._fragments, self._schema = fragments, schema
         self.message_types: frozenset[str] = frozenset()
         """The types of messages that the current subscription selects; none if it selects all."""
+        # In a typed API, the interface has an underscore at its end if a type of the user has its name.
+        self._error_types = self.possible_types(ERROR) or self.possible_types(f"{ERROR}_")
 
     def fragment_selection(self, name: str) -> Selection:
         node = self._fragments[name]
@@ -56,7 +58,7 @@ class SelectionReader:
 
     def is_result_union(self, type_: object) -> bool:
         """Return whether the type is a union that has errors among its members."""
-        return is_union_type(type_) and not self.possible_types(type_.name).isdisjoint(self.possible_types(ERROR))
+        return is_union_type(type_) and not self.possible_types(type_.name).isdisjoint(self._error_types)
 
     def absent_types(self, type_name: str, selections: Sequence[Selection]) -> set[str]:
         """Return the members of a union that the client never returns: errors of which the operation selects no field,
@@ -64,7 +66,7 @@ class SelectionReader:
         if not is_union_type(self._schema.get_type(type_name)):
             return set()
         members, message_types = self.possible_types(type_name), self.message_types
-        errors = members & self.possible_types(ERROR)
+        errors = members & self._error_types
         unselected_errors = {each for each in errors if self.collect_fields(selections, each).keys() <= {TYPENAME}}
         unselected_messages = members - message_types if message_types and message_types <= members else set()
         return unselected_errors | unselected_messages

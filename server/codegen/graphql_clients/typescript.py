@@ -30,7 +30,8 @@ from server.codegen.typescript_source import comment_lines, format_module, list_
 TEMPLATES = ("values.ts", "errors.ts", "protocol.ts", "transport.ts")
 _SCALARS = {
     "ID": "string", "String": "string", "Int": "number", "Float": "number", "Boolean": "boolean",
-    "DateTime": "DateTime", "Date": "string", "Time": "string", "Position": "number",
+    "DateTime": "DateTime", "Date": "string", "Time": "string", "Position": "number", "BigInt": "string",
+    "LocalDateTime": "string", "LocalTime": "string", "Duration": "string",
 }  # fmt: skip
 """TypeScript types of scalars. Any other scalar is JSON."""
 OTHER = "%other"
@@ -222,6 +223,8 @@ def _document_name(method: Method) -> str:
 
 def _client(model: ClientModel, variable_types: Mapping[str, str]) -> Iterator[str]:
     yield from ["", "/** A method for each operation. */", "export class Client extends Transport {"]
+    if model.endpoint:
+        yield from [f'  protected static override readonly endpoint: string = "{model.endpoint}";', ""]
     for index, method in enumerate(model.methods):
         yield from [""] if index else []
         yield from _method(method, variable_types[method.name])

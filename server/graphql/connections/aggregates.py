@@ -18,9 +18,10 @@ from engine.database.query.item_queries.aggregation import (
 from engine.database.query.item_queries.conditions import ITEM
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
-from memql.errors import invalid, suggest_name
+from memql.errors import Refusal, invalid, suggest_name
 from memql.syntax import ast
 from memql.types.graph_values import Datum, Node
+from server.config.request_limits import RequestLimits
 from server.graphql.connections.filter_compiler import Subject, request_limit_refusal
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.execution.selection import Path, RequestedField
@@ -55,6 +56,17 @@ def compute_aggregates(
     return loaded_fields
 
 
+def check_grouping(key_count: int, first: int, limits: RequestLimits) -> Refusal | None:
+    """Return a refusal if the arguments of a field `groups` are invalid."""
+    if not key_count:
+        return invalid("MISSING", "there is no key to group by", "by", "give at least one")
+    if key_count > limits.group_keys:
+        return request_limit_refusal("group_keys", limits.group_keys, key_count, "by")
+    if first > limits.groups:
+        return request_limit_refusal("groups", limits.groups, first, "first")
+    return invalid("INVALID_VALUE", f"there can't be {first} groups", "first", "0 or more") if first < 0 else None
+
+
 class _AggregateBuilder:
     """The aggregates of one connection. Invalid arguments end the response."""
 
@@ -74,16 +86,7 @@ class _AggregateBuilder:
 
     def _build_groups(self, field: RequestedField) -> ItemGroups:
         by, first = [GroupBy(each) for each in field.arguments["by"]], field.arguments.get("first", 50)
-        limits = self._builder.limits
-        if not by:
-            raise RefusedError(invalid("MISSING", "there is no key to group by", "by", "give KIND, TAG and so on"))
-        for name, actual, maximum in (("group_keys", len(by), limits.group_keys), ("groups", first, limits.groups)):
-            if actual > maximum:
-                argument = "by" if name == "group_keys" else "first"
-                raise RefusedError(request_limit_refusal(name, maximum, actual, argument))
-        if first < 0:
-            refusal = invalid("INVALID_VALUE", f"there can't be {first} groups", "first", "0 or more")
-            raise RefusedError(refusal)
+        unwrap(check_grouping(len(by), first, self._builder.limits))
         nodes = [each for each in field.inner if each.name == "nodes"]
         aggregated_fields = [
             subfield for each in nodes for subfield in each.inner if subfield.name in _AGGREGATED_FIELDS

@@ -33,7 +33,8 @@ from memql.catalog.catalog import RESERVED, Catalog, Kind, RelationKind
 from memql.errors import Problem, Reason, Refusal, suggest_name
 from memql.syntax import ast
 from memql.types.graph_values import RELATION_PROPERTIES
-from memql.types.values import MAX_NESTING, ValueMismatch, check_text, convert_value, iso
+from memql.types.temporal import TEMPORAL_TYPES, type_name
+from memql.types.values import MAX_NESTING, ValueMismatch, check_text, convert_value, iso, to_plain_json
 from server.graphql.types.filter_inputs import (
     DateTimeFilter,
     ItemFilter,
@@ -50,15 +51,13 @@ def compile_filter(
     filter_input: ItemFilter | RelationFilter, kinds: Sequence[str], catalog: Catalog, max_conditions: int
 ) -> Filter | Refusal:
     """Compile a filter of relations, or of items of these kinds. Return all problems if it is invalid."""
-    compiler = _FilterCompiler(kinds, catalog)
+    compiler = FilterCompiler(kinds, catalog)
     compiled_filter = (
         compiler.compile_items(filter_input, "where", 0)
         if isinstance(filter_input, ItemFilter)
         else compiler.compile_relations(filter_input, "where", 0)
     )
-    if compiler.conditions > max_conditions:
-        return request_limit_refusal("conditions", max_conditions, compiler.conditions, "where")
-    return Refusal(Reason.INVALID, tuple(compiler.problems)) if compiler.problems else compiled_filter
+    return compiler.finish(compiled_filter, max_conditions)
 
 
 def request_limit_refusal(limit: str, maximum: int, actual: int, place: str) -> Refusal:
@@ -154,7 +153,7 @@ _OPERATOR_TYPES: Mapping[str, frozenset[str]] = {
 """The types of properties that each group of operators applies to."""
 
 
-class _FilterCompiler:
+class FilterCompiler:
     """The compilation of one input, with the problems found and the number of conditions."""
 
     def __init__(self, kinds: Sequence[str], catalog: Catalog) -> None:
@@ -170,6 +169,12 @@ class _FilterCompiler:
 
     def compile_items(self, filter_input: ItemFilter, place: str, depth: int) -> Filter:
         return self._compile_all(filter_input, place, depth, self._compile_item_field)
+
+    def finish(self, compiled_filter: Filter, max_conditions: int) -> Filter | Refusal:
+        """Return the filter, or all problems that were found in it."""
+        if self.conditions > max_conditions:
+            return request_limit_refusal("conditions", max_conditions, self.conditions, "where")
+        return Refusal(Reason.INVALID, tuple(self.problems)) if self.problems else compiled_filter
 
     def compile_relations(self, filter_input: RelationFilter, place: str, depth: int) -> Filter:
         return self._compile_all(filter_input, place, depth, self._compile_relation_field)
@@ -315,7 +320,7 @@ class _FilterCompiler:
             value = getattr(filter_input, field.name)
             if value is UNSET:
                 continue
-            path = f"{place}.{_input_name(field.name)}"
+            path = f"{place}.{getattr(field, 'graphql_name', None) or _input_name(field.name)}"
             if value is None:
                 self._add_problem("INVALID_VALUE", "null is not a condition", path, "leave it out, or ask for `isNull`")
             else:
@@ -330,12 +335,17 @@ class _FilterCompiler:
     def _compile_conditions(
         self, subject: Subject, operand: ast.Expression, filter_input: Any, place: str, *, date: bool = False
     ) -> Iterator[ast.Expression]:
-        to_literal = (
-            (_date_literal if date else _datetime_literal) if isinstance(filter_input, DateTimeFilter) else _literal
-        )
+        is_time = isinstance(filter_input, DateTimeFilter)
+        convert = (_date_literal if date else _datetime_literal) if is_time else to_literal
+        return self._compile_operators(subject, operand, filter_input, place, convert)
+
+    def _compile_operators(
+        self, subject: Subject, operand: ast.Expression, filter_input: Any, place: str,
+        convert: Callable[[Any], ast.Expression],
+    ) -> Iterator[ast.Expression]:  # fmt: skip
         for name, value, path in self._given_fields(filter_input, place):
             self.conditions += len(value) if isinstance(value, list) else 1
-            condition = _condition(operand, name, value, to_literal)
+            condition = _condition(operand, name, value, convert)
             result = subject.bind(condition)
             for problem in result.problems if isinstance(result, Refusal) else ():
                 self._add_problem(problem.code, problem.message, path, problem.hint)
@@ -359,24 +369,24 @@ class _FilterCompiler:
 
 
 def _condition(
-    operand: ast.Expression, name: str, value: Any, to_literal: Callable[[Any], ast.Expression]
+    operand: ast.Expression, name: str, value: Any, convert: Callable[[Any], ast.Expression]
 ) -> ast.Expression:
     """Return the MemQL expression for one operator of an input."""
     match name:
         case "in_":
-            return ast.Binary("IN", operand, ast.ListLiteral(tuple(map(to_literal, value))))
+            return ast.Binary("IN", operand, ast.ListLiteral(tuple(map(convert, value))))
         case "starts_with" | "contains":
-            return ast.Binary(_STRING_OPERATORS[name], operand, to_literal(value))
+            return ast.Binary(_STRING_OPERATORS[name], operand, convert(value))
         case "contains_ignore_case":
-            lower_case_text, part = (ast.Call("toLower", (text,)) for text in (operand, to_literal(value)))
+            lower_case_text, part = (ast.Call("toLower", (text,)) for text in (operand, convert(value)))
             return ast.Binary("CONTAINS", lower_case_text, part)
         case "is_null":
             return ast.Unary("IS NULL" if value else "IS NOT NULL", operand)
         case "has":
-            return ast.Binary("IN", to_literal(value), operand)
+            return ast.Binary("IN", convert(value), operand)
         case "has_any" | "has_all":
             return combine_conditions(
-                [ast.Binary("IN", to_literal(each), operand) for each in value], "OR" if name == "has_any" else "AND"
+                [ast.Binary("IN", convert(each), operand) for each in value], "OR" if name == "has_any" else "AND"
             )
         case "is_empty":
             size = ast.Call("size", (operand,))
@@ -384,10 +394,12 @@ def _condition(
                 "OR", (ast.Unary("IS NULL", operand), ast.Comparison(("=",), (size, ast.Literal(0))))
             )
             return is_empty if value else ast.Comparison((">",), (size, ast.Literal(0)))
-    return ast.Comparison((_COMPARISON_OPERATORS[name],), (operand, to_literal(value)))
+    return ast.Comparison((_COMPARISON_OPERATORS[name],), (operand, convert(value)))
 
 
-def _literal(value: Any) -> ast.Expression:
+def to_literal(value: Any) -> ast.Expression:
+    if type(value) in TEMPORAL_TYPES:
+        return ast.TemporalLiteral(type_name(value), to_plain_json(value))  # type: ignore[arg-type]
     return ast.Literal(value.value if isinstance(value, Enum) else value)
 
 

@@ -63,7 +63,7 @@ class ResponseBuilder:
             find_item_type(state)(state=state, loaded_fields=loaded_fields)
             for state, loaded_fields in zip(states, loaded_by_item, strict=True)
         ]
-        self._consume_rows(len(states))
+        self.consume_rows(len(states))
         for field in fields:
             indexes = [n for n, item in enumerate(items) if type(item).__name__ in field.type_names]
             load = self._field_loaders.get(field.name)
@@ -93,7 +93,7 @@ class ResponseBuilder:
         `end_fields` are the fields requested of these items in addition to those beneath `source` and `target`. Each
         item is read once, however many relations lead to it.
         """
-        self._consume_rows(len(states))
+        self.consume_rows(len(states))
         roots = (root for state in states for root in (state.source, state.target))
         ends = self.items_by_root(
             roots, [*end_fields, *nested_fields(fields, "source"), *nested_fields(fields, "target")]
@@ -192,7 +192,7 @@ class ResponseBuilder:
         unwrap(check_names("kind", kinds, catalog.kind_names, catalog.open))
         return kinds or ()
 
-    def _consume_rows(self, rows: int) -> None:
+    def consume_rows(self, rows: int) -> None:
         """Subtract `rows` from the rows that remain for this response, and end it if there are none."""
         self._remaining_rows -= rows
         if self._remaining_rows < 0:

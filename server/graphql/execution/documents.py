@@ -145,6 +145,11 @@ class DocumentRegistry:
     def trusted_ids(self) -> Collection[str]:
         return self._trusted_documents.keys()
 
+    def list_valid(self) -> list[DocumentNode]:
+        """Return the valid ones of the trusted and the cached documents."""
+        documents = (*self._trusted_documents.values(), *list(self._cache.values()))
+        return [each.syntax_tree for each in documents if not each.errors]
+
     def add_hint(self, error: GraphQLError) -> GraphQLError:
         """Return the error with the names that the schema has, if it is about an unknown one."""
         return add_schema_hint(error, self._schema)

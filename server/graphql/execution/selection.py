@@ -27,6 +27,7 @@ from graphql import (
     value_from_ast,
 )
 from graphql.pyutils import Path as ResponsePath
+from strawberry.types import get_object_definition
 from strawberry.types.arguments import convert_arguments
 
 from server.graphql.execution.document_cache import DocumentCache, VariableCache, variables_in
@@ -40,7 +41,8 @@ _LOADED_LEAVES = frozenset({
     "refusedCount", "relationId", "sharedBy", "signedReceipt", "timeTypes", "totalCount", "x", "y",
 })  # fmt: skip
 """Fields without nested fields whose values must be loaded in advance."""
-
+LOADED = {"loaded": True}
+"""Metadata of further such fields."""
 
 _DOCUMENT_CACHE = DocumentCache(128)
 """Caches the requested fields of operations; it holds as many as there are parsed documents."""
@@ -77,10 +79,13 @@ def requested_fields(info: GraphQLInfo) -> Sequence[RequestedField]:
     return fields_by_variables.get_or_create(variables, collect)
 
 
-def selects_fields_of(info: GraphQLInfo, type_name: str) -> bool:
-    """Return whether a field other than `__typename` is requested of objects of this type, if they are the value of the
-    field that is being resolved."""
-    return any(_selects_field(info, node.selection_set, type_name) for node in info.field_nodes)
+def selects_fields_of(info: GraphQLInfo, object_type: type | str) -> bool:
+    """Return whether a field other than `__typename` is requested of objects of a class or of a named type, if they
+    are the value of the field that is being resolved."""
+    schema: Any = info.schema
+    if not isinstance(object_type, str):
+        object_type = schema._strawberry_schema.config.name_converter.from_type(get_object_definition(object_type))
+    return any(_selects_field(info, node.selection_set, str(object_type)) for node in info.field_nodes)
 
 
 def _selects_field(info: GraphQLInfo, selection: SelectionSetNode | None, type_name: str) -> bool:
@@ -165,12 +170,9 @@ def _select_fields(
         if not _is_included(info, node):
             continue
         match node:
-            case FieldNode(selection_set=selection_set, name=name) if selection_set or name.value in _LOADED_LEAVES:
-                if (
-                    isinstance(parent_type, GraphQLObjectType | GraphQLInterfaceType)
-                    and name.value in parent_type.fields
-                ):
-                    field = parent_type.fields[name.value]
+            case FieldNode(name=name) if isinstance(parent_type, GraphQLObjectType | GraphQLInterfaceType):
+                field = parent_type.fields.get(name.value)
+                if field and (node.selection_set or name.value in _LOADED_LEAVES or _is_loaded(field)):
                     yield _SelectedField(node, field, _arguments(info, node, field), type_names)
             case InlineFragmentNode(type_condition=None, selection_set=selection_set):
                 yield from _select_fields(info, selection_set, parent_type, type_names)
@@ -179,6 +181,11 @@ def _select_fields(
             case FragmentSpreadNode(name=name):
                 fragment = info.fragments[name.value]
                 yield from _select_on_type(info, fragment.selection_set, fragment.type_condition.name.value, type_names)
+
+
+def _is_loaded(field: GraphQLField) -> bool:
+    definition = field.extensions.get("strawberry-definition")
+    return definition is not None and definition.metadata == LOADED
 
 
 def _select_on_type(

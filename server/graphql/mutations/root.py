@@ -17,6 +17,7 @@ from server.graphql.mutations.statement import MEMQL_WRITE
 from server.graphql.mutations.steering import STEERING_MUTATIONS
 from server.graphql.mutations.tenants import TENANT_MUTATIONS
 from server.graphql.mutations.time_zone import SET_TIME_ZONE
+from server.graphql.mutations.typedefs import APPLY_TYPEDEFS
 from server.graphql.mutations.webhooks import WEBHOOK_MUTATIONS
 
 Mutation = create_type(
@@ -25,6 +26,7 @@ Mutation = create_type(
         *COMMAND_MUTATIONS,
         ASK,
         SET_TIME_ZONE,
+        APPLY_TYPEDEFS,
         *STEERING_MUTATIONS,
         *DOCUMENT_MUTATIONS,
         ERASE,

@@ -11,6 +11,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, TypeAlias
 
+from graphql import GraphQLError
+
 Offset: TypeAlias = tuple[int, int]
 """The order of a message among all messages of a channel."""
 
@@ -138,3 +140,10 @@ class Channel:
         self._on_end()
         for listener in self._listeners:
             listener.end(None if self._last_message is not None else "closing")
+
+
+def resume_error(after: str | None, reason: EndReason) -> GraphQLError:
+    """Return the error that ends a subscription early, for a client that gets no message for that."""
+    cause = "too many messages were waiting" if reason == "slow" else "the server is stopping"
+    message = f"the subscription ended because {cause}; subscribe again, from `after` on"
+    return GraphQLError(message, extensions={"code": "SUBSCRIPTION_ENDED", "retryable": True, "after": after})

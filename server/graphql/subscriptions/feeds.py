@@ -76,7 +76,7 @@ class RecordSubscription:
         stream.set_position(offset, _cursor_text(offset))
         if after is None:
             stream.join(self.info, offset)
-            if selects_fields_of(self.info, SubscriptionStarted.__name__):
+            if selects_fields_of(self.info, SubscriptionStarted):
                 yield SubscriptionStarted(cursor=_cursor_text(offset))
             return
         try:

@@ -32,7 +32,7 @@ from server.graphql.types.mutations import public_command_name
 from server.graphql.types.nodes import Item
 from server.graphql.types.scalars import ChangeAction, Position, Timestamp
 
-_BATCH_ITEMS = 100
+BATCH_ITEMS = 100
 """Changed items of one record that are read at once, with their requested fields."""
 
 
@@ -220,8 +220,8 @@ def load_message_items(
     `RefusedError` is raised.
     """
     items: list[Item] = []
-    for start in range(0, len(states), _BATCH_ITEMS):
-        batch = states[start : start + _BATCH_ITEMS]
+    for start in range(0, len(states), BATCH_ITEMS):
+        batch = states[start : start + BATCH_ITEMS]
         try:
             items += stream.response_builder(view).items(batch, fields)
         except RefusedError:

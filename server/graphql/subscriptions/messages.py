@@ -14,6 +14,7 @@ from server.graphql.queries.cluster import ClusterOverview
 from server.graphql.queries.memql import MemqlColumn, MemqlError
 from server.graphql.queries.operations import Consolidation
 from server.graphql.queries.search.hits import SearchConnection
+from server.graphql.subscriptions.channels import resume_error
 from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.errors import ERRORS
 from server.graphql.types.fields import field
@@ -54,10 +55,7 @@ class ResumeAfter(ReportedValue):
     end_reason: EndReason = field("Why the subscription ended.")
 
     def to_graphql_error(self) -> GraphQLError:
-        reason = "too many messages were waiting" if self.end_reason is EndReason.SLOW else "the server is stopping"
-        message = f"the subscription ended because {reason}; subscribe again, from `after` on"
-        extensions = {"code": "SUBSCRIPTION_ENDED", "retryable": True, "after": self.after}
-        return GraphQLError(message, extensions=extensions)
+        return resume_error(self.after, self.end_reason.value)
 
 
 # Changes

@@ -9,7 +9,7 @@ and so do all of them when the server stops. Nothing here depends on the transpo
 import asyncio
 import contextvars
 from collections import Counter
-from collections.abc import AsyncGenerator, Callable, Hashable, Iterator, Mapping
+from collections.abc import AsyncGenerator, Awaitable, Callable, Hashable, Iterator, Mapping
 from contextlib import aclosing, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal, Protocol, TypeAlias
@@ -21,8 +21,8 @@ from strawberry.schema import BaseSchema
 from strawberry.types import ExecutionResult
 from strawberry.types.execution import PreExecutionError
 
+from engine.database.journal.record_log import NOT_OWNER
 from engine.runtime.cancellation import Cancellation
-from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.auth.identity import Identity
 from server.config.request_limits import RequestLimits
@@ -37,11 +37,15 @@ from server.graphql.subscriptions.channels import (
     Listener,
     Offset,
     StreamPosition,
+    resume_error,
 )
 from server.graphql.tenant_access import TenantAccess
+from server.graphql.types.errors import RefusalError
 
 log = structlog.get_logger(__name__)
 
+MAIN_PATH, APP_PATH = "/graphql", "/graphql/app"
+"""The endpoints of MemQL's own schema, and of the one that a tenant's type definitions give."""
 _POSITION_SECONDS = 30.0
 """Time without messages after which another node learns the present cursor. If this node fails, the other one reads on
 from there."""
@@ -64,15 +68,19 @@ class Operation:
 @dataclass(frozen=True, slots=True)
 class Caller:
     """The identity and the tenant of a connection, with the connection's request id. `headers` are those by which
-    another node can authenticate it. `is_node` is True if another node has forwarded the operation."""
+    another node can authenticate it. `is_node` is True if another node has forwarded the operation. `path` is the
+    endpoint that it has called."""
 
     identity: Identity
     tenant: str
     request_id: str
     headers: Mapping[str, str] = field(default_factory=dict)
     is_node: bool = False
+    path: str = MAIN_PATH
 
 
+FindSchema: TypeAlias = Callable[[Context, str], Awaitable[BaseSchema | Refusal]]
+"""Returns the schema of the endpoint with a path, for the tenant of a context."""
 FormatResult: TypeAlias = Callable[[ExecutionResult, str], Mapping[str, Any]]
 """Formats a result for the caller; takes the result and the request id."""
 
@@ -113,6 +121,8 @@ class StreamContext(Context):
         self.after = after
         """Cursor from which the operation resumes, whatever its arguments say."""
         self.operation = operation
+        self.schema: BaseSchema | Refusal | None = None
+        """The schema with which the operation has started. It keeps it when the types of the tenant change."""
         self.is_metered = part == "initial"
         self.channel: Channel | None = None
         self.listener: Listener | None = None
@@ -124,10 +134,6 @@ class StreamContext(Context):
         self.caller = caller
         self.closing = streams.closing
         """Set when the server stops."""
-
-    async def get_tenant(self) -> Tenant | Refusal:
-        """Return the tenant of the operation."""
-        return await self._get_tenant()
 
     def set_position(self, offset: Offset, cursor: str | None) -> None:
         """Set the offset of the next message, and the cursor from which a client resumes behind it."""
@@ -147,7 +153,7 @@ class StreamContext(Context):
         """Listen to the channel for this operation from now on. A new channel starts behind `offset`."""
         assert self.part == "initial"
         key = _channel_key(self.operation, self.caller, info)
-        self.channel = self._streams.get_channel(key, self.operation, self.caller, offset)
+        self.channel = self._streams.get_channel(key, self, offset)
         self.listener = self.channel.join(self.limits.waiting_messages)
         self.listener.position = self.position
         if self._streams.is_closing:
@@ -174,7 +180,7 @@ class OperationStreams:
 
     def __init__(
         self,
-        schema: BaseSchema,
+        find_schema: FindSchema,
         format_result: FormatResult,
         tenants: TenantAccess,
         limits: RequestLimits,
@@ -185,7 +191,7 @@ class OperationStreams:
         self.limits = limits
         self.rankings = rankings
         self.closing = asyncio.Event()
-        self._schema = schema
+        self._find_schema = find_schema
         self._format_result = format_result
         self._channels: dict[Hashable, Channel] = {}
         self._count_by_principal: Counter[str] = Counter()
@@ -262,15 +268,25 @@ class OperationStreams:
         if listener.end_reason == "closing" and await self._is_moving(context.caller):
             yield StreamMessage("", cursor=listener.cursor, is_moving=True)
         elif listener.end_reason:
-            async for message in self.end(context.operation, context.caller, listener.cursor, listener.end_reason):
+            last_messages = self.end(
+                context.operation, context.caller, listener.cursor, listener.end_reason, context.schema
+            )
+            async for message in last_messages:
                 yield message
 
     async def end(
-        self, operation: Operation, caller: Caller, cursor: str | None, reason: EndReason
+        self,
+        operation: Operation,
+        caller: Caller,
+        cursor: str | None,
+        reason: EndReason,
+        schema: BaseSchema | Refusal | None = None,
     ) -> AsyncGenerator[StreamMessage, None]:
         """Yield the last message of a subscription that this server ends early: the cursor from which to resume."""
         context = StreamContext(self, operation, caller, "final")
         context.position, context.end_reason = StreamPosition(START.offset, cursor), reason
+        # A node that has only forwarded the operation doesn't have the tenant, nor therefore its types.
+        context.schema = schema or (NOT_OWNER if caller.path == APP_PATH else None)
         async with aclosing(self._results(context)) as results:
             async for message in results:
                 yield message
@@ -283,7 +299,15 @@ class OperationStreams:
     async def _results(self, context: StreamContext) -> AsyncGenerator[StreamMessage, None]:
         """Execute the operation in this context and yield its messages."""
         operation, variables = context.operation, context.operation.variables
-        stream = await self._schema.stream(
+        context.schema = context.schema or await self._find_schema(context, context.caller.path)
+        if isinstance(context.schema, Refusal):
+            if context.part == "final":
+                error = resume_error(context.position.cursor, context.end_reason)
+                yield self._format_message(ExecutionResult(data=None, errors=[error]), context)
+            elif not context.is_misplaced:
+                yield self._format_message(PreExecutionError(data=None, errors=[RefusalError(context.schema)]), context)
+            return
+        stream = await context.schema.stream(
             operation.document,
             variable_values=dict(variables) if variables is not None else None,
             context_value=context,
@@ -332,15 +356,17 @@ class OperationStreams:
 
     # Channels
 
-    def get_channel(self, key: Hashable, operation: Operation, caller: Caller, offset: Offset) -> Channel:
-        """Return the channel with this key; create and start it if there is none."""
+    def get_channel(self, key: Hashable, first: StreamContext, offset: Offset) -> Channel:
+        """Return the channel with this key. If there is none, start one for the operation of its `first` listener."""
         if existing_channel := self._channels.get(key):
             return existing_channel
         channel = self._channels[key] = Channel(lambda: self._forget(key, channel))
         channel.offset = offset
         # It needs a context of its own: the first client may leave, which cancels the reads in that client's context.
         task_context = contextvars.Context()
-        channel.task = asyncio.create_task(self._pump(channel, operation, caller), context=task_context)
+        context = StreamContext(self, first.operation, first.caller, "live")
+        context.channel, context.schema = channel, first.schema
+        channel.task = asyncio.create_task(self._pump(channel, context), context=task_context)
         self._pumps.add(channel.task)
         channel.task.add_done_callback(self._pumps.discard)
         return channel
@@ -349,9 +375,7 @@ class OperationStreams:
         if self._channels.get(key) is channel:
             del self._channels[key]
 
-    async def _pump(self, channel: Channel, operation: Operation, caller: Caller) -> None:
-        context = StreamContext(self, operation, caller, "live")
-        context.channel = channel
+    async def _pump(self, channel: Channel, context: StreamContext) -> None:
         try:
             async with aclosing(self._results(context)) as results:
                 async for message in results:
@@ -400,4 +424,4 @@ def _channel_key(operation: Operation, caller: Caller, info: GraphQLResolveInfo[
     # Everything that decides what is visible. The API key, the session and their expiry do not.
     identity = replace(caller.identity, key="", expires_at=None, session_id=None)
     shows_position = SESSION_POSITION in (operation.extensions or {})
-    return caller.tenant, identity, operation.document, operation.name, variables_json, shows_position
+    return caller.tenant, info.schema, identity, operation.document, operation.name, variables_json, shows_position

@@ -69,7 +69,7 @@ class ReminderSubscription:
         current_cursor = Cursor(position, at)
         if cursor is None:
             stream.set_position(offset, format_cursor(current_cursor))
-            if selects_fields_of(self.info, SubscriptionStarted.__name__):
+            if selects_fields_of(self.info, SubscriptionStarted):
                 yield SubscriptionStarted(cursor=format_cursor(current_cursor))
             return
         try:

@@ -101,7 +101,7 @@ class _MessageSource(Protocol):
     def live_messages(self, stream: StreamContext) -> MessageStream: ...
 
 
-def _select_messages(info: StreamInfo, source: _MessageSource, after: str | None) -> MessageStream:
+def select_messages(info: StreamInfo, source: _MessageSource, after: str | None) -> MessageStream:
     """Return the messages of the source for the part of the operation that runs."""
     match info.context.part:
         case "initial":
@@ -115,7 +115,7 @@ async def _final_message(stream: StreamContext) -> MessageStream:
     yield resume_message(stream.position.cursor, stream.end_reason)
 
 
-_SUBSCRIPTION_COST = Cost(weight=10)
+SUBSCRIPTION_COST = Cost(weight=10)
 """The number of messages is unknown, so a subscription costs as much as the few reads with which it starts."""
 _PHRASES = {
     "Memory": "a memory", "Fact": "a fact", "Insight": "an insight", "Goal": "a goal", "Task": "a task",
@@ -128,38 +128,38 @@ def _change_subscription(kind: str) -> Any:
 
     def subscribe(info: StreamInfo, where: ItemWhere = None, after: After = None) -> MessageStream:
         items = ItemFeed((kind,), where, message, field, requested_fields(info._raw_info))
-        return _select_messages(info, RecordSubscription(items, info._raw_info), after)
+        return select_messages(info, RecordSubscription(items, info._raw_info), after)
 
     description = (
         f"Sends a message for each change of {_PHRASES[kind]}, in the order of recording, with the versions "
         "before and after it."
     )
     return strawberry.subscription(
-        resolver=subscribe, graphql_type=CHANGE_UNIONS[kind], description=description, directives=[_SUBSCRIPTION_COST]
+        resolver=subscribe, graphql_type=CHANGE_UNIONS[kind], description=description, directives=[SUBSCRIPTION_COST]
     )
 
 
 def _item_changes(info: StreamInfo, kinds: Kinds = None, where: ItemWhere = None, after: After = None) -> MessageStream:
     items = ItemFeed(tuple(kinds or ()), where, ItemChanged, "item", requested_fields(info._raw_info))
-    return _select_messages(info, RecordSubscription(items, info._raw_info), after)
+    return select_messages(info, RecordSubscription(items, info._raw_info), after)
 
 
 def _relation_changes(
     info: StreamInfo, kinds: Kinds = None, where: RelationWhere = None, after: After = None
 ) -> MessageStream:
     relations = RelationFeed(tuple(kinds or ()), where, requested_fields(info._raw_info))
-    return _select_messages(info, RecordSubscription(relations, info._raw_info), after)
+    return select_messages(info, RecordSubscription(relations, info._raw_info), after)
 
 
 def _outdated_answers(info: StreamInfo, after: After = None) -> MessageStream:
     answers = OutdatedAnswerFeed(requested_fields(info._raw_info))
-    return _select_messages(info, RecordSubscription(answers, info._raw_info), after)
+    return select_messages(info, RecordSubscription(answers, info._raw_info), after)
 
 
 def _audit_records(
     info: StreamInfo, actors: Actors = None, commands: Commands = None, after: After = None
 ) -> MessageStream:
-    return _select_messages(info, RecordSubscription(AuditFeed(actors, commands), info._raw_info), after)
+    return select_messages(info, RecordSubscription(AuditFeed(actors, commands), info._raw_info), after)
 
 
 def _reminders(
@@ -167,15 +167,15 @@ def _reminders(
     include_requested: IncludeRequested = False,
 ) -> MessageStream:  # fmt: skip
     subscription = ReminderSubscription(ReminderFilter(assignee, include_derived, include_requested), info._raw_info)
-    return _select_messages(info, subscription, after)
+    return select_messages(info, subscription, after)
 
 
 def _live_query(info: StreamInfo, text: Text, params: Params = None, after: AfterMessage = None) -> MessageStream:
-    return _select_messages(info, LiveQuerySubscription(text, {} if params is None else params, info._raw_info), after)
+    return select_messages(info, LiveQuerySubscription(text, {} if params is None else params, info._raw_info), after)
 
 
 def _search_stream(info: StreamInfo, input_: Search, first: First = 10) -> MessageStream:
-    return _select_messages(info, SearchSubscription(info, input_, first), None)
+    return select_messages(info, SearchSubscription(info, input_, first), None)
 
 
 def _cluster_changes(info: StreamInfo) -> MessageStream:
@@ -197,32 +197,32 @@ class Subscription:
         resolver=_item_changes,
         graphql_type=ITEM_UNION,
         description="Sends a message for each change of an item of any kind, in the order of recording.",
-        directives=[_SUBSCRIPTION_COST],
+        directives=[SUBSCRIPTION_COST],
     )
     relation_changed: Any = strawberry.subscription(
         resolver=_relation_changes,
         graphql_type=RELATION_UNION,
         description="Sends a message for each change of a relation, in the order of recording.",
-        directives=[_SUBSCRIPTION_COST],
+        directives=[SUBSCRIPTION_COST],
     )
     answer_outdated: Any = strawberry.subscription(
         resolver=_outdated_answers,
         graphql_type=ANSWER_UNION,
         description="Sends a message for each answer that relied on an item which is corrected, superseded or "
         "forgotten.",
-        directives=[_SUBSCRIPTION_COST],
+        directives=[SUBSCRIPTION_COST],
     )
     audit_recorded: Any = strawberry.subscription(
         resolver=_audit_records,
         graphql_type=AUDIT_UNION,
         description="Sends each new record of the journal that touches an item or relation you may see.",
-        directives=[_SUBSCRIPTION_COST],
+        directives=[SUBSCRIPTION_COST],
     )
     reminders: Any = strawberry.subscription(
         resolver=_reminders,
         graphql_type=REMINDER_UNION,
         description="Sends a message when unfinished goals and tasks come due, and at their `remindAt`.",
-        directives=[_SUBSCRIPTION_COST],
+        directives=[SUBSCRIPTION_COST],
     )
     memql_live: Any = strawberry.subscription(
         resolver=_live_query,
@@ -242,5 +242,5 @@ class Subscription:
         graphql_type=CLUSTER_UNION,
         description="Sends the state of the cluster, and again within a second when nodes, their shards, the members "
         "of etcd or the problems change. For administrators of the whole server. It ends when the node stops.",
-        directives=[_SUBSCRIPTION_COST],
+        directives=[SUBSCRIPTION_COST],
     )

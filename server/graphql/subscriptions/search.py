@@ -50,7 +50,7 @@ class SearchSubscription:
         try:
             options, notices = await prepare_read(stream, input_)
             waiting = asyncio.ensure_future(stream.wait_for_memories(options))
-            shows_progress, progress = selects_fields_of(self.info._raw_info, Consolidation.__name__), None
+            shows_progress, progress = selects_fields_of(self.info._raw_info, Consolidation), None
             try:
                 while not (await asyncio.wait([waiting], timeout=_PROGRESS_SECONDS))[0]:
                     previous, progress = progress, await read_consolidation(stream) if shows_progress else None

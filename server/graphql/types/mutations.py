@@ -15,6 +15,7 @@ from engine.model.catalog_commands import (
     DeclarePredicate,
     DeclareProperty,
     DeclareRelationKind,
+    DeclareTypes,
     SetCatalog,
 )
 from engine.model.commands import (
@@ -99,7 +100,7 @@ def _new_item(kind: type[Item]) -> PayloadField:
     return PayloadField(name, kind | None, f"The {name} that was created.")
 
 
-COMMANDS_WITH_OWN_INPUT = (Curate, EraseItem, PutDocument, RemoveDocument)
+COMMANDS_WITH_OWN_INPUT = (Curate, EraseItem, PutDocument, RemoveDocument, DeclareTypes)
 """Their inputs aren't derived from their fields, and they can't be part of a batch."""
 
 MUTATIONS: Sequence[MutationEntry] = (
@@ -340,6 +341,12 @@ MUTATIONS: Sequence[MutationEntry] = (
         scope=Scope.ADMIN,
     ),
     MutationEntry("declareLabel", DeclareLabel, "Declares a label.", scope=Scope.ADMIN),
+    MutationEntry(
+        "applyTypedefs", DeclareTypes,
+        "Replaces the type definitions of the tenant's own graph, if its data fits them. They then hold for every "
+        "write, and `/graphql/app` serves their API.",
+        scope=Scope.ADMIN, cost=Cost(weight=1_000),
+    ),
     MutationEntry(
         "setCatalog", SetCatalog, "Sets whether the tenant accepts names that were not declared.", scope=Scope.ADMIN
     ),

@@ -9,7 +9,8 @@ from functools import cache
 from graphql import GraphQLObjectType
 
 from server.config.request_limits import RequestLimits
-from server.graphql.schema import Schema, make_schema
+from server.graphql.executable_schema import Schema
+from server.graphql.schema import make_schema
 from server.graphql.types.connection import GroupBy
 from server.graphql.types.order_inputs import ItemOrderField
 

@@ -18,7 +18,8 @@ from server.auth.key_backup import read_key_files, restore_key_files
 from server.auth.logins import DAY, HOUR, MINUTE
 from server.config.auth_settings import Auth, Passwords
 from server.config.request_limits import RequestLimits
-from server.graphql.schema import Schema, make_schema
+from server.graphql.executable_schema import Schema
+from server.graphql.schema import make_schema
 from server.graphql_calls import build_mutation
 from tests.harness.fake_clock import ManualClock, SkippingClock
 from tests.harness.servers.server_process import connect_websocket

@@ -15,7 +15,8 @@ from server.auth.startup import startup_problems
 from server.config.auth_settings import CLIENT_SECRET_VARIABLE, Auth, Jwt, Oidc
 from server.config.request_limits import RequestLimits
 from server.config.settings import Settings, load_settings
-from server.graphql.schema import Schema, make_schema
+from server.graphql.executable_schema import Schema
+from server.graphql.schema import make_schema
 from tests.harness.fake_clock import ManualClock
 from tests.harness.servers.free_ports import find_free_ports
 from tests.harness.servers.openid_provider import OpenIdProvider

@@ -11,10 +11,11 @@ from graphql.type import get_named_type
 
 from server.cli.show import NODE_QUERY
 from server.config.request_limits import RequestLimits
+from server.graphql.executable_schema import Schema
 from server.graphql.execution import documents
 from server.graphql.execution.documents import DocumentRegistry
 from server.graphql.policy.cost import MAX_COST, cost_of, operation_cost
-from server.graphql.schema import Schema, make_schema, schema_text
+from server.graphql.schema import make_schema, schema_text
 
 
 @pytest.fixture(scope="module")

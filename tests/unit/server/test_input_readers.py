@@ -9,9 +9,10 @@ from strawberry.types.arguments import convert_arguments
 from strawberry.types.execution import ExecutionContext
 
 from server.config.request_limits import RequestLimits
+from server.graphql.executable_schema import ALL_OPERATION_TYPES
 from server.graphql.execution.executor.executor import make_executor
 from server.graphql.execution.executor.mutations import PreparedMutation, prepare_mutation
-from server.graphql.schema import ALL_OPERATION_TYPES, make_schema
+from server.graphql.schema import make_schema
 
 SCHEMA = make_schema(RequestLimits())
 REMEMBER = "mutation ($input: RememberInput!) { remember(input: $input) { __typename } }"

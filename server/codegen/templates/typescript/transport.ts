@@ -72,6 +72,7 @@ export interface RequestOptions {
  * by commas. If one fails, the next is used.
  */
 export class Transport {
+  protected static readonly endpoint: string = "/graphql";
   private urls: readonly string[];
   private options: ClientOptions;
   private readonly retries: Retries;
@@ -93,7 +94,7 @@ export class Transport {
     if (!urls.every((each) => /^(https?:\/\/|\/)/.test(each))) {
       throw new TypeError(`\`${url}\` is not the URL of a server, such as http://127.0.0.1:8484`);
     }
-    this.urls = urls.map((each) => each.replace(/\/+$/, "").replace(/\/graphql$/, "") + "/graphql");
+    this.urls = urls.map((each) => each.replace(/\/+$/, "").replace(/\/graphql(\/app)?$/, "") + new.target.endpoint);
     this.options = options;
     this.retries = { ...DEFAULT_RETRIES, ...options.retries };
   }

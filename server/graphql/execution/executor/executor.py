@@ -25,7 +25,6 @@ from graphql import (
 from graphql.execution.collect_fields import FieldDetailsList, GroupedFieldSet
 from graphql.pyutils import Path as ResponsePath
 from strawberry.schema.schema import StrawberryGraphQLCoreExecutionContext
-from strawberry.types.base import get_object_definition
 
 from server.graphql.execution.document_cache import DocumentCache, OperationCache, VariableCache, variables_in
 from server.graphql.execution.executor.compiler import (
@@ -109,10 +108,8 @@ class CompilingExecutor(StrawberryGraphQLCoreExecutionContext):
         self, return_type: GraphQLAbstractType, field_details_list: FieldDetailsList, info: GraphQLResolveInfo[Any],
         path: ResponsePath, result: Any, position_context: Any,
     ) -> Any:  # fmt: skip
-        if isinstance(result, ReportedValue):
-            definition = get_object_definition(result, strict=True)
-            if not selects_fields_of(info, definition.name):
-                raise result.to_graphql_error()
+        if isinstance(result, ReportedValue) and not selects_fields_of(info, type(result)):
+            raise result.to_graphql_error()
         response = self._complete(return_type, field_details_list, path, result, position_context)
         if response is not None:
             return response

@@ -1,0 +1,95 @@
+"""The field `typedefs` of the main schema, and the checks with which type definitions are applied."""
+
+import asyncio
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+import strawberry
+from graphql import DocumentNode, OperationDefinitionNode, find_breaking_changes, separate_operations, validate
+
+from engine.database.read.read_options import ReadOptions
+from engine.runtime.refusals import unwrap
+from server.graphql.app.schemas import find_types
+from server.graphql.context import ResolverInfo
+from server.graphql.policy.cost import Cost
+from server.graphql.schema_printer import format_schema
+from server.typedefs.definitions import TypeDefinitions
+from server.typedefs.inference import infer_typedefs
+
+
+async def _read_text(info: ResolverInfo) -> str | None:
+    options = ReadOptions(session_position=info.context.session_position)
+    return await info.context.read(lambda builder: builder.view.catalog.typedefs or None, options)
+
+
+async def _print_schema(info: ResolverInfo) -> str | None:
+    text = await _read_text(info)
+    return text and await asyncio.to_thread(lambda: format_schema(unwrap(find_types(text))))
+
+
+async def _infer(info: ResolverInfo) -> str:
+    options = ReadOptions(session_position=info.context.session_position)
+    return await info.context.read(lambda builder: infer_typedefs(builder.view), options)
+
+
+@strawberry.type(description="The type definitions of a tenant's own graph, from which `/graphql/app` is generated.")
+class Typedefs:
+    text: str | None = strawberry.field(resolver=_read_text, description="The applied file; null if there is none.")
+    schema: str | None = strawberry.field(
+        resolver=_print_schema, description="The schema of `/graphql/app`, in GraphQL; null without definitions."
+    )
+    inferred: str = strawberry.field(
+        resolver=_infer,
+        description="Type definitions for the plain nodes and declared kinds that exist now. It reads all of them.",
+        directives=[Cost(weight=1_000)],
+    )
+
+
+def _create_typedefs() -> Typedefs:
+    return Typedefs()
+
+
+@strawberry.type
+class TypedefsQuery:
+    typedefs: Typedefs = strawberry.field(resolver=_create_typedefs, description="The types of your own graph.")
+
+
+class ApiChange(NamedTuple):
+    """What other definitions add, what they break in the API, and which known operations fail with them."""
+
+    additions: list[str]
+    breaking_changes: list[str]
+    broken_operations: list[str]
+
+
+def compare_typedefs(
+    old: TypeDefinitions | None, new: TypeDefinitions | None, documents: Sequence[DocumentNode]
+) -> ApiChange:
+    """Compare the APIs of two files; None stands for no types. Blocks the calling thread."""
+    old_names = set(_list_names(old))
+    additions = [name for name in _list_names(new) if name not in old_names]
+    additions = [name for name in additions if "." not in name or name.partition(".")[0] in old_names]
+    old_schema, new_schema = (unwrap(find_types(each.text))._schema if each else None for each in (old, new))
+    if old_schema is None:
+        return ApiChange(additions, [], [])
+    changes = [it.description for it in find_breaking_changes(old_schema, new_schema)] if new_schema else []
+    broken: set[str] = set()
+    for document in (operation for each in documents for operation in separate_operations(each).values()):
+        if errors := validate(new_schema, document, max_errors=1) if new_schema else ():
+            broken.add(f"{_name_operation(document)}: {errors[0].message}")
+        elif new_schema is None:
+            broken.add(f"{_name_operation(document)}: there are no types")
+    return ApiChange(additions, sorted(changes) if new_schema else ["All types were removed."], sorted(broken))
+
+
+def _list_names(types: TypeDefinitions | None) -> Iterator[str]:
+    if types:
+        yield from (*types.nodes, *types.relation_properties, *types.enums)
+        yield from (f"{it.name}.{field.name}" for it in types.nodes.values() for field in it.fields)
+        yield from (f"{it.name}.{field.name}" for it in types.relation_properties.values() for field in it.properties)
+        yield from (f"{it.name}.{value.name}" for it in types.enums.values() for value in it.values)
+
+
+def _name_operation(document: DocumentNode) -> str:
+    operation = next(each for each in document.definitions if isinstance(each, OperationDefinitionNode))
+    return f"{operation.operation.value} {operation.name.value if operation.name else '(unnamed)'}"

@@ -1,0 +1,99 @@
+"""Compile the filters of the typed API, with the compiler and the operators of all other filters."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from engine.database.query.item_queries.conditions import ITEM
+from engine.database.query.item_queries.filters import (
+    RELATION,
+    And,
+    ExpressionFilter,
+    Filter,
+    Not,
+    Or,
+    OtherEndFilter,
+    RelationQuantifier,
+)
+from engine.database.query.item_queries.typed_nodes import find_kinds, label_condition
+from engine.runtime.refusals import unwrap
+from memql.binder.binder import bind_item_condition
+from memql.catalog.catalog import LASTING, Catalog
+from memql.syntax import ast
+from server.graphql.app.classes import read_input
+from server.graphql.app.inputs import ID
+from server.graphql.app.scalars import to_stored
+from server.graphql.connections.filter_compiler import FilterCompiler, to_literal
+from server.typedefs.definitions import FieldType, NodeType, PropertiesType, RelationField, TypeDefinitions
+
+_BUILT_IN_OPERANDS = {ID: ast.Call("id", (ast.Name(ITEM),)), "_owner": ast.Property(ast.Name(ITEM), "owner")}
+
+
+class TypedFilterCompiler(FilterCompiler):
+    """The compilation of one input. The methods raise `RefusedError` with all of its problems."""
+
+    def __init__(self, types: TypeDefinitions, catalog: Catalog, max_conditions: int) -> None:
+        super().__init__((), catalog)
+        self._items = replace(self._items, bind=lambda condition: bind_item_condition(condition, ITEM, (), catalog))
+        self._types, self._max_conditions = types, max_conditions
+
+    def compile_nodes(self, node: NodeType, where: Any) -> Filter:
+        """Compile a filter for nodes that are known to be of the type."""
+        return unwrap(self.finish(self._compile_type(node, where, "where", 0), self._max_conditions))
+
+    def compile_steps(self, field: RelationField, where: Any) -> Filter:
+        """Compile a filter for the relations of a field."""
+        return unwrap(self.finish(self._compile_step(field, where, "where", 0), self._max_conditions))
+
+    def _compile_type(self, type_: PropertiesType, where: Any, place: str, depth: int) -> Filter:
+        return self._compile_all(where, place, depth, partial(self._compile_field, type_, where))
+
+    def _compile_field(
+        self, type_: PropertiesType, where: Any, python_name: str, value: Any, path: str, depth: int
+    ) -> Iterator[Filter]:
+        name, is_node = where.__dataclass_fields__[python_name].graphql_name, isinstance(type_, NodeType)
+        if relation := next((each for each in getattr(type_, "relations", ()) if each.name == name), None):
+            yield from self._compile_relation(relation, value, path, depth)
+            return
+        subject, variable = (self._items, ITEM) if is_node else (self._relations, RELATION)
+        field = next((each for each in type_.properties if each.name == name), None)
+        operand = ast.Property(ast.Name(variable), field.property) if field else _BUILT_IN_OPERANDS[name]
+        scalar = FieldType(field.type.name if field else "String")
+        conditions = self._compile_operators(
+            subject, operand, value, path, lambda it: to_literal(to_stored(scalar, it))
+        )
+        yield from map(ExpressionFilter, conditions)
+
+    def _compile_relation(self, field: RelationField, value: Any, path: str, depth: int) -> Iterator[Filter]:
+        conditions = self._given_fields(value, path) if field.type.is_list else [("some", value, path)]
+        if field.type.is_list and not read_input(value):
+            self._add_problem("MISSING", "the filter of relations is empty", path, "give `some`, `every` or `none`")
+        is_of_type = self._other_end(field, self._is_of_type(field))
+        for quantifier, where, place in conditions:
+            step = self._compile_step(field, where, place, depth + 1)
+            # The test of the type comes first, so that no condition is evaluated for a node of another one.
+            step = Or((Not(is_of_type), step)) if quantifier == "every" else And((is_of_type, step))
+            yield RelationQuantifier(quantifier, field.direction, (field.relation_type,), step)  # type: ignore[arg-type]
+
+    def _is_of_type(self, field: RelationField) -> Filter:
+        conditions = [label_condition(self._types.nodes[field.type.name].label)]
+        if field.relation_type in LASTING:  # Such a relation also leads to deleted nodes.
+            conditions.append(ast.Unary("IS NULL", ast.Call("retired_at", (ast.Name(ITEM),))))
+        return And(tuple(map(ExpressionFilter, conditions)))
+
+    def _compile_step(self, field: RelationField, where: Any, place: str, depth: int) -> Filter:
+        node, properties = self._types.nodes[field.type.name], self._types.find_properties(field)
+        if properties is None:
+            return self._other_end(field, self._compile_type(node, where, place, depth))
+
+        def compile_part(_: str, value: Any, path: str, depth: int) -> Iterator[Filter]:
+            if path.endswith(".node"):
+                yield self._other_end(field, self._compile_type(node, value, path, depth + 1))
+            else:
+                yield self._compile_type(properties, value, path, depth + 1)
+
+        return self._compile_all(where, place, depth, compile_part)
+
+    def _other_end(self, field: RelationField, node_filter: Filter) -> Filter:
+        return OtherEndFilter(node_filter, find_kinds(self._catalog, self._types.nodes[field.type.name].label))

@@ -1,0 +1,220 @@
+"""The inputs of the typed API: filters, keys, and the values that create or change nodes and their relations.
+
+Each class is created at its first use, so that a schema has only those that its fields need.
+"""
+
+import inspect
+from collections.abc import Callable, Hashable, Iterable
+from functools import wraps
+from typing import Any
+
+import strawberry
+
+from memql.types.values import to_plain_json
+from server.graphql.app.classes import (
+    TypeNames,
+    argument,
+    declare_class,
+    define_enum,
+    define_input,
+    list_of,
+    number_members,
+    optional_input,
+)
+from server.graphql.app.scalars import BUILT_IN_FILTERS, PYTHON_TYPES, define_list_filter, define_value_filter
+from server.graphql.types.filter_inputs import IdFilter, StringFilter
+from server.typedefs.definitions import (
+    FieldType,
+    NodeType,
+    PropertiesType,
+    PropertyField,
+    RelationField,
+    TypeDefinitions,
+)
+from server.typedefs.naming import find_free_name
+
+ID = "_id"
+"""The field and the key with the built-in ID. No name of the user begins with an underscore."""
+_RESERVED_ARGUMENTS = ("input", "reason", "idempotencyKey", "ifVersion", "asOf", "validAt", "atLeast")
+
+
+def generated(suffix: str) -> Callable[[Callable[..., object]], Callable[..., Any]]:
+    """Declare a method that defines one class for each combination of its arguments, which are types. The class is
+    named after them, and is passed to it before them: it exists already if its fields lead back to it."""
+
+    def decorate(define: Callable[..., object]) -> Callable[..., Any]:
+        @wraps(define)
+        def find_class(self: "InputClasses", *types: PropertiesType | None) -> Any:
+            if (key := (suffix, *filter(None, types))) not in self.classes:
+                self.classes[key] = declare_class("".join(each.name for each in types if each) + suffix)
+                self.pending.append(lambda: define(self, self.classes[key], *types))
+            return self.classes[key]
+
+        return find_class
+
+    return decorate
+
+
+class InputClasses:
+    """The classes for one file of definitions. `pending` has the definitions that must run before they are used."""
+
+    def __init__(self, types: TypeDefinitions) -> None:
+        self.types = types
+        self.names = TypeNames([*types.nodes, *types.relation_properties, *types.enums])
+        self.classes: dict[Hashable, Any] = {}
+        self.pending: list[Callable[[], object]] = []
+        self._value_types = dict(PYTHON_TYPES)
+        for enum in types.enums.values():
+            values = ((each.name, each.description, each.deprecation) for each in enum.values)
+            self._value_types[enum.name] = define_enum(enum.name, enum.description, values)
+            self.names.reserve(self._value_types[enum.name])
+
+    def value_type(self, type_: FieldType, member: Any = None) -> Any:
+        """Return the annotation of a field that isn't null. `member` is the class of a type of nodes."""
+        member = member or self._value_types[type_.name]
+        return list_of(member if type_.has_required_members else member | None) if type_.is_list else member
+
+    def find_ends(self, field: RelationField) -> tuple[NodeType, PropertiesType | None]:
+        """Return the type of the nodes to which a field leads, and that of its relations."""
+        return self.types.nodes[field.type.name], self.types.find_properties(field)
+
+    # Filters
+
+    @generated("Filter")
+    def filter(self, class_: Any, type_: PropertiesType, properties: PropertiesType | None = None) -> None:
+        """The filter of nodes, of the properties of relations, or of relations with `properties` to nodes."""
+        if properties:
+            members = [
+                optional_input("node", self.filter(type_), "The node at the other end."),
+                optional_input("properties", self.filter(properties), "The properties of the relation."),
+            ]
+        else:
+            fields = (each for each in type_.properties if each.type.name != "JSON")
+            members = [optional_input(it.name, self._value_filter(it.type), it.description) for it in fields]
+        if isinstance(type_, NodeType) and not properties:
+            members += [optional_input(it.name, self._relation_filter(it), it.description) for it in type_.relations]
+            members += [optional_input(ID, IdFilter, "The ID."), optional_input("_owner", StringFilter, "The owner.")]
+        names = {each.graphql_name for each in members}
+        operators = {
+            "and_": optional_input(find_free_name("and", names), list_of(class_), "All of these filters match."),
+            "or_": optional_input(find_free_name("or", names), list_of(class_), "At least one of them matches."),
+            "not_": optional_input(find_free_name("not", names), class_, "This filter does not match."),
+        }
+        description = "All given conditions must hold. A null value matches only `isNull`, and no negated condition."
+        define_input(class_, description, number_members(members) | operators)
+
+    def _relation_filter(self, field: RelationField) -> Any:
+        return (self._quantifiers if field.type.is_list else self.filter)(*self.find_ends(field))
+
+    @generated("ListFilter")
+    def _quantifiers(self, class_: Any, node: NodeType, properties: PropertiesType | None) -> None:
+        descriptions = {
+            "some": "At least one matches.",
+            "every": "All match, or there are none.",
+            "none": "None matches.",
+        }
+        members = {name: optional_input(name, self.filter(node, properties), it) for name, it in descriptions.items()}
+        define_input(class_, "Conditions on the related nodes that you may see. `{}` matches any.", members)
+
+    def _value_filter(self, type_: FieldType) -> Any:
+        if not type_.is_list and type_.name in BUILT_IN_FILTERS:
+            return BUILT_IN_FILTERS[type_.name]
+        if (key := (type_.name, type_.is_list)) not in self.classes:
+            define = define_list_filter if type_.is_list else define_value_filter
+            self.classes[key] = define(type_.name, self._value_types[type_.name])
+        return self.classes[key]
+
+    # Keys
+
+    @generated("Key")
+    def _key(self, class_: Any, node: NodeType) -> None:
+        members = [optional_input(each.name, self.value_type(each.type), each.description) for each in node.keys]
+        members.append(optional_input(ID, strawberry.ID, "The built-in ID."))
+        define_input(class_, f"Names one `{node.name}` by one of its keys.", number_members(members), is_one_of=True)
+
+    def key_arguments(self, node: NodeType) -> list[inspect.Parameter]:
+        """Return the arguments that name a node. `read_key_arguments` reads them."""
+        arguments = [
+            argument(f"key{n}", find_free_name(it.name, _RESERVED_ARGUMENTS), self.value_type(it.type), "A unique key.")
+            for n, it in enumerate(node.keys)
+        ]
+        return [*arguments, argument("id_", ID, strawberry.ID, "The built-in ID, in place of a key.")]
+
+    # Writes
+
+    @generated("CreateInput")
+    def creation(self, class_: Any, type_: PropertiesType) -> None:
+        members = [self._new_value(each) for each in type_.properties if not each.is_generated]
+        members += self._relation_inputs(type_, self._link)
+        define_input(class_, f"The values of a new `{type_.name}`.", _require_member(members))
+
+    @generated("UpdateInput")
+    def update(self, class_: Any, type_: PropertiesType) -> None:
+        members = [
+            optional_input(each.name, self.value_type(each.type), each.description, each.deprecation)
+            for each in type_.properties
+            if not each.is_generated
+        ]
+        members += self._relation_inputs(type_, self._link_change)
+        description = "The changes. An omitted field stays, and null removes a property or a single relation."
+        define_input(class_, description, _require_member(members))
+
+    def _new_value(self, field: PropertyField) -> Any:
+        type_ = self.value_type(field.type)
+        if is_needed(field):
+            return strawberry.field(name=field.name, graphql_type=type_, description=field.description)
+        return optional_input(field.name, type_, describe_with_default(field), field.deprecation)
+
+    def _relation_inputs(self, type_: PropertiesType, find_class: Callable[..., Any]) -> Iterable[Any]:
+        for field in type_.relations if isinstance(type_, NodeType) else ():
+            class_ = find_class(*self.find_ends(field))
+            yield optional_input(field.name, list_of(class_) if field.type.is_list else class_, field.description)
+
+    @generated("Link")
+    def _link(self, class_: Any, node: NodeType, properties: PropertiesType | None) -> None:
+        members = self._link_targets(node)
+        if properties:
+            is_required, description = any(map(is_needed, properties.properties)), "The properties of the relation."
+            members["properties"] = (
+                strawberry.field(name="properties", graphql_type=self.creation(properties), description=description)
+                if is_required
+                else optional_input("properties", self.creation(properties), description)
+            )
+        define_input(class_, "A new relation. Give one of `connect` and `create`.", members)
+
+    @generated("LinkChange")
+    def _link_change(self, class_: Any, node: NodeType, properties: PropertiesType | None) -> None:
+        members = self._link_targets(node)
+        members["disconnect"] = optional_input("disconnect", self._key(node), "Deletes the relations to this node.")
+        if properties:
+            members["update"] = optional_input("update", self._key(node), "Changes the relations to this node.")
+            members["properties"] = optional_input("properties", self.update(properties), "Those of the relation.")
+        description = "One change of a relation. For a single node, a new relation replaces the old one."
+        define_input(class_, description, members)
+
+    def _link_targets(self, node: NodeType) -> dict[str, Any]:
+        return {
+            "connect": optional_input("connect", self._key(node), "Adds a relation to this existing node."),
+            "create": optional_input("create", self.creation(node), "Adds a relation to this new node."),
+        }
+
+
+def read_key_arguments(node: NodeType, arguments: dict[str, Any]) -> dict[str, Any]:
+    """Return the keys among the arguments of a field, by the names of their fields."""
+    keys = {each.name: arguments.get(f"key{n}") for n, each in enumerate(node.keys)} | {ID: arguments.get("id_")}
+    return {name: value for name, value in keys.items() if value is not None}
+
+
+def is_needed(field: PropertyField) -> bool:
+    """Return whether a caller must give a value."""
+    return field.type.is_required and field.default is None
+
+
+def describe_with_default(field: PropertyField) -> str | None:
+    default = "" if field.default is None else f"Default: `{to_plain_json(field.default)}`."
+    return f"{field.description or ''} {default}".strip() or None
+
+
+def _require_member(members: list[Any]) -> dict[str, Any]:
+    """Return the fields of an input. GraphQL allows none without any, so one that has no effect is added then."""
+    return number_members(members or [optional_input("_", bool, "Has no effect: there is nothing to give.")])

@@ -1,0 +1,195 @@
+"""Build the response of a typed field from one read view. Each nested field is loaded once for all nodes of a level."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from itertools import pairwise
+from typing import Any
+
+import numpy as np
+
+from engine.database.journal import provenance
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_view import ReadView
+from engine.model.state import ItemState
+from server.graphql.app.aggregates import AggregateLoader
+from server.graphql.app.objects import ApiClasses, name_own_field
+from server.graphql.app.rows import ListType, RowReader, Rows
+from server.graphql.app.scalars import to_output
+from server.graphql.connections import pages
+from server.graphql.connections.pages import PageRows
+from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.execution.selection import RequestedField, nested_fields
+from server.typedefs.definitions import ComputedField, NodeType, RelationField
+
+
+class NodeLoader(RowReader):
+    """A response, within the rows that the builder has left. `view` replaces the builder's, for an earlier time."""
+
+    def __init__(self, api: ApiClasses, builder: ResponseBuilder, view: ReadView | None = None) -> None:
+        super().__init__(api, view or builder.view, builder.limits)
+        self._builder = builder
+
+    def load_nodes(self, node: NodeType, states: Sequence[ItemState], fields: Sequence[RequestedField]) -> list[Any]:
+        """Return the objects of these distinct nodes, in their order, with the requested fields."""
+        class_ = self.api.object(node)
+        objects = [class_(state=state, loaded_fields={}) for state in states]
+        definitions = {each.name: each for each in (*node.relations, *node.computed)}
+        for field in fields if states else ():
+            self.view.check_deadline()
+            match definitions.get(field.name):
+                case RelationField() as relation:
+                    values = self._load_relation(relation, np.array([each.dense for each in states]), field)
+                case ComputedField() as computed:
+                    values = self._load_computed(node, computed, states, field)
+                case _ if field.name == name_own_field(node, "history"):
+                    values = self._load_history(node, states, field)
+                case _:
+                    continue
+            for each, value in zip(objects, values, strict=True):
+                each.loaded_fields[field.path] = value
+        return objects
+
+    def load_page(self, node: NodeType, arguments: Mapping[str, Any], fields: Sequence[RequestedField]) -> Any:
+        """Return the connection of a field of Query."""
+        rows = self.find_all(node, *(arguments.get(name) for name in ("where", "search", "min_relevance")))
+        return self._load_lists(ListType(node), rows, 1, arguments, fields)[0]
+
+    def _load_versions(
+        self, node: NodeType, versions: Iterable[int], fields: Sequence[RequestedField]
+    ) -> dict[int, Any]:
+        """Return the objects of these nodes by their versions. One that occurs several times is loaded once."""
+        distinct = sorted(set(versions))
+        return dict(zip(distinct, self.load_nodes(node, self.view.items(distinct), fields), strict=True))
+
+    # Lists
+
+    def _load_relation(self, relation: RelationField, parents: Numbers, field: RequestedField) -> list[Any]:
+        type_ = ListType(*self.api.find_ends(relation))
+        rows = self.follow(relation, parents, field.arguments.get("where"))
+        if relation.type.is_list:
+            return self._load_lists(type_, rows, len(parents), field.arguments, field.inner)
+        rows = rows.keep_first()
+        fields = nested_fields(field.inner, "node") if type_.properties else field.inner
+        nodes = self._load_versions(type_.node, rows.versions.tolist(), fields)
+        self._builder.consume_rows(len(nodes))
+        values = [nodes[each] for each in rows.versions.tolist()]
+        if type_.properties:
+            values = self._create_edges(type_, rows, values, [""] * len(values))
+        by_parent = dict(zip(rows.lists.tolist(), values, strict=True))
+        return [by_parent.get(index) for index in range(len(parents))]
+
+    def _load_lists(
+        self, type_: ListType, rows: Rows, count: int, arguments: Mapping[str, Any], fields: Sequence[RequestedField]
+    ) -> list[Any]:
+        """Return a connection for each of `count` lists."""
+        orders, requested = arguments.get("order_by") or (), {each.name for each in fields}
+        order_key = [(each.field.value, each.direction.value, each.nulls.value) for each in orders]
+        checksum = pages.query_checksum((type_.node.label, arguments.get("search"), *order_key))
+        has_rows, has_cursors = bool(requested & {"nodes", "edges"}), bool(requested & {"edges", "pageInfo"})
+        rows = self.sort(type_, rows, orders if has_rows or has_cursors else ())
+        page_list, shown = self._select_pages(rows, count, arguments, checksum, has_rows=has_rows)
+        node_fields = [*nested_fields(fields, "nodes"), *nested_fields(fields, "edges", "node")]
+        by_version = self._load_versions(type_.node, shown.versions.tolist(), node_fields)
+        nodes = [by_version[each] for each in shown.versions.tolist()]
+        cursors = [pages.format_cursors(self.view.position, it, checksum) if has_cursors else [] for it in page_list]
+        all_cursors = [cursor for each in cursors for cursor in each]
+        edges = self._create_edges(type_, shown, nodes, all_cursors) if "edges" in requested else []
+        aggregator = AggregateLoader(self, type_, rows, count)
+        aggregates = {each.path: aggregator.load(each) for each in fields if each.name == "aggregate"}
+        class_ = self.api.connection(*type_)
+        return [
+            class_(
+                nodes=nodes[start:end], edges=edges[start:end], total_count=page.total, position=self.view.position,
+                page_info=pages.page_info(cursors[index], page) if "pageInfo" in requested else None,
+                loaded_fields={path: values[index] for path, values in aggregates.items()},
+            )
+            for index, (page, (start, end)) in enumerate(zip(page_list, _find_bounds(shown, count), strict=True))
+        ]  # fmt: skip
+
+    def _select_pages(
+        self, rows: Rows, count: int, arguments: Mapping[str, Any], checksum: int, *, has_rows: bool
+    ) -> tuple[list[PageRows], Rows]:
+        """Return the page of each list, and the rows of all pages; none of them without `has_rows`."""
+        paging = self._builder.parse_paging(arguments, checksum)
+        is_of_nodes, bounds = rows.relations is None, _find_bounds(rows, count)
+        identities = rows.versions if rows.relations is None else rows.relations
+        erased = self.view.scope.columns.erased_dense_ids if is_of_nodes else frozenset[int]()
+        page_list = [paging.select(identities[start:end], self.limits.page, erased) for start, end in bounds]
+        starts = (start + page.start for (start, _), page in zip(bounds, page_list, strict=True))
+        sizes = [len(page.rows) * has_rows for page in page_list]
+        self._builder.consume_rows(sum(sizes))
+        shown = [index for start, size in zip(starts, sizes, strict=True) for index in range(start, start + size)]
+        return page_list, rows.take(np.array(shown, np.int64))
+
+    def _create_edges(self, type_: ListType, rows: Rows, nodes: Sequence[Any], cursors: Sequence[str]) -> list[Any]:
+        class_ = self.api.edge(*type_)
+        if type_.properties is None or rows.relations is None:
+            return [class_(cursor=cursor, node=node) for cursor, node in zip(cursors, nodes, strict=True)]
+        properties = self.api.object(type_.properties)
+        return [
+            class_(cursor=cursor, node=node, properties=properties(state=relation))
+            for cursor, node, relation in zip(cursors, nodes, self.graph.relations(rows.relations), strict=True)
+        ]
+
+    # Computed fields and history
+
+    def _load_computed(
+        self, node: NodeType, computed: ComputedField, states: Sequence[ItemState], field: RequestedField
+    ) -> list[Any]:
+        values, is_list = self.compute(node, computed, states, field.arguments), computed.type.is_list
+        members = [member for value in values for member in (value if is_list else [value])]
+        if (target := self.api.types.nodes.get(computed.type.name)) is None:
+            self._builder.consume_rows(len(members) * is_list)
+            return [to_output(computed.type, value) for value in values]
+        self._builder.consume_rows(len(members))
+        nodes = self._load_versions(target, (each.dense for each in members if each), field.inner)
+        return [[each and nodes[each.dense] for each in it] if is_list else it and nodes[it.dense] for it in values]
+
+    def _load_history(self, node: NodeType, states: Sequence[ItemState], field: RequestedField) -> list[Any]:
+        scope, checksum = self.view.scope, pages.query_checksum("history")
+        rows = Rows(*scope.columns.versions(np.array([each.root for each in states]), scope.position))
+        rows = rows.take(scope.accessible_mask[rows.versions])
+        rows = rows.take(np.lexsort((rows.versions, rows.lists)))
+        page_list, shown = self._select_pages(rows, len(states), field.arguments, checksum, has_rows=True)
+        versions = self.view.items(shown.versions)
+        changes = provenance.read_creations(self.view.index.db, versions)
+        is_of_type = self.nodes_of(node).contains(shown.versions).tolist()
+        typed = [state for state, is_typed in zip(versions, is_of_type, strict=True) if is_typed]
+        nodes = self._load_past(node, typed, nested_fields(field.inner, "nodes", "node"))
+        entries = [
+            self.api.version(node)(
+                actor=change.actor, reason=change.reason or None, recorded_at=change.recorded_at,
+                position=change.position, node=nodes.get(state.dense),
+            )
+            for state in versions
+            for change in (changes[state.dense],)
+        ]  # fmt: skip
+        return [
+            self.api.history(node)(
+                nodes=entries[start:end], total_count=page.total,
+                page_info=pages.page_info(pages.format_cursors(scope.position, page, checksum), page),
+            )
+            for page, (start, end) in zip(page_list, _find_bounds(shown, len(states)), strict=True)
+        ]  # fmt: skip
+
+    def _load_past(
+        self, node: NodeType, states: Sequence[ItemState], fields: Sequence[RequestedField]
+    ) -> dict[int, Any]:
+        """Return the objects of versions. Their relations and computed fields are read at the position of each."""
+        by_moment: defaultdict[tuple[int, int] | None, list[ItemState]] = defaultdict(list)
+        for state in states:
+            by_moment[(state.born, state.recorded_at) if fields else None].append(state)
+        nodes: dict[int, Any] = {}
+        for moment, versions in by_moment.items():
+            loader = self
+            if moment:
+                scope = replace(self.view.scope, position=moment[0], valid_at=moment[1])
+                loader = NodeLoader(self.api, self._builder, replace(self.view, scope=scope))
+            nodes |= loader._load_versions(node, (each.dense for each in versions), fields)
+        return nodes
+
+
+def _find_bounds(rows: Rows, count: int) -> list[tuple[int, int]]:
+    """Return where the rows of each list start and end."""
+    return list(pairwise(np.searchsorted(rows.lists, np.arange(count + 1)).tolist()))

@@ -1,0 +1,92 @@
+"""Check type definitions against the limits and the catalog of a tenant, before its data is checked."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import islice
+
+import numpy as np
+
+from engine.database.query.item_queries.typed_nodes import TypedNodes
+from engine.database.query.lazy_values import LazyGraph
+from engine.database.read.read_view import ReadView
+from engine.database.write.decide.validation import MAX_PROBLEMS
+from engine.limits import Limits
+from engine.runtime.refusals import RefusedError
+from memql.catalog.catalog import Catalog, Kind
+from memql.errors import Problem, Reason, Refusal, over_limit
+from memql.types.plain_nodes import PlainNames
+from server.config.request_limits import RequestLimits
+from server.typedefs.computed import ComputedFieldChecker, compute_values, to_property_type
+from server.typedefs.definitions import NodeType, TypeDefinitions
+from server.typedefs.parser import INVALID_TYPEDEFS, find_span, parse_typedefs
+
+_SAMPLE_NODES = 100
+"""Nodes for which each computed field is tried: the types of some values are known only when a query runs."""
+
+
+def read_typedefs(text: str, limits: Limits, requests: RequestLimits) -> TypeDefinitions | Refusal:
+    """Return the types of a file that is valid by itself and within the limits, or its problems."""
+    if len(text) > (maximum := requests.document_characters):
+        message = f"the file is longer than `requests.document_characters` allows ({maximum:,})"
+        problem = Problem("LIMIT_EXCEEDED", message, "", "shorten it, or raise the limit", find_span(text, maximum))
+        return Refusal(Reason.LIMIT, (problem,))
+    types = parse_typedefs(text)
+    if isinstance(types, Refusal):
+        return types
+    on_relations = list(types.relation_properties.values())
+    lists = [
+        ("kinds", [*types.nodes.values(), *on_relations, *types.enums.values()]),
+        *(("properties_per_kind", each.fields) for each in types.nodes.values()),
+        *(("properties_per_kind", each.properties) for each in on_relations),
+    ]
+    for limit, definitions in lists:
+        if len(definitions) > (maximum := getattr(limits, limit)):  # type: ignore[arg-type]
+            refusal = over_limit(limit, maximum, len(definitions), "")  # type: ignore[arg-type]
+            problem = replace(refusal.problems[0], span=definitions[maximum].span)  # type: ignore[index]
+            return replace(refusal, problems=(problem,))
+    return types
+
+
+def check_in_tenant(view: ReadView, types: TypeDefinitions) -> Refusal | None:
+    """Return a refusal if the types contradict the kinds of a tenant, or a computed field is wrong. The view is that of
+    an administrator."""
+    constraints, catalog = types.build_constraints(), view.own_catalog
+    names = (catalog.plain_names or PlainNames()).union(constraints.names)
+    catalog = replace(catalog, types=constraints, plain_names=names)
+    problems = [problem for node in types.nodes.values() for problem in _check_kind(catalog, node)]
+    problems = problems or list(islice(_check_computed(replace(view, catalog=catalog), types), MAX_PROBLEMS))
+    return Refusal(Reason.INVALID, tuple(problems[:MAX_PROBLEMS])) if problems else None
+
+
+def _check_kind(catalog: Catalog, node: NodeType) -> Iterator[Problem]:
+    kind: Kind | None = catalog.kinds.get(node.label)
+    if kind and not kind.is_declared:
+        hint = f'keep the name of the type, and give its nodes another label: `@node(labels: ["My{kind.name}"])`'
+        yield Problem(INVALID_TYPEDEFS, f"`{kind.name}` is a built-in kind", "", hint, node.span)
+        return
+    for field in node.properties if kind else ():
+        declared = kind.properties.get(field.property) if kind else None
+        expected = to_property_type(field.type.name, is_list=field.type.is_list)
+        if declared is None and field.property != "id" and not catalog.open:
+            message = f"the kind `{node.label}` has no property `{field.property}`"
+            yield Problem(INVALID_TYPEDEFS, message, "", "add it with `declareProperty`, or use `@alias`", field.span)
+        elif declared and declared.type != expected and "any" not in (declared.type, expected):
+            message = f"the kind `{node.label}` declares `{field.property}` as {declared.type}"
+            yield Problem(INVALID_TYPEDEFS, message, "", "give the field that type", field.span)
+
+
+def _check_computed(view: ReadView, types: TypeDefinitions) -> Iterator[Problem]:
+    checker = ComputedFieldChecker(types, view.catalog)
+    for node in (each for each in types.nodes.values() if each.computed):
+        sample = view.items(
+            np.flatnonzero(TypedNodes(LazyGraph(view, view.now), node.label).find_all())[:_SAMPLE_NODES]
+        )
+        for field in node.computed:
+            view.check_deadline()
+            yield from (problems := checker.check(node, field))
+            if problems or any(each.type.is_required and each.default is None for each in field.arguments):
+                continue
+            try:
+                compute_values(view, types, node, field, sample, {it.name: it.default for it in field.arguments})
+            except RefusedError as error:
+                yield from (replace(each, span=field.span) for each in error.refusal.problems)

@@ -1,0 +1,167 @@
+"""The types that a file of type definitions describes, and the constraints that follow from them."""
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Literal
+
+from memql.catalog.type_constraints import (
+    NodeConstraint,
+    PropertyConstraint,
+    RelationConstraint,
+    ScalarName,
+    TypeConstraints,
+    ValueConstraint,
+)
+from memql.errors import Span
+from memql.types.values import Value
+
+SCALARS: Mapping[str, ScalarName] = {
+    "String": "string", "ID": "string", "Boolean": "boolean", "Int": "int32", "BigInt": "integer", "Float": "float",
+    "Date": "date", "DateTime": "datetime", "LocalDateTime": "localdatetime", "Time": "time", "LocalTime": "localtime",
+    "Duration": "duration", "JSON": "any",
+}  # fmt: skip
+NUMBERS = ("Int", "BigInt", "Float")
+TIMES = ("Date", "DateTime", "LocalDateTime", "Time", "LocalTime", "Duration")
+
+
+@dataclass(frozen=True, slots=True)
+class FieldType:
+    """A scalar, an enum or a type of nodes, or a list of one."""
+
+    name: str
+    is_required: bool = False
+    is_list: bool = False
+    has_required_members: bool = False
+
+    def __str__(self) -> str:
+        text = f"[{self.name}{'!' * self.has_required_members}]" if self.is_list else self.name
+        return text + "!" * self.is_required
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Definition:
+    name: str
+    span: Span
+    description: str | None
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class EnumValue(Definition):
+    deprecation: str | None
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class EnumType(Definition):
+    values: tuple[EnumValue, ...]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Field(Definition):
+    deprecation: str | None
+    type: FieldType
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class PropertyField(Field):
+    """A stored property, or an argument of a computed field. `is_generated`: a new node gets a UUID in it."""
+
+    property: str
+    default: Value = None
+    is_unique: bool = False
+    is_generated: bool = False
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class RelationField(Field):
+    """The nodes at the other ends of relations. `properties` names the type of the relations' own properties."""
+
+    relation_type: str
+    direction: Literal["out", "in"]
+    properties: str | None
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class ComputedField(Field):
+    """The values in a `column` of a MemQL query, in which `this` is the node and the `arguments` are parameters."""
+
+    statement: str
+    column: str
+    arguments: tuple[PropertyField, ...]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class PropertiesType(Definition):
+    """The properties of relations, or of nodes."""
+
+    properties: tuple[PropertyField, ...]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class NodeType(PropertiesType):
+    """The nodes with a label. `plural` is the name of their list, and `domain` that of new ones."""
+
+    label: str
+    plural: str
+    domain: Literal["user", "agent", "organization"]
+    relations: tuple[RelationField, ...]
+    computed: tuple[ComputedField, ...]
+
+    @property
+    def fields(self) -> list[Field]:
+        """All fields, in the order of the file."""
+        return sorted((*self.properties, *self.relations, *self.computed), key=lambda each: each.span.start)
+
+    @property
+    def keys(self) -> list[PropertyField]:
+        return [each for each in self.properties if each.is_unique]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class TypeDefinitions:
+    """The types of a valid file, by name."""
+
+    text: str
+    nodes: Mapping[str, NodeType]
+    relation_properties: Mapping[str, PropertiesType]
+    enums: Mapping[str, EnumType]
+
+    def constrain_value(self, type_: FieldType) -> ValueConstraint:
+        """Return the constraint on the values of a scalar or an enum."""
+        choices = tuple(each.name for each in self.enums[type_.name].values) if type_.name in self.enums else ()
+        return ValueConstraint(
+            str(type_), SCALARS.get(type_.name, "string"), type_.is_required, type_.is_list,
+            type_.has_required_members, choices,
+        )  # fmt: skip
+
+    def find_properties(self, field: RelationField) -> PropertiesType | None:
+        return self.relation_properties[field.properties] if field.properties else None
+
+    def find_span(self, field: str) -> Span | None:
+        """Return where the file has a field such as `Product.price`."""
+        type_name, _, name = field.partition(".")
+        type_ = self.nodes.get(type_name) or self.relation_properties.get(type_name)
+        fields: Iterable[Field] = type_.fields if isinstance(type_, NodeType) else type_.properties if type_ else ()
+        return next((each.span for each in fields if each.name == name), None)
+
+    def build_constraints(self) -> TypeConstraints:
+        nodes = self.nodes.values()
+        return TypeConstraints(
+            tuple(NodeConstraint(each.label, each.domain, self._constrain_properties(each)) for each in nodes),
+            tuple(constraint for each in nodes for constraint in self._constrain_relations(each)),
+        )
+
+    def _constrain_properties(self, type_: PropertiesType | None) -> tuple[PropertyConstraint, ...]:
+        return tuple(
+            PropertyConstraint(f"{type_.name}.{it.name}", it.property, self.constrain_value(it.type), it.is_unique)
+            for it in type_.properties
+        ) if type_ else ()  # fmt: skip
+
+    def _constrain_relations(self, node: NodeType) -> Iterator[RelationConstraint]:
+        for field in node.relations:
+            is_out, other = field.direction == "out", self.nodes[field.type.name]
+            source, target = (node, other) if is_out else (other, node)
+            yield RelationConstraint(
+                f"{node.name}.{field.name}", field.relation_type, source.label, target.label,
+                self._constrain_properties(self.find_properties(field)),
+                None if field.type.is_list else "source" if is_out else "target",
+            )  # fmt: skip
