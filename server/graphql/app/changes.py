@@ -91,8 +91,8 @@ class NodeFeed:
     def _build_messages(
         self, stream: StreamContext, view: ReadView, record: Record, candidates: Sequence[tuple[RecordedChange, int]]
     ) -> list[tuple[int, Any]]:
-        roots = np.array([(change.root, other) for change, other in candidates])
-        is_visible = view.scope.last_known_versions(roots.ravel()).reshape(roots.shape).all(axis=1)
+        roots, others = np.array([(change.root, other) for change, other in candidates]).T
+        is_visible = (view.scope.last_known_versions(roots) > 0) & (view.scope.last_known_versions(others) > 0)
         by_root: dict[int, RecordedChange] = {}
         for (change, _), is_shown in zip(candidates, is_visible.tolist(), strict=True):
             if is_shown:

@@ -2,9 +2,9 @@
 
 import inspect
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
-from dataclasses import fields
+from dataclasses import fields, replace
 from enum import Enum
-from typing import Annotated, Any, Union
+from typing import Annotated, Any, TypeAlias, Union
 
 import strawberry
 from strawberry import UNSET, Private
@@ -22,6 +22,7 @@ from server.graphql.types.fields import ResolverInfo, read_loaded_field
 from server.typedefs.naming import find_free_name
 
 FREE = Cost(weight=0)
+_PRIVATE: TypeAlias = Private[Any]
 
 
 class TypeNames(NameConverter):
@@ -33,7 +34,7 @@ class TypeNames(NameConverter):
         self._names: dict[Hashable, str] = {}
 
     def reserve(self, own_class: type) -> None:
-        self._names[own_class] = own_class.__name__
+        self._names[id(own_class)] = own_class.__name__
 
     def _assign(self, key: Hashable, name: str) -> str:
         if key not in self._names:
@@ -42,16 +43,17 @@ class TypeNames(NameConverter):
         return self._names[key]
 
     def from_object(self, object_type: StrawberryObjectDefinition) -> str:
-        return self._assign(object_type.origin, object_type.name)
+        return self._assign(id(object_type.origin), object_type.name)
 
     def from_enum(self, enum: StrawberryEnumDefinition) -> str:
-        return self._assign(enum.wrapped_cls, enum.name)
+        return self._assign(id(enum.wrapped_cls), enum.name)
 
     def from_union(self, union: StrawberryUnion) -> str:
         return self._assign(union.graphql_name, super().from_union(union))
 
-    def from_scalar(self, scalar: ScalarDefinition) -> str:
-        return self._assign(scalar.name, scalar.name)
+    def rename_scalars(self, scalars: Mapping[object, ScalarDefinition]) -> dict[object, ScalarDefinition]:
+        """Return the scalars with free names. Strawberry doesn't ask a converter for them."""
+        return {key: replace(each, name=self._assign(each.name, each.name)) for key, each in scalars.items()}
 
 
 def declare_class(name: str, *bases: type) -> Any:
@@ -62,7 +64,7 @@ def declare_class(name: str, *bases: type) -> Any:
 def define_object(class_: Any, description: str | None, members: Mapping[str, Any], *private_names: str) -> Any:
     """Make a class an object type with these fields, by their names in Python, and with private attributes."""
     _add_members(class_, members)
-    class_.__annotations__ |= dict.fromkeys(private_names, Private[Any])
+    class_.__annotations__ |= dict.fromkeys(private_names, _PRIVATE)
     return strawberry.type(class_, description=description)
 
 

@@ -1,6 +1,6 @@
 """Compile the filters of the typed API, with the compiler and the operators of all other filters."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -27,7 +27,10 @@ from server.graphql.app.scalars import to_stored
 from server.graphql.connections.filter_compiler import FilterCompiler, to_literal
 from server.typedefs.definitions import FieldType, NodeType, PropertiesType, RelationField, TypeDefinitions
 
-_BUILT_IN_OPERANDS = {ID: ast.Call("id", (ast.Name(ITEM),)), "_owner": ast.Property(ast.Name(ITEM), "owner")}
+_BUILT_IN_OPERANDS: Mapping[str, ast.Expression] = {
+    ID: ast.Call("id", (ast.Name(ITEM),)),
+    "_owner": ast.Property(ast.Name(ITEM), "owner"),
+}
 
 
 class TypedFilterCompiler(FilterCompiler):

@@ -86,7 +86,8 @@ class FieldPath:
 def list_single_values(type_: PropertiesType) -> list[PropertyField | ComputedField]:
     """Return the fields that have one comparable value, and need no argument."""
     computed = type_.computed if isinstance(type_, NodeType) else ()
-    fields = [*type_.properties, *(each for each in computed if not any(map(is_needed, each.arguments)))]
+    fields: list[PropertyField | ComputedField] = [*type_.properties]
+    fields += (each for each in computed if not any(map(is_needed, each.arguments)))
     return [each for each in fields if not each.type.is_list and each.type.name != "JSON"]
 
 

@@ -85,7 +85,8 @@ def build_types(types: TypeDefinitions) -> Schema:
     )
     while api.pending:
         api.pending.pop()()
-    return Schema(query, mutation, subscription, config=StrawberryConfig(name_converter=api.names, scalar_map=SCALARS))
+    config = StrawberryConfig(name_converter=api.names, scalar_map=api.names.rename_scalars(SCALARS))
+    return Schema(query, mutation, subscription, config=config)
 
 
 class _RootFields:
@@ -141,8 +142,8 @@ class _RootFields:
         context, fields = info.context, requested_fields(info._raw_info)
         stores = self._find_stores(fields, arguments.get("order_by") or ())
         stores |= {"texts", "vectors"} if arguments.get("search") is not None else set()
-        times = (arguments.get(name) for name in ("as_of", "valid_at", "at_least"))
-        options = read_options(context, *times, False, cursor)  # type: ignore[call-arg]
+        as_of, valid_at, at_least = (arguments.get(name) for name in ("as_of", "valid_at", "at_least"))
+        options = read_options(context, as_of, valid_at, at_least, False, cursor)
         return await context.read(
             lambda builder: unwrap(run_or_refuse(lambda: load(NodeLoader(self._api, builder), fields))), options, stores
         )

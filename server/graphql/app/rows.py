@@ -29,8 +29,8 @@ from server.typedefs.computed import compute_values
 from server.typedefs.definitions import ComputedField, NodeType, PropertiesType, RelationField
 
 _SHARE_OF_BEST = 0.6
-"""The share of the best hit's relevance that a hit needs by default. Short names are all a little similar in meaning, so
-the threshold of memories would list most of a catalogue for any word."""
+"""The share of the best hit's relevance that a hit needs by default. Short names are all a little similar in meaning,
+so the threshold of memories would list most of a catalogue for any word."""
 
 
 class ListType(NamedTuple):

@@ -167,7 +167,7 @@ class WriteDraft:
         weight, values = self._split_weight(field, values, (node, target))
         self._add(
             Relate(
-                source=source_id, kind=field.relation_type, target=target_id, properties=values,  # type: ignore[arg-type]
+                source=source_id, kind=field.relation_type, target=target_id, properties=values,
                 weight=1.0 if weight is None else weight, reason=self._reason,
             ),
             place,

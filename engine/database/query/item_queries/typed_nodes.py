@@ -57,7 +57,8 @@ class TypedNodes:
     def contains(self, versions: Numbers) -> Mask:
         """Return which of these versions are of the type. 0 is none."""
         columns = self._view.scope.columns
-        is_member = (versions > 0) & columns.are_of_kinds(versions, self.kinds) & ~columns.column("erased")[versions]
+        is_member: Mask = (versions > 0) & ~columns.column("erased")[versions]
+        is_member &= columns.are_of_kinds(versions, self.kinds)
         has_label = _evaluate(self._graph, self._label_test, Nodes(versions[is_member]))
         is_member[is_member] = np.array(has_label.datums(self._graph), np.bool_)
         return is_member
