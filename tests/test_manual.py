@@ -17,7 +17,7 @@ from memql.errors import Refusal
 from server.config.settings import Settings, load_settings
 from tests.harness.manual.client_reference import CLASSES, list_methods
 from tests.harness.manual.generated_blocks import BLOCK, CONTENTS, GENERATORS, update_page
-from tests.harness.manual.pages import Example, find_examples, find_headings, find_links
+from tests.harness.manual.pages import Example, find_examples, find_headings, find_links, read_examples
 from tests.harness.repository import ROOT, TEXT_SUFFIXES, files, report
 
 DOCS = ROOT / "docs"
@@ -110,9 +110,10 @@ def test_settings_of_the_manual_load(example: Example, tmp_path: Path) -> None:
 
 
 def test_operations_of_the_manual_are_valid() -> None:
-    """Also those that no test sends, such as subscriptions."""
+    """Also those that no test sends, such as subscriptions. The guide to type definitions has a schema of its own."""
     schema = build_schema((ROOT / "schema.graphql").read_text("utf-8"))
-    texts = [example.text for example in list_examples("graphql")]
+    typed = read_examples("guides/typed-graph.md")
+    texts = [example.text for example in list_examples("graphql") if example.text not in typed]
     assert texts
     report(f"{error.message}:\n{text}" for text in texts for error in validate(schema, parse(text)))
 

@@ -9,6 +9,7 @@ from uuid import UUID
 import pytest
 
 import memql
+from memql.client import ConflictError, InvalidInputError
 from tests.harness.servers.rest_clients import create_key
 
 VALUES = {
@@ -71,3 +72,15 @@ def test_own_graph_does_not_wait_for_conversations(memql_db, key, ann):
 def test_other_patterns_wait(ann, pattern):
     ann.add("I live in Porto.")
     assert "Ann lives in Porto" in [row["n.text"] for row in ann.query(f"MATCH {pattern} RETURN n.text")]
+
+
+def test_types_are_inferred_previewed_and_applied(memql_db):
+    memql_db.execute("CREATE (:Boat {id: 1, name: 'Tern'})")
+    text = memql_db.infer_typedefs()
+    assert (memql_db.apply_typedefs(text, preview=True).additions, memql_db.typedefs()) == (("Boat",), None)
+    assert (memql_db.apply_typedefs(text).is_changed, memql_db.typedefs()) == (True, text)
+    with pytest.raises(InvalidInputError, match=r"Boat\.name"):
+        memql_db.execute("CREATE (:Boat {id: 2})")
+    with pytest.raises(ConflictError, match="Tern"):
+        memql_db.apply_typedefs(text.replace("String", "Int"), force=True)
+    assert memql_db.apply_typedefs(None, force=True).breaking_changes == ("All types were removed.",)

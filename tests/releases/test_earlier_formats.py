@@ -8,6 +8,7 @@ anew: a difference means that existing tenants would change.
 import pytest
 
 from engine.database.journal.recovery import verify_journal
+from tests.harness.clients.typed_api import TypedApi, codes
 from tests.releases.release_files import FOLDER, read_json, unpack
 
 DOCUMENT = """query ($query: String!) {
@@ -46,3 +47,14 @@ async def test_labels_of_record_version_6_are_read(data, open_server):
     async with open_server() as caller:
         result = await caller.ask("{ catalog { settings { ignoredLabels pinnedLabels withheldLabels } } }")
     assert list(result["catalog"]["settings"].values()) == [["health"], ["instruction"], ["@money"]]
+
+
+async def test_types_of_record_version_7_hold_and_are_served(data, open_server):
+    unpack(FOLDER / "earlier_formats" / "record-7-journal-8" / "tenant.tar.xz", data / "tenants", lambda name: True)
+    async with open_server() as caller:
+        api = TypedApi(caller.http)
+        assert await api.ask('{ tool(code: "T1") { deposit shelf { name } } }') == {
+            "deposit": 30,
+            "shelf": {"name": "Workshop"},
+        }
+        assert codes(await api.try_statement("MATCH (t:Tool) SET t.condition = 'LOST'")) == ["TYPE_VIOLATION"]

@@ -51,12 +51,16 @@ def run_memql(data, *arguments):
         ("remember", {"text": "tea"}, 6),
         ("configureTenant", {"activationHalfLifeDays": 7}, 6),
         ("configureTenant", {"pinnedLabels": []}, 7),
+        ("applyTypedefs", {"text": "type Boat @node { name: String }"}, 8),
     ],
 )
 async def test_first_packed_row_or_newer_record_makes_the_file_newer(mutation, arguments, version, open_server, data):
     assert read_version(data / JOURNAL) == 4
     async with open_server() as caller:
-        await caller.do(mutation, **arguments)
+        document = f"mutation ($input: {mutation[0].upper()}{mutation[1:]}Input!) {{ {mutation}(input: $input) "
+        assert (await caller.ask(document + "{ __typename } }", input=arguments))[mutation]["__typename"].endswith(
+            "Payload"
+        )
     assert read_version(data / JOURNAL) == version
     assert recovery.inspect_journal((data / JOURNAL).parent) is True
     assert recovery.rebuild_index((data / JOURNAL).parent) is None

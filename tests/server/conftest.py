@@ -124,7 +124,8 @@ class Caller:
         identity = Identity(principal, scopes)
         endpoint = Endpoint(TenantAccess(self.tenants), fixed_identity(identity), "default", RequestLimits())
         app = Starlette(
-            routes=[Route("/graphql", endpoint)], middleware=[Middleware(RequestMiddleware, clock=SystemClock())]
+            routes=[Route("/graphql", endpoint), Route("/graphql/app", endpoint)],
+            middleware=[Middleware(RequestMiddleware, clock=SystemClock())],
         )
         transport = httpx.ASGITransport(app, raise_app_exceptions=False)
         return Caller(httpx.AsyncClient(transport=transport, base_url="http://localhost"), self.tenants)

@@ -23,6 +23,7 @@ from engine.model.events import (
     RelationsErased,
     StateFolded,
     TenantConfigured,
+    TypesDeclared,
     Vector,
     VectorRecorded,
     VersionsErased,
@@ -32,6 +33,14 @@ from engine.model.record_format import (
     Record,
     StoredRecord,
     encode_record,
+)
+from memql.catalog.type_constraints import (
+    NO_TYPES,
+    NodeConstraint,
+    PropertyConstraint,
+    RelationConstraint,
+    TypeConstraints,
+    ValueConstraint,
 )
 
 SCALARS = st.one_of(st.none(), st.booleans(), st.integers(-(2**63), 2**63 - 1), st.text(max_size=20), st.dates())
@@ -45,6 +54,11 @@ VALUES = st.recursive(
 )
 PROPERTIES = st.dictionaries(st.sampled_from(["text", "n", "$x", "metadata"]), VALUES, max_size=3)
 NUMBERS = st.integers(1, 2**40)
+_KEY = PropertyConstraint("Boat.rig", "rig", ValueConstraint("Rig!", "string", True, choices=("SLOOP",)), True)
+TYPE_CONSTRAINTS = TypeConstraints(
+    (NodeConstraint("Boat", "user", (_KEY,)),),
+    (RelationConstraint("Boat.tug", "TOWS", "Boat", "Boat", (_KEY,), "target"),),
+)
 PROPERTY_DECLARATIONS = st.lists(
     st.tuples(st.text(max_size=5), st.just("string"), st.text(max_size=5)), max_size=2
 ).map(tuple)
@@ -79,6 +93,7 @@ EVENTS: st.SearchStrategy[Event] = st.one_of(
     st.builds(LabelDeclared, st.text()),
     st.builds(IndexDeclared, st.text(), st.just("unique"), st.text(), st.lists(st.text(), max_size=2).map(tuple)),
     st.builds(IndexDropped, st.text()),
+    st.builds(TypesDeclared, st.text(), st.sampled_from([NO_TYPES, TYPE_CONSTRAINTS])),
     st.builds(TenantConfigured, *[st.integers(0, 36_500)] * 3),
     st.builds(TenantConfigured, *[st.just(0)] * 3, *[st.sampled_from([(), ("@money", "health")])] * 3),
     st.builds(CatalogSet, st.booleans()),

@@ -1,0 +1,88 @@
+"""Files of type definitions: what is refused, with which message, and at which line."""
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from memql.errors import Refusal
+from server.graphql.app.roots import build_types
+from server.typedefs.parser import parse_typedefs
+from tests.harness.clients.typed_api import TYPES
+
+RELATED = "type A {{ a: Int }}\ntype B {{ a: [A!]! @relationship({}) }}"
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("type A { a: Int }\ntype B { a Int }", "Expected ':', found Name 'Int'"),
+        ("type A { a: Int }\ntype B @authorization(filter: []) { a: Int }", "`@authorization` is not supported"),
+        ("type A { a: Int }\nextend schema @authentication", "`@authentication` is not supported"),
+        ("type A {\na: Int @private }", "it would protect nothing"),
+        ("type A {\na: Int @uniqe }", "did you mean `unique`?"),
+        ("type A {\na: DateTime @timestamp }", "`@timestamp` is not supported"),
+        ('type A {\na: Int @unique(constraintName: "c") }', "`constraintName` of `@unique` is not supported"),
+        ("type A {\na: Int @node }", "`@node` can't stand here"),
+        ("type A {\na: Strng }", "did you mean `String`?"),
+        ("type A {\na: A }", "add `@relationship"),
+        ("type A {\na: [[Int]] }", "lists of lists"),
+        ("type A { a: Int\na: Int }", "`a` is defined in line 1 too"),
+        ("type A { a: Int }\nenum A { X }", "`A` is defined in line 2 too"),
+        ('type A { a: Int\nb: Int @alias(property: "a") }', "`a` has this property already"),
+        ("type A {\nowner: String }", "decides who sees a node"),
+        ("type A {\n_id: ID }", "begin it with a letter"),
+        ("type A {\na: Int @id }", "`@id` generates a UUID"),
+        ("type A {\na: [Int] @unique }", "a key is a single scalar"),
+        ('type A {\na: Int @default(value: "1") }', "the default is no `Int`"),
+        ("type A {\na: Float @default(value: 1e999) }", "the default is no `Float`"),
+        ("type A {\na(b: Int): Int }", "only a field with `@cypher` has arguments"),
+        ("type A { a: Int }\ninterface B { a: Int }", "not supported"),
+        ("type A { a: Int }\ntype Query { a: Int }", "the root types are generated"),
+        ("type A { a: Int }\ntype Date { a: Int }", "built-in scalar"),
+        ("type A { a: Int }\ntype As { a: Int }", "the query `as` is that of `A` already"),
+        ('type A { a: Int }\ntype B @node(labels: ["A"]) { a: Int }', "`A` has this label already"),
+        ('\ntype B @node(labels: ["A", "B"]) { a: Int }', "a type has one label"),
+        ("\ntype B @node(domain: EVERYONE) { a: Int }", "EVERYONE"),
+        (RELATED.format('type: "X"'), "direction"),
+        (RELATED.format('type: "X", direction: OUT, properties: "P"'), "no type of properties `P`"),
+        (RELATED.format('type: "X", direction: OUT, queryDirection: UNDIRECTED'), "`queryDirection`"),
+        (RELATED.format('type: "", direction: OUT'), "one line of text"),
+    ],
+)
+def test_invalid_file_is_refused_with_its_line(text, message):
+    refusal = parse_typedefs(text)
+    assert isinstance(refusal, Refusal)
+    assert any(message in f"{each.message} {each.hint}" and each.span for each in refusal.problems), refusal.problems
+    assert 2 in {each.span.line for each in refusal.problems} or "line 2" in message
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "",
+        "# nothing",
+        "enum A { X }",
+        "type A { a: " + "[" * 50_000,
+        "type A { a: Int @default(value: " + "9" * 5_000 + ") }",
+    ],
+)
+def test_empty_or_monstrous_file_is_refused(text):
+    assert isinstance(parse_typedefs(text), Refusal)
+
+
+def test_file_as_windows_saves_it_is_read():
+    assert (
+        parse_typedefs("\ufeff" + TYPES.replace("\n", "\r\n")).build_constraints()
+        == parse_typedefs(TYPES).build_constraints()
+    )
+
+
+WORDS = TYPES.replace("(", " ( ").replace(")", " ) ").replace(":", " : ").split(" ")
+
+
+@pytest.mark.slow
+@given(st.lists(st.tuples(st.integers(0, len(WORDS) - 1), st.sampled_from(["", *WORDS])), max_size=2))
+def test_any_edit_is_refused_or_gives_a_schema(edits):
+    words = dict(enumerate(WORDS)) | dict(edits)
+    types = parse_typedefs(" ".join(words.values()))
+    assert all(each.span for each in types.problems) if isinstance(types, Refusal) else build_types(types).as_str()
