@@ -110,7 +110,8 @@ class Limits(BaseModel):
     """Bytes of items that a tenant keeps in memory after a read: some thirty thousand. To read an item again then takes
     a tenth of the time. What contexts have computed from them takes up to two and a half times as much."""
     relation_memory: int = Field(16_777_216, ge=0)
-    """Bytes of relations that a tenant keeps in memory after a read: some twenty thousand."""
+    """Bytes of relations that a tenant keeps in memory after a read: some twenty thousand. The graphs and weights of
+    graph algorithms take up to four times as much."""
     graph_buffer: int = Field(268_435_456, ge=67_108_864)
     """Bytes of the graph store's page cache for each tenant. Joins fail with less than 64 MiB."""
     graph_versions: int = Field(67_108_864, ge=0)

@@ -77,7 +77,7 @@ def refuse_subqueries(context: BindingContext, clause_name: str, expression: Exp
     """Report patterns and subqueries in an expression that is evaluated before there are rows."""
     for part in visitor.subexpressions(expression):
         if isinstance(part, ir.PatternSubquery | ir.Subquery):
-            hint = "WITH … AS x before it, then use x" if clause_name == "SEARCH" else "use a separate query"
+            hint = "WITH … AS x before it, then use x" if clause_name in ("SEARCH", "CALL") else "use a separate query"
             context.add_problem("Q501", f"a pattern or query inside {clause_name} is not supported", part.span, hint)
 
 

@@ -1,14 +1,15 @@
 """Bind `CALL procedure() YIELD …`, SHOW CONSTRAINTS and SHOW INDEXES."""
 
 from dataclasses import replace
+from itertools import chain, repeat
 
 from memql import ir
 from memql.binder.constants import bind_constant
-from memql.binder.expressions import bind_condition, bind_expression
+from memql.binder.expressions import bind_condition, bind_expression, refuse_subqueries
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import check_operand
 from memql.errors import suggest_name
-from memql.functions.procedures import PROCEDURES, Procedure
+from memql.functions.procedures import PROCEDURES, SELECTION, Procedure
 from memql.syntax import ast
 from memql.types.expression_types import ANY
 
@@ -18,6 +19,8 @@ _ALTERNATIVES = {
     ("apoc.periodic.",): "write in batches with MATCH (n) CALL (n) { … } IN TRANSACTIONS",
     ("apoc.load.", "apoc.import."): "`memql query` runs LOAD CSV in batches; or send UNWIND $rows",
     ("apoc.create.", "apoc.merge."): "use CREATE or MERGE, with a statement for each label or type",
+    ("gds.", "apoc.algo."): "use path.shortest, path.shortestFrom, centrality.pageRank, centrality.betweenness, "
+    "community.leiden or community.components, which need no projected graph",
     ("apoc.path.",): "use a pattern such as (a)-[*1..3]->(b)",
 }
 """What to use instead of the procedures of Neo4j that start with these prefixes."""
@@ -28,15 +31,17 @@ def bind_procedure(
 ) -> tuple[ir.ProcedureCall, VariableScope]:
     """Bind a call, and return the variables in scope after it. One that is a whole statement needs no YIELD."""
     procedure = PROCEDURES.get(clause.name.lower())
-    # Rows are computed once for the query. A procedure without columns ignores its arguments.
-    has_rows = bool(procedure and procedure.columns)
+    has_rows = bool(procedure and procedure.columns)  # A procedure without columns ignores its arguments.
+    names = chain(procedure.parameters if procedure else (), repeat(""))
     with context.allow_aggregates(False):
         arguments = [
-            bind_constant(context, "an argument of a procedure", each)
-            if has_rows
+            bind_constant(context, "a list of labels or relation types", each)
+            if name in SELECTION
             else bind_expression(context, scope, each)
-            for each in clause.arguments or ()
+            for name, each in zip(names, clause.arguments or (), strict=False)
         ]
+    for argument in arguments if has_rows else ():
+        refuse_subqueries(context, "CALL", argument)
     items = clause.columns
     if procedure:
         _check_call(context, clause, procedure, arguments, needs_yield=not (is_standalone or clause.is_show))
@@ -55,8 +60,8 @@ def bind_procedure(
         scope = scope.with_variables(variable)
         outputs.append((item.column.name, variable))
     conditions = () if clause.where is None else (bind_condition(context, scope, clause.where),)
-    constants = tuple(arguments) if has_rows else ()
-    return ir.ProcedureCall(procedure.name, tuple(outputs), conditions, context.time, constants), scope
+    used_arguments = tuple(arguments) if has_rows else ()
+    return ir.ProcedureCall(procedure.name, tuple(outputs), conditions, context.time, used_arguments), scope
 
 
 def _check_call(
@@ -66,6 +71,8 @@ def _check_call(
     usage = f"write CALL {procedure.signature()}"
     if len(arguments) > len(procedure.parameters):
         context.add_problem("Q206", f"too many arguments for `{procedure.name}`", arguments[-1].span, usage)
+    if len(arguments) < procedure.required_count:
+        context.add_problem("Q206", f"too few arguments for `{procedure.name}`", clause.span, usage)
     for argument, expected in zip(arguments, procedure.parameters.values(), strict=False):
         check_operand(context, procedure.name, argument, expected.name)
     if needs_yield and procedure.columns and not (clause.columns or clause.star):

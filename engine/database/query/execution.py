@@ -111,7 +111,7 @@ class QueryExecution:
     evaluator: Evaluator = field(init=False)
     _step_budget: StepBudget = field(init=False)
     _time_indexes: dict[ReadTime, int] = field(default_factory=dict)
-    _operator_states: dict[int, Any] = field(default_factory=dict)
+    _operator_states: dict[tuple[int, str], Any] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         # The evaluator refers to the budget alone. If it referred to this object, the masks of the view would stay in
@@ -152,11 +152,11 @@ class QueryExecution:
             chains, self.time_index(time), view.adjacency.column("root") if view.scope.history else None
         )
 
-    def operator_state(self, operator: Operator, create: Callable[[], T]) -> T:
+    def operator_state(self, operator: Operator, create: Callable[[], T], name: str = "") -> T:
         """Return the state that an operator keeps for the whole query, even if a subplan runs it repeatedly."""
-        if id(operator) not in self._operator_states:
-            self._operator_states[id(operator)] = create()
-        state: T = self._operator_states[id(operator)]
+        if (key := (id(operator), name)) not in self._operator_states:
+            self._operator_states[key] = create()
+        state: T = self._operator_states[key]
         return state
 
     def count(self, steps: int) -> None:

@@ -13,7 +13,8 @@ from typing import TypeAlias, TypeVar
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.properties import ABSENT, LABELS, NOT_STORED
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.execution import QueryExecution
 from engine.database.read.read_view import ReadView
 from memql.catalog.catalog import Kind, RelationKind
@@ -61,13 +62,30 @@ class GraphSchema:
 
     def find_nodes(self, labels: list[str] | None) -> Numbers:
         """Return the roots of the visible nodes with one of these labels or kinds, or of all, ascending."""
-        scope = self._view.scope
-        roots: Numbers = np.unique(self._columns.column("root")[scope.list_versions(scope.visible_mask)])
-        if labels is None:
-            return roots
-        names = set(labels)
-        is_selected = np.array([not names.isdisjoint(each) for each in self._groups.labels], np.bool_)
-        return roots[is_selected[self._groups.numbers[roots]]]
+        scope, columns = self._view.scope, self._columns
+        versions = scope.list_versions(scope.visible_mask)
+        if scope.history:
+            versions = scope.visible_versions(np.unique(columns.column("root")[versions]))
+        if labels is not None:
+            names = set(labels)
+            is_selected = columns.are_of_kinds(versions, names - {PLAIN_KIND})
+            others = np.flatnonzero(~is_selected & self._may_have_labels(versions))
+            is_selected[others] = self._have_labels(versions[others], names)
+            versions = versions[is_selected]
+        return np.sort(columns.column("root")[versions])
+
+    def _may_have_labels(self, versions: Numbers) -> Mask:
+        return self._columns.are_of_kinds(versions, (PLAIN_KIND, "Entity")) | bool(self._is_open or self.catalog.labels)
+
+    def _have_labels(self, versions: Numbers, names: set[str]) -> Mask:
+        column = self._execution.property_column(LABELS, len(versions))
+        if column is None or (column.type_codes[versions] == NOT_STORED).any():
+            items = (item for part in self._split(versions) for item in self._view.items(part.tolist()))
+            return np.array([not names.isdisjoint(item.labels) for item in items], np.bool_)
+        self._execution.count(len(versions))
+        keys = np.where(column.type_codes[versions] == ABSENT, -1, column.numbers[versions])
+        _, first, groups = np.unique(keys, return_index=True, return_inverse=True)
+        return np.array([not names.isdisjoint(each or ()) for each in column.values(versions[first])], np.bool_)[groups]
 
     def find_relation_types(self) -> set[str]:
         kinds = self._view.adjacency.column("kind")
@@ -110,8 +128,7 @@ class GraphSchema:
         numbers = np.zeros(scope.count, np.int64)
         codes, numbers[roots] = np.unique(kinds, return_inverse=True)
         shapes: dict[tuple[str, ...], int] = {(columns.names[code],): number for number, code in enumerate(codes)}
-        if not (self._is_open or self.catalog.labels):
-            versions = versions[columns.are_of_kinds(versions, (PLAIN_KIND, "Entity"))]
+        versions = versions[self._may_have_labels(versions)]
         properties: defaultdict[int, Properties] = defaultdict(set)
         for item in (item for part in self._split(versions) for item in self._view.items(part.tolist())):
             numbers[item.root] = number = shapes.setdefault((item.kind, *item.labels), len(shapes))
@@ -123,13 +140,15 @@ class GraphSchema:
         labels = [list_labels(shape[0], shape[1:]) or [""] for shape in shapes]
         return _NodeGroups(numbers, labels, properties, np.bincount(numbers[np.unique(roots)]).tolist())
 
-    def scan_relations(self, types: list[str] | None = None) -> Iterator[Numbers]:
-        """Yield batches of the current relations between visible nodes, of these types or of all."""
+    def scan_relations(self, types: list[str] | None = None, is_end: Mask | None = None) -> Iterator[Numbers]:
+        """Yield batches of the current relations of these types, or of all, between visible nodes. `is_end` marks the
+        roots of some of these nodes, to which it restricts the relations."""
         scope, adjacency = self._view.scope, self._view.adjacency
         for batch in adjacency.current_batches(scope, types):
             rows = np.arange(batch.start, batch.stop) if isinstance(batch, slice) else batch
-            sources, targets = (scope.visible_versions(adjacency.column(end)[rows]) for end in ("source", "target"))
-            yield from self._split(rows[(sources > 0) & (targets > 0)])
+            ends = (adjacency.column(end)[rows] for end in ("source", "target"))
+            sources, targets = (scope.visible_versions(each) > 0 if is_end is None else is_end[each] for each in ends)
+            yield from self._split(rows[sources & targets])
 
     def _split(self, numbers: Numbers) -> Iterator[Numbers]:
         for start in range(0, len(numbers), _ROWS_PER_READ):

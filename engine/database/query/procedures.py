@@ -5,14 +5,16 @@ from typing import TypeAlias
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
-from engine.database.query.batch import MAX_BATCH_ROWS, Batch, Column, Floats, Values
-from engine.database.query.errors import limit_error
+from engine.database.query.algorithms.arguments import Arguments, check_arguments
+from engine.database.query.algorithms.centrality import compute_centrality, compute_page_rank
+from engine.database.query.algorithms.communities import find_communities, find_components
+from engine.database.query.algorithms.paths import find_shortest_path, find_shortest_paths
+from engine.database.query.algorithms.subgraph import Subgraph
+from engine.database.query.batch import MAX_BATCH_ROWS, Batch, Column, Values
 from engine.database.query.execution import QueryExecution
 from engine.database.query.graph_schema import GraphSchema, Summary
-from memql.functions.function import UndefinedResultError
-from memql.interpreter import evaluation_error
-from memql.ir import Expression
+from memql.functions.procedures import PROCEDURES
+from memql.ir.visitor import free_variables
 from memql.planner.operators import ProcedureCall
 from memql.syntax import ast
 from memql.syntax.printer import print_tree
@@ -21,27 +23,56 @@ from memql.types.graph_values import Datum
 
 Row: TypeAlias = dict[str, Datum]
 
-_VISITS_PER_STEP = 2
-"""Nodes and edges visited for one step of a query. rustworkx is five times faster, but holds the GIL: with the
-default limit, the whole process waits for up to half a second."""
+_ALGORITHMS: Mapping[str, Callable[[Subgraph, Arguments], Mapping[str, Column]]] = {
+    "path.shortest": find_shortest_path,
+    "path.shortestFrom": find_shortest_paths,
+    "centrality.degree": compute_centrality,
+    "centrality.betweenness": compute_centrality,
+    "centrality.closeness": compute_centrality,
+    "centrality.pageRank": compute_page_rank,
+    "community.components": find_components,
+    "community.strongComponents": find_components,
+    "community.leiden": find_communities,
+}
+"""Each returns its columns by name; it may return none if there are no rows."""
+_STEPS_PER_CALL = 100
+"""What a call for one row takes apart from its algorithm."""
 
 
 def call_procedure(execution: QueryExecution, operator: ProcedureCall, batches: Iterator[Batch]) -> Iterator[Batch]:
-    """Join each row with the rows of the procedure, which are computed once for the query."""
+    """Join each row with the rows of the procedure. These are computed once, unless an argument depends on the row."""
+    arguments = operator.arguments
 
+    def compute_once() -> Batch:
+        return _compute_rows(execution, operator, [execution.constant(each) for each in arguments])
+
+    prepared = [execution.prepare(each) for each in arguments] if any(map(free_variables, arguments)) else []
     for batch in batches:
-        rows = execution.operator_state(operator, lambda: _compute_rows(execution, operator))
-        total = batch.size * rows.size
-        for start in range(0, total, MAX_BATCH_ROWS):
-            outer, inner = np.divmod(np.arange(start, min(start + MAX_BATCH_ROWS, total)), rows.size)
-            execution.count(len(outer))
-            yield batch.take(outer).with_columns(rows.take(inner).columns)
+        if not prepared:
+            yield from _join_rows(execution, batch, execution.operator_state(operator, compute_once))
+        for row, values in enumerate(zip(*(each.iterate_values(batch) for each in prepared), strict=True)):
+            execution.count(_STEPS_PER_CALL)
+            yield from _join_rows(execution, batch.take(np.array([row])), _compute_rows(execution, operator, values))
 
 
-def _compute_rows(execution: QueryExecution, operator: ProcedureCall) -> Batch:
-    if operator.name.startswith("centrality."):
-        columns = _compute_centrality(execution, operator)
-        return Batch(len(columns["node"]), {variable: columns[name] for name, variable in operator.outputs})
+def _join_rows(execution: QueryExecution, batch: Batch, rows: Batch) -> Iterator[Batch]:
+    total = batch.size * rows.size
+    for start in range(0, total, MAX_BATCH_ROWS):
+        outer, inner = np.divmod(np.arange(start, min(start + MAX_BATCH_ROWS, total)), rows.size)
+        execution.count(len(outer))
+        yield batch.take(outer).with_columns(rows.take(inner).columns)
+
+
+def _compute_rows(execution: QueryExecution, operator: ProcedureCall, values: Sequence[Datum]) -> Batch:
+    if algorithm := _ALGORITHMS.get(operator.name):
+        spans = [each.span for each in operator.arguments]
+        arguments = check_arguments(PROCEDURES[operator.name.lower()], values, spans)
+        # Labels and types are the same for all rows.
+        graph = execution.operator_state(operator, lambda: Subgraph(execution, operator, arguments), "graph")
+        if not (columns := algorithm(graph, arguments)):
+            return Batch(0, {})
+        size = len(next(iter(columns.values())))
+        return Batch(size, {variable: columns[name] for name, variable in operator.outputs})
     rows = list(_PROCEDURES[operator.name](GraphSchema(execution, execution.view_at(operator.time))))
     return Batch(len(rows), {variable: Values([row[name] for row in rows]) for name, variable in operator.outputs})
 
@@ -101,73 +132,3 @@ _PROCEDURES: Mapping[str, Callable[[GraphSchema], Iterable[Row]]] = {
     "db.indexes": lambda schema: _list_indexes(schema, is_constraint=False),
     "db.awaitIndexes": lambda schema: [{}],
 }
-
-
-# Centrality
-
-
-def _compute_centrality(execution: QueryExecution, operator: ProcedureCall) -> dict[str, Column]:
-    """Return the columns `node` and `score` of a centrality procedure, highest score first.
-
-    The graph is undirected and simple: relations between the same two nodes count once, and loops don't count.
-    """
-    labels, types, *_ = (*(_evaluate_names(execution, each) for each in operator.arguments), None, None)
-    view = execution.view_at(operator.time)
-    schema = GraphSchema(execution, view)
-    roots = schema.find_nodes(labels)
-    execution.hold_rows(len(roots))
-    places = np.full(view.scope.count, -1)
-    places[roots] = np.arange(len(roots))
-    edges: set[tuple[int, int]] = set()
-    for rows in schema.scan_relations(types):
-        low, high = np.sort([places[view.adjacency.column(end)[rows]] for end in ("source", "target")], axis=0)
-        is_edge = (low >= 0) & (low < high)
-        execution.hold_rows(int(is_edge.sum()))
-        edges.update(zip(low[is_edge].tolist(), high[is_edge].tolist(), strict=True))
-        _estimate_steps(execution, operator.name, len(roots), len(edges))  # Refuse before all relations are read.
-    execution.count(_estimate_steps(execution, operator.name, len(roots), len(edges)))
-    scores = np.array(_compute_scores(operator.name, len(roots), sorted(edges)), np.float64)
-    order: Numbers = np.argsort(-scores, kind="stable")
-    return {
-        "node": execution.nodes(view.scope.visible_versions(roots[order]), operator.time),
-        "score": Floats.of(scores[order]),
-    }
-
-
-def _evaluate_names(execution: QueryExecution, argument: Expression) -> list[str] | None:
-    value = execution.constant(argument)
-    if value is None:
-        return None
-    if not isinstance(value, list) or not all(isinstance(each, str) for each in value):
-        error = UndefinedResultError("Q213", "labels and relation types must be lists of strings, or null for all")
-        raise evaluation_error(error, argument.span)
-    return [str(each) for each in value]
-
-
-def _estimate_steps(execution: QueryExecution, name: str, nodes: int, edges: int) -> int:
-    """Return the steps of a procedure. Refuse too many in advance, since rustworkx can't be interrupted."""
-    traversals = 1 if name == "centrality.degree" else nodes
-    steps, maximum = traversals * (nodes + edges) // _VISITS_PER_STEP, execution.view.limits.query_steps
-    if steps > maximum:
-        message = f"`{name}` of {nodes:,} nodes and their relations takes more than {maximum:,} steps"
-        hint = f"select labels and relation types, as in {name}(['Person'], ['KNOWS'])"
-        raise limit_error("query_steps", message, hint)
-    return steps
-
-
-def _compute_scores(name: str, nodes: int, edges: Sequence[tuple[int, int]]) -> list[float]:
-    if not edges:
-        return [0.0] * nodes
-    import rustworkx
-
-    graph: rustworkx.PyGraph[int, None] = rustworkx.PyGraph()
-    graph.add_nodes_from(range(nodes))
-    graph.add_edges_from_no_data(edges)
-    # One thread leaves the other cores free, and adds the same floats in the same order each time.
-    if name == "centrality.betweenness":
-        scores = rustworkx.graph_betweenness_centrality(graph, parallel_threshold=nodes + 1)
-    elif name == "centrality.closeness":
-        scores = rustworkx.graph_closeness_centrality(graph, parallel_threshold=nodes + 1)
-    else:
-        scores = rustworkx.graph_degree_centrality(graph)
-    return [scores[node] for node in range(nodes)]

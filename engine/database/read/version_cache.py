@@ -9,7 +9,7 @@ import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from operator import itemgetter
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, TypeAlias, TypeVar
 
 from cachetools import LRUCache
 
@@ -20,6 +20,8 @@ from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState, RelationState, create_item_state
 
 V = TypeVar("V", ItemState, RelationState)
+AnalysisKey: TypeAlias = int | str | tuple[object, ...]
+"""A version, an owner, or what identifies a result for the versions of any owners, such as the edges of a graph."""
 
 _STATE_BYTES = 900
 """Memory of a version without the values of its properties: the object, its id and its numbers."""
@@ -37,9 +39,10 @@ class VersionCache(Generic[V]):
         self._recent: dict[int, V] = {}
         self._older: dict[int, V] = {}
         self._recent_bytes = 0
-        self._analyses: Mapping[type, LRUCache[int | str, tuple[object, int]]] = {
+        self._analyses: Mapping[type, LRUCache[AnalysisKey, tuple[object, int]]] = {
             int: LRUCache(max_bytes // 2, itemgetter(1)),
             str: LRUCache(max_bytes * 2, itemgetter(1)),
+            tuple: LRUCache(max_bytes * 4, itemgetter(1)),
         }
         """What readers have computed from the texts of a version, and of an owner, each with its size. The many large
         results for versions must not evict those for owners, which take far longer to compute."""
@@ -99,11 +102,11 @@ class VersionCache(Generic[V]):
             self._recent.update(versions)
             self._recent_bytes += size
 
-    def find_analysis(self, key: int | str) -> object:
+    def find_analysis(self, key: AnalysisKey) -> object:
         with self._lock:
             return self._analyses[type(key)].get(key, (None, 0))[0]
 
-    def add_analysis(self, key: int | str, analysis: object, size: int, erasure_count: int) -> None:
+    def add_analysis(self, key: AnalysisKey, analysis: object, size: int, erasure_count: int) -> None:
         """Add what was computed from versions, like `add`."""
         with self._lock:
             analyses = self._analyses[type(key)]
@@ -125,7 +128,8 @@ class VersionCache(Generic[V]):
             )
             for analyses in self._analyses.values():
                 for key in list(analyses):
-                    if (key if isinstance(key, str) else columns.names[columns.column("owner")[key]]) in owners:
+                    owner = columns.names[columns.column("owner")[key]] if isinstance(key, int) else key
+                    if isinstance(key, tuple) or owner in owners:
                         del analyses[key]
             self._erasure_count = erasure_count
 

@@ -1,0 +1,1 @@
+"""The procedures that run graph algorithms on what the caller sees: paths, centrality and communities."""
