@@ -59,7 +59,7 @@ THIRD_PARTIES_OF_CLIENT = {
     "httpx": ("memql.client",),
     "pydantic": ("memql.client.core.values",),
     "pytest": ("memql.client.pytest_plugin",),
-    **dict.fromkeys(("pandas", "polars", "pyarrow"), ("memql.client.table",)),
+    **dict.fromkeys(("networkx", "pandas", "polars", "pyarrow"), ("memql.client.table",)),
 }
 """The modules of the client that may import a library. An adapter may import its framework."""
 

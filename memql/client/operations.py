@@ -152,6 +152,13 @@ _QUERY_FIELD = (
     f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}"
 )
 QUERY = _query("Query", _QUERY_VARIABLES, _QUERY_FIELD)
+SNAPSHOT = _query("Snapshot", _QUERY_VARIABLES, _QUERY_FIELD.replace(_TABLE, "position rows"))
+QUERY_PAGE = _query(
+    "QueryPage",
+    "$query: String!, $params: JSON, $asOf: AsOf!, $validAt: DateTime!",
+    "memql(query: $query, params: $params, asOf: $asOf, validAt: $validAt) "
+    f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}",
+)
 QUERY_FOR_MODEL = _query("QueryForModel", _QUERY_VARIABLES, _QUERY_FIELD, " @forModel")
 CONTEXT_FOR_MODEL = _query(
     "ContextForModel",

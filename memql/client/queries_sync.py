@@ -16,18 +16,30 @@ from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection_sync import Connection
 from .core.errors import ClientError
 from .core.protocol import Document
-from .core.runtime import raise_problems
+from .core.runtime import StatementError, raise_problems
 from .documents import DocumentChange, Domain, to_file
 from .messages import to_payload
 from .parameters import to_parameters
 from .results import Item
-from .table import LiveTable, Table
+from .table import LiveTable, Row, Table
 from .variables import Lifetime, to_expiry, to_variable, without_none
 
 _PAGE_SIZE = 50
+_PAGE_ROWS = 10_000
+"""Rows of the first page of `query_all`: what a server allows by default."""
+_OVERLAP_ROWS = 20
+"""Rows that a page repeats, to show that the rows have kept their places."""
 _LIVE = re.compile(r"(?:\s|//[^\n]*\n|/\*.*?\*/)*+LIVE\b", re.IGNORECASE | re.DOTALL)
 
 _PIN_WITHOUT_EFFECT = "a pinned note was stored, but reaches no prompt: see `withheldLabels` of the tenant"
+_UNSTABLE_ROWS = (
+    "the rows of the query changed between two pages: leave out rand(), and sort by a unique key with ORDER BY; "
+    "if something was erased meanwhile, run it again"
+)
+
+
+def _is_too_large(error: StatementError) -> bool:
+    return any(f"(`{limit}`)" in error.problems[0].message for limit in ("query_rows", "query_result_characters"))
 
 
 class Queries:
@@ -127,6 +139,40 @@ class Queries:
         """
         variables = {"query": text, "params": to_parameters(values, parameters)}
         return self._run_statement(operations.QUERY, variables)
+
+    def query_all(self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object) -> Table:
+        """Run the MemQL query `text` with `values` and `parameters` as in `query`, and read a result that is too large
+        for one response in pages.
+
+        >>> db.query_all("MATCH (a:Airport)-[r:ROUTE]->(b) RETURN a.code, b.code, r.km").to_pandas()
+
+        All pages are from one snapshot, whatever is written meanwhile. The query runs once for each of them.
+        """
+        params = to_parameters(values, parameters)
+        try:
+            return self._run_statement(operations.QUERY, {"query": text, "params": params})
+        except StatementError as error:
+            if not _is_too_large(error):
+                raise
+        snapshot = raise_problems(self._connection.read(operations.SNAPSHOT, {"query": "RETURN datetime()"}))
+        variables = {"query": text, "asOf": {"position": snapshot["position"]}, "validAt": snapshot["rows"][0][0]}
+        rows: list[Row] = []
+        size, document = _PAGE_ROWS, self._select_types(operations.QUERY_PAGE)
+        while True:
+            skip = max(len(rows) - min(_OVERLAP_ROWS, size // 2), 0)
+            variables["params"] = {**params, "$page": {"skip": skip, "limit": size}}
+            try:
+                page = Table.parse(raise_problems((self._connection.execute(document, variables))["result"]))
+            except StatementError as error:
+                if size == 1 or not _is_too_large(error):
+                    raise
+                size //= 2
+                continue
+            if page[: len(rows) - skip] != rows[skip:]:
+                raise ClientError(_UNSTABLE_ROWS)
+            rows[skip:] = page
+            if len(page) < size:
+                return Table(page.types, rows, page.notices)
 
     def execute(self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object) -> Table:
         """Run the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `values` and `parameters` as in

@@ -86,6 +86,33 @@ class Table(Sequence[Row]):
                 series.append(polars.Series(name, _to_json(values)))
         return polars.DataFrame(series)
 
+    def to_networkx(self, source: str | None = None, target: str | None = None) -> Any:
+        """Return a `networkx.MultiDiGraph` of the nodes, relations and paths in the rows, by their IDs and with their
+        properties. With the names of the columns `source` and `target`, each row is an edge instead, and has the other
+        columns as attributes.
+
+        >>> db.query_all("MATCH (a:Airport)-[r:ROUTE]->(b) RETURN a, r, b").to_networkx()
+        >>> db.query_all("MATCH (a)-[r:ROUTE]->(b) RETURN a.code AS a, b.code AS b, r.km AS km").to_networkx("a", "b")
+        """
+        import networkx
+
+        graph = networkx.MultiDiGraph()
+        if source is None and target is None:
+            _add_elements(graph, [list(row.values()) for row in self._rows])
+            if self._rows and not graph:
+                raise ValueError("the rows have no nodes, relations or paths: name the columns `source` and `target`")
+            return graph
+        if source not in self.types or target not in self.types:
+            raise ValueError(f"`source` and `target` must be two of the columns: {', '.join(self.types)}")
+        for row in self._rows:
+            ends = [row[source], row[target]]
+            _add_elements(graph, ends)
+            ends = [end["id"] if _is_element(end) else end for end in ends if end is not None]
+            graph.add_nodes_from(ends)
+            if len(ends) == 2:  # After OPTIONAL MATCH, a row may have a node alone.
+                graph.add_edges_from([(*ends, {name: row[name] for name in row if name not in (source, target)})])
+        return graph
+
     def _to_columns(self) -> dict[str, list[Any]]:
         return {name: [_to_utc(row[name]) for row in self._rows] for name in self.types}
 
@@ -142,6 +169,28 @@ class LiveTable(Table):
         for place, key in placed:
             keys.insert(place, key)
         return LiveTable(self.types, {key: rows[key] for key in keys}, self._by_key, self.notices)
+
+
+def _is_element(value: Any) -> bool:
+    return isinstance(value, dict) and isinstance(value.get("id"), str) and "kind" in value
+
+
+def _add_elements(graph: Any, value: Any) -> None:
+    """Add the nodes and relations within a value to a graph of networkx."""
+    if _is_element(value):
+        # A node may have properties with the names of a relation's fields, but no ID of one.
+        is_relation = value["id"].startswith("rel_") and "source" in value
+        fields = ("id", "source", "target") if is_relation else ("id",)
+        attributes = {name: each for name, each in value.items() if name not in fields}
+        if isinstance(attributes.get("properties"), dict):
+            attributes |= attributes.pop("properties")
+        if is_relation:
+            graph.add_edges_from([(value["source"], value["target"], value["id"], attributes)])
+        else:
+            graph.add_nodes_from([(value["id"], attributes)])
+    elif isinstance(value, list | dict):
+        for member in value.values() if isinstance(value, dict) else value:
+            _add_elements(graph, member)
 
 
 def _read_types(result: Mapping[str, Any]) -> dict[str, str]:

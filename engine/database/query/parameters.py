@@ -23,6 +23,20 @@ from memql.types.values import (
 
 TYPES_KEY = "$types"
 """The entry of the parameters that says which of their texts are times: `{"rows": {"0": {"due": "date"}}}`."""
+PAGE_KEY = "$page"
+"""The entry of the parameters that selects some rows of a result: `{"skip": 10000, "limit": 10000}`. Unlike SKIP and
+LIMIT, it needs no change of the text, which may have a UNION or a LIMIT of its own."""
+
+
+def read_page(values: Mapping[str, Any]) -> range | Refusal | None:
+    """Return the indexes of the rows that `PAGE_KEY` selects; None without it."""
+    match values.get(PAGE_KEY):
+        case None:
+            return None
+        case {"skip": int(skip), "limit": int(limit), **others} if min(skip, limit) >= 0 and not others:
+            return range(skip, skip + limit)
+    message = f"`{PAGE_KEY}` must be a map with two whole numbers that are not negative"
+    return invalid("Q213", message, f"params.{PAGE_KEY}", 'such as {"skip": 1000, "limit": 1000}')
 
 
 def bind_parameters(declared: Sequence[QueryParameter], values: Mapping[str, Any]) -> dict[str, Value] | Refusal:
@@ -50,7 +64,7 @@ def bind_parameters(declared: Sequence[QueryParameter], values: Mapping[str, Any
             converted = ValueMismatch(f"a list is expected, not {describe_value(value)}")
         is_untyped = _type_text(type_).removesuffix("[]") in ("any", "map")
         if name in types and is_untyped and not isinstance(converted, ValueMismatch):
-            converted = _apply_types(converted, types[name])
+            converted = apply_types(converted, types[name])
         if isinstance(converted, ValueMismatch):
             location = f"params.{name}{converted.place}"
             problems.append(Problem("Q213", f"the parameter `${name}`: {converted.message}", location, ""))
@@ -59,7 +73,7 @@ def bind_parameters(declared: Sequence[QueryParameter], values: Mapping[str, Any
     return Refusal(Reason.INVALID, tuple(problems)) if problems else bound_values
 
 
-def _apply_types(value: Value, types: object) -> "Value | ValueMismatch":
+def apply_types(value: Value, types: object) -> "Value | ValueMismatch":
     """Return the value with the times that `types` names in place of their texts."""
     if value is None:
         return None
@@ -72,7 +86,7 @@ def _apply_types(value: Value, types: object) -> "Value | ValueMismatch":
         return ValueMismatch(f"`{TYPES_KEY}` needs a map for a list or a map, and for a text: {', '.join(TIME_TYPES)}")
     members = dict(value) if isinstance(value, dict) else {str(index): each for index, each in enumerate(value)}
     for key in filter(members.__contains__, types):
-        if isinstance(member := _apply_types(members[key], types[key]), ValueMismatch):
+        if isinstance(member := apply_types(members[key], types[key]), ValueMismatch):
             return ValueMismatch(member.message, f".{key}{member.place}")
         members[key] = member
     return members if isinstance(value, dict) else list(members.values())

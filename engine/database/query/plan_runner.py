@@ -53,14 +53,16 @@ T = TypeVar("T")
 
 
 def collect_rows(
-    execution: QueryExecution, operator: Operator, columns: Sequence[Variable], argument: Batch = UNIT
-) -> list[tuple[Any, ...]]:
-    """Return all rows of a plan as result values. Raises `RefusedError` above the limits `query_rows` and
-    `query_result_characters`."""
+    execution: QueryExecution, operator: Operator, columns: Sequence[Variable], argument: Batch = UNIT,
+    selected_rows: range | None = None,
+) -> list[tuple[Any, ...]]:  # fmt: skip
+    """Return the rows of a plan as result values, all or the selected ones. Raises `RefusedError` above the limits
+    `query_rows` and `query_result_characters`."""
     rows: list[tuple[Any, ...]] = []
     max_rows, max_size = execution.view.limits.query_rows, execution.view.limits.query_result_characters
     size = 0
-    for batch in run_operator(execution, operator, argument):
+    batches = run_operator(execution, operator, argument)
+    for batch in batches if selected_rows is None else _select_rows(batches, selected_rows):
         values = [batch.columns[variable].datums(execution.graph) for variable in columns]
         if len(rows) + batch.size > max_rows:
             message = f"the result has more than {max_rows:,} rows"
@@ -73,6 +75,15 @@ def collect_rows(
                 raise limit_error("query_result_characters", message, hint)
             rows.append(tuple(map(to_result_value, row)))
     return rows
+
+
+def _select_rows(batches: Iterator[Batch], rows: range) -> Iterator[Batch]:
+    offset = 0
+    for batch in batches:
+        if rows.start < offset + batch.size:
+            yield batch.take(np.arange(max(rows.start - offset, 0), min(rows.stop - offset, batch.size)))
+        if (offset := offset + batch.size) >= rows.stop:
+            return
 
 
 def run_or_refuse(work: Callable[[], T]) -> T | Refusal:

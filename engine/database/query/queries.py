@@ -8,6 +8,7 @@ counts and scores alike.
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 import numpy as np
@@ -17,7 +18,7 @@ from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch,
 from engine.database.query.columns.column_filters import COLUMN_PROPERTIES
 from engine.database.query.execution import QueryExecution
 from engine.database.query.lazy_values import LazyGraph
-from engine.database.query.parameters import bind_parameters
+from engine.database.query.parameters import bind_parameters, read_page
 from engine.database.query.plan_cache import PlanCache
 from engine.database.query.plan_runner import collect_rows, run_operator, run_or_refuse
 from engine.database.query.planned_calls import plan_store_calls
@@ -137,16 +138,19 @@ def _read_result(
     tenant: TenantInterface, compiled: CompiledQuery, request: QueryRequest, now: int
 ) -> Iterator[tuple[ReadView, QueryResult]]:
     options, params = request.options, request.params
+    page = unwrap(read_page(params))
+    run_plan = partial(execute, clock=tenant.clock, collect=partial(collect_rows, selected_rows=page))
     min_position = max(options.at_least, _required_position(tenant, compiled, params, now))
     is_past = options.now is None and (options.as_of is not None or options.as_of_time is not None)
     options = replace(options, stores=compiled.required_stores, at_least=min_position)
     with tenant.read_view(request.principal, options) as view:
         # After waiting for a position, use the time at which it was reached: else the newest writes are not valid yet.
-        if options.valid_at == "now" and view.scope.valid_at is not None:
+        # The pages of a result name one valid time, so that `datetime()` is the same in all of them.
+        if (options.valid_at == "now" or page is not None) and view.scope.valid_at is not None:
             now = view.scope.valid_at
         query_view = _view_at_query_time(view, compiled, params, now)
         with tenant.slow_queries.measure(request.text, request.principal.id) as measurement:
-            result = unwrap(execute(query_view, compiled, params, now=now, clock=tenant.clock, past=is_past))
+            result = unwrap(run_plan(query_view, compiled, params, now=now, past=is_past))
             measurement.rows = len(result.rows)
         if result.wants_graph:
             tenant.request_flush("graph")
