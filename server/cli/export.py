@@ -1,11 +1,11 @@
-"""The command `memql export`: write everything that the caller may see to a file of JSON lines."""
+"""The command `memql export`: write all that the caller may see as JSON lines, or a graph as GraphML."""
 
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, BinaryIO
+from typing import TYPE_CHECKING, Annotated, Any, BinaryIO, Literal
 
 import orjson
 import typer
@@ -16,7 +16,6 @@ from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import abbreviate_home, print_note
 
 if TYPE_CHECKING:
-    from memql.errors import Refusal
     from server.cli.connection import Client
 
 EXPORT_QUERY = """
@@ -35,8 +34,16 @@ def export(
     vectors: Annotated[
         bool, typer.Option("--vectors", help="Include embeddings. Without them, the next server computes them.")
     ] = False,
+    file_format: Annotated[
+        Literal["jsonl", "graphml"] | None,
+        typer.Option("--to", help="Format of the file. Default: graphml if its name ends in .graphml, else jsonl."),
+    ] = None,
+    labels: Annotated[
+        list[str] | None,
+        typer.Option("--label", metavar="NAME", help="For GraphML: only nodes with this label or kind. Repeatable."),
+    ] = None,
 ) -> None:
-    """Export a tenant as lines of JSON, in an open format.
+    """Export a tenant as lines of JSON, in an open format, or your own graph as GraphML.
 
     Each line is one change: who made it, when, and the version of the item or relation that it created.
 
@@ -49,35 +56,69 @@ def export(
 
     A file is written completely or not at all. docs/guides/export.md describes the format.
 
+    GraphML has the current plain nodes and those of your own kinds, or those of each --label, with the relations
+    between them. Gephi, yEd, networkx and Neo4j read it.
+
     [bold]memql export tea.jsonl --tenant demo[/bold]
 
     [bold]memql export --current | jq 'select(.item.kind == "Memory").item.properties.text'[/bold]
     """
+    if file_format == "graphml" or (not file_format and file.lower().endswith(".graphml")):
+        if vectors:
+            raise typer.BadParameter("GraphML has no embeddings: export JSONL", param_hint="--vectors")
+        connection.run("export", lambda client: _write_graph(client, file, set(labels or ())))
+        return
+    if labels:
+        raise typer.BadParameter("it needs --to graphml", param_hint="--label")
 
-    async def write_lines(client: "Client") -> "dict[str, Any] | Refusal":
-        from memql.errors import Refusal
-
-        header: dict[str, Any] = {}
-        cursor = None
-        is_visible = file == "-" and sys.stdout.isatty()
-        progress_bar = nullcontext(lambda position, end: None) if is_visible else show_progress("exporting")
-        with _open_output(file) as output, progress_bar as on_progress:
-            while not header or cursor:
-                response = await client.execute(EXPORT_QUERY, history=not current, vectors=vectors, after=cursor)
-                if isinstance(response, Refusal):
-                    exit_with_problems(response.problems)
-                part = response["export"]
-                header, cursor = header or part["lines"][0], part["endCursor"]
-                for line in part["lines"]:
-                    output.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
-                on_progress(part["position"], part["lastPosition"])
-        return header
+    async def write_lines(client: "Client") -> dict[str, Any]:
+        with _open_output(file) as output:
+            return await _read_export(
+                client, file, lambda line: output.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)),
+                history=not current, vectors=vectors,
+            )  # fmt: skip
 
     header = connection.run("export", write_lines)
     if file != "-":
         print_note(f"{abbreviate_home(Path(file))} has {header['contents']}, up to position {header['position']}.")
     if not header["complete"]:
         print_note("It has only a part of the tenant, and can't be imported.")
+
+
+async def _read_export(
+    client: "Client", file: str, on_line: Callable[[dict[str, Any]], object], *, history: bool, vectors: bool
+) -> dict[str, Any]:
+    """Pass each line of an export to `on_line`, and return the first. Exit if the export is refused."""
+    from memql.errors import Refusal
+
+    header: dict[str, Any] = {}
+    cursor = None
+    is_visible = file == "-" and sys.stdout.isatty()
+    with nullcontext(lambda position, end: None) if is_visible else show_progress("exporting") as on_progress:
+        while not header or cursor:
+            response = await client.execute(EXPORT_QUERY, history=history, vectors=vectors, after=cursor)
+            if isinstance(response, Refusal):
+                exit_with_problems(response.problems)
+            part = response["export"]
+            header, cursor = header or part["lines"][0], part["endCursor"]
+            for line in part["lines"]:
+                on_line(line)
+            on_progress(part["position"], part["lastPosition"])
+    return header
+
+
+async def _write_graph(client: "Client", file: str, labels: set[str]) -> None:
+    from engine.runtime.clock import SystemClock
+    from server.graphml.writer import GraphSelection, write_graphml
+
+    selection = GraphSelection(labels, SystemClock().now())
+    with _open_output(file) as output:
+        await _read_export(client, file, selection.add_line, history=False, vectors=False)
+        nodes, relations = list(selection.nodes.values()), selection.list_relations()
+        output.writelines(write_graphml(nodes, relations))
+    name = "The export" if file == "-" else abbreviate_home(Path(file))
+    hint = "" if nodes else " Select labels or kinds with --label, such as --label Entity --label Fact."
+    print_note(f"{name} has {len(nodes):,} nodes and {len(relations):,} relations.{hint}")
 
 
 @contextmanager

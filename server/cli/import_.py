@@ -73,6 +73,13 @@ def import_files(
         str | None,
         typer.Option(metavar="NAME", help="With --sync: a name for a folder whose path varies. Default: its path."),
     ] = None,
+    label: Annotated[
+        str | None, typer.Option(metavar="NAME", help="For GraphML: label of nodes that have none. Default: Node.")
+    ] = None,
+    relation_type: Annotated[
+        str | None,
+        typer.Option("--type", metavar="NAME", help="For GraphML: type of edges that have none. Default: EDGE."),
+    ] = None,
     strict: Annotated[bool, typer.Option("--strict", help="Import nothing if any line has an error.")] = False,
     dry_run: Annotated[
         bool, typer.Option("--dry-run", help="Show the format and the first records, and check all; import nothing.")
@@ -119,6 +126,8 @@ def import_files(
     An export of [bold]memql export[/bold] makes a tenant of its own, with the same ids, times and history. It is
     imported completely or not at all, beside the data directory's server if one is running.
 
+    A GraphML file becomes plain nodes and relations. It is checked first, and each import of it creates new ones.
+
     Exit codes: 0 done · 1 the import was aborted · 2 a file is missing · 4 some lines had errors.
 
     [bold]memql import talk.jsonl --stream standup[/bold]
@@ -146,6 +155,17 @@ def import_files(
         raise typer.Exit(sync_folders(connection, syncs, output_format))
     if collection:
         raise typer.BadParameter("it needs --sync", param_hint="--collection")
+    if not source_format and (graphs := inputs.find_graphs()):
+        if len(files) > 1 or stream or time_zone or date_order or encoding:
+            message = "a GraphML file is imported alone, without options for conversations"
+            raise typer.BadParameter(message, param_hint=graphs[0].name)
+        from server.cli.importers.graphml_file import GraphImport
+
+        graph_import = GraphImport(connection, graphs[0], label or "Node", relation_type or "EDGE", owner, domain)
+        print_rows([graph_import.run(dry_run=dry_run)], output_format)
+        return
+    if label or relation_type:
+        raise typer.BadParameter("it needs a GraphML file", param_hint="--label" if label else "--type")
     if exports := inputs.find_exports():
         if len(files) > 1 or stream or owner or domain or time_zone or date_order or encoding or source_format:
             message = "an export makes a tenant as it is: import it alone, without options for conversations"

@@ -60,7 +60,9 @@ SUITES = {
     "llama_index": Suite(("llama-index-core>=0.14.26",), ("llama_index", "llama_index_chats"), ("llama_index",)),
     "sdk_messages": Suite(("langchain-core", "anthropic", "google-genai"), ("sdk_messages",)),
     "mem0": Suite(("mem0ai>=2.2.1",), ("mem0",)),
-    "data_frames": Suite(("pandas", "pyarrow", "polars", "networkx"), ("data_frames", "graph_analysis")),
+    "data_frames": Suite(
+        ("pandas", "pyarrow", "polars", "networkx", "scipy"), ("data_frames", "graph_analysis", "networkx")
+    ),
     # It conflicts with the server's packages, which is why the client can be installed alone.
     "google_adk": Suite(
         ("google-adk>=2.17",), ("google_adk", "google_adk_chats", "client_alone"), ("google_adk",), "google_adk"

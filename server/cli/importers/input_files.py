@@ -13,6 +13,7 @@ import typer
 
 from server.cli.options import ExitCode, exit_with_problems
 from server.cli.output import print_note, replace_control_characters
+from server.graphml.reader import is_graphml
 from server.importers.formats import FORMATS, TENANT_EXPORT, recognize_format
 from server.importers.inputs import KNOWN_FORMATS, InputFile, create_source, open_file, open_folder
 from server.importers.lines import EventLine, ItemLine, RefusedLine
@@ -51,6 +52,11 @@ class InputFiles:
     def find_exports(self) -> list[str]:
         """Return the files that `memql export` has written. Nothing is read from standard input."""
         return [file for file in self._files if TENANT_EXPORT.match(self._create_source(file).head)]
+
+    def find_graphs(self) -> list[Source]:
+        """Return the files with GraphML. Nothing is read from standard input."""
+        sources = (self._create_source(file) for file in self._files if file == "-" or Path(file).is_file())
+        return [source for source in sources if source.path.suffix.lower() == ".graphml" or is_graphml(source.head)]
 
     @contextmanager
     def copy_stdin(self, is_read_twice: bool) -> Iterator[None]:
