@@ -14,6 +14,7 @@ READERS = {
     "provenance": (("guides/provenance.md",), 3),
     "documents": (("guides/documents.md",), 2),
     "own graph": (("guides/own-graph.md",), 2),
+    "graph algorithms": (("guides/graph-algorithms.md",), 3),
     "sharing": (("guides/sharing.md",), 1),
     "steering": (("guides/steering.md",), 5),
     "state": (("guides/state.md",), 2),
