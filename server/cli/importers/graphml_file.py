@@ -24,8 +24,10 @@ from server.importers.sources import Source
 BATCH_ROWS = 1_000
 
 _CREATE_NODES = "UNWIND $rows AS row CREATE (n{} {{owner: $owner, domain: $domain}}) SET n += row[0] RETURN id(n)"
-_CREATE_RELATIONS = """UNWIND $rows AS row MATCH (a) WHERE id(a) = row[1] MATCH (b) WHERE id(b) = row[2]
-    CREATE (a)-[r{}]->(b) SET r += row[0] RETURN id(r)"""
+_CREATE_RELATIONS = """UNWIND $rows AS row WITH row[0] AS data, row[1] AS source, row[2] AS target
+    MATCH (a) WHERE id(a) = source MATCH (b) WHERE id(b) = target
+    CREATE (a)-[r{}]->(b) SET r += data RETURN id(r)"""
+"""The IDs are variables, since a comparison with a member of a list is no lookup, and would scan all nodes."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -62,6 +62,12 @@ def test_a_file_without_labels_gets_those_of_the_options_and_decides_no_access(m
     assert '<node id="a"' in memql.run("export", "--to", "graphml").stdout
 
 
+def test_batches_shrink_to_the_limits_and_find_ends_without_a_scan(memql: CommandLine) -> None:
+    body = "".join(f'<node id="{n}"/><edge source="{n}" target="0"/>' for n in range(300))
+    memql.import_files(memql.write_file("star.graphml", write_file(body)), "--set", "limits.query_steps=400")
+    assert query_rows(memql, "MATCH (a)-[:EDGE]->({id: '0'}) RETURN count(DISTINCT a)") == [[300]]
+
+
 def test_a_node_that_the_server_refuses_is_named_and_the_rest_is_undone(memql: CommandLine) -> None:
     query_rows(memql, "CREATE CONSTRAINT FOR (n:Node) REQUIRE n.seats IS UNIQUE")
     path = memql.write_file("a.xml", write_file('<node id="a"/>\n<node id="b"/>'))
