@@ -66,7 +66,8 @@ def collect_rows(
         values = [batch.columns[variable].datums(execution.graph) for variable in columns]
         if len(rows) + batch.size > max_rows:
             message = f"the result has more than {max_rows:,} rows"
-            raise limit_error("query_rows", message, "end the query with LIMIT, and page with SKIP")
+            hint = "end the query with LIMIT, and page with SKIP; or call `query_all` of the Python client"
+            raise limit_error("query_rows", message, hint)
         for row in zip(*values, strict=True):
             size += sum(measure_size(value, max_size - size) for value in row)
             if size > max_size:

@@ -147,6 +147,13 @@ def test_hidden_and_later_items_change_no_result(tenant):
     assert [execute(tenant, f"AS OF datetime'{time}' {query}").rows for query in CALLS] == expected
 
 
+def test_with_history_a_relation_counts_once(tenant):
+    load(tenant, ROADS)
+    execute(tenant, "MATCH (a:P {n: 0})-[r {km: 2}]->() SET r.km = 3, a.seen = true")
+    for query in CALLS[1:]:
+        assert execute(tenant, f"WITH HISTORY {query}").rows == execute(tenant, query).rows
+
+
 def test_an_erasure_empties_the_cache_of_weights(tenant):
     load(tenant, ROADS)
     find_path(tenant, "{weight: 'km'}")
@@ -184,7 +191,7 @@ def test_bad_arguments_are_refused(tenant):
         "centrality.pageRank(null, null, {sources: [(a)-->(x) | x]})": "WITH",
         "centrality.pageRank(['Q'], null, {sources: [a]})": "not in the selected graph",
         "centrality.betweenness(null, null, {samples: 0})": "above 1",
-        "community.leiden(null, null, {resolution: 0})": "above 0",
+        "community.leiden(null, null, {resolution: 5e-324})": "from 0.000001",
         "gds.pageRank.stream('g')": "centrality.pageRank",
     }.items():
         assert message in str(refuse(tenant, f"{ENDS} CALL {call} YIELD * RETURN 1")), call

@@ -10,8 +10,6 @@ from memql.functions.function import describe_value
 from memql.functions.procedures import Procedure
 from memql.types.graph_values import Datum, Node
 
-MAX_RESOLUTION = 1_000_000
-
 
 @dataclass(frozen=True, slots=True)
 class Arguments:
@@ -49,7 +47,7 @@ _RULES: Mapping[str, tuple[Callable[[Datum], bool], str]] = {
     "direction": (lambda value: value in ("out", "in", "both"), "'out', 'in' or 'both'"),
     "damping": (lambda value: is_weight(value) and value < 1, "a number from 0 to below 1"),
     "sources": (_is_list_of(Node), "a list of nodes"),
-    "resolution": (lambda value: is_weight(value) and 0 < value <= MAX_RESOLUTION, "above 0, and at most a million"),
+    "resolution": (lambda value: is_weight(value) and 1e-6 <= value <= 1e6, "a number from 0.000001 to a million"),
     "samples": (lambda value: type(value) is int and value > 1, "a whole number above 1"),
     "seed": (lambda value: type(value) is int and value >= 0, "a whole number that is not negative"),
 }

@@ -10,6 +10,7 @@ from engine.database.query.batch import Column, Values
 _LEIDEN_ITERATIONS = 3
 """Runs of the algorithm, each from the result of the one before it. Further ones gain little."""
 _LEIDEN_STEPS_PER_VISIT = 10
+"""With the default limit, the largest graph takes about four seconds. The library releases the GIL meanwhile."""
 
 
 def find_components(graph: Subgraph, arguments: Arguments) -> dict[str, Column]:
