@@ -94,10 +94,11 @@ def parse_local_datetime(text: str) -> LocalDateTime:
     return LocalDateTime(parse_date(text[: separator.start()]), parse_local_time(text[separator.end() :]))
 
 
-def parse_datetime(text: str, zone: Zone = UTC) -> DateTime:
-    """Parse a date and time with an offset, a named zone or both. A date alone is midnight of that day in `zone`.
+def parse_datetime(text: str, zone: Zone | None = None) -> DateTime:
+    """Parse a date and time with an offset, a named zone or both. If both are given, the zone must have that offset at
+    that time.
 
-    If both are given, the zone must have that offset at that time.
+    A text with neither is in `zone`. Without `zone`, only a date alone is accepted, as its midnight in UTC.
     """
     instant, *zone_names = text.removesuffix("]").split("[") if text.endswith("]") else [text]
     separator = _TIME_SEPARATOR.search(instant)
@@ -110,11 +111,11 @@ def parse_datetime(text: str, zone: Zone = UTC) -> DateTime:
     if len(zone_names) > 1 or (offset_text and offset is None):
         raise _format_error(text, "time", "2026-03-14T09:26:53+01:00[Europe/Stockholm]")
     local = LocalDateTime(parse_date(date), parse_local_time(time))
-    if separator and not offset_text and not zone_names:
+    if separator and not offset_text and not zone_names and zone is None:
         raise InvalidTimeError(f"'{text[:40]}' has no time zone", "add Z for UTC, or an offset such as +01:00")
     name = zones.check_zone_name(zone_names[0]) if zone_names else ""
     if offset is None:
-        return datetime_in_zone(local, name or zone)
+        return datetime_in_zone(local, name or (UTC if zone is None else zone))
     if not name:
         return datetime_in_zone(local, offset)
     if offset not in zones.offsets_around(name, local.date.epoch_day, local.time.second_of_day):

@@ -32,6 +32,13 @@ def test_built_in_names_are_the_users_on_plain_nodes(harbour, count):
         assert (result.rows, result.notices) == ([(value, value, None, [])] * count, ())
 
 
+@pytest.mark.parametrize("text", ["2031-02-03T06:45:00", "2031-02-03T06:45", "2031-02-03 06:45:00", "20310203T0645"])
+def test_datetime_reads_a_text_without_a_zone_as_utc(harbour, text):
+    query = "CREATE (t:Tide {at: datetime($at)}) RETURN t.at = datetime('2031-02-03T06:45Z'), t.at.offset"
+    assert harbour.rows(query, at=text) == [(True, "Z")]
+    assert "no time zone" in harbour.refuse("RETURN $at::datetime", at=text).message
+
+
 def test_json_has_both_ids(harbour):
     result = harbour.run("CREATE (b:Boat {id: 7, name: 'Petrel'}) RETURN b, id(b)")
     ((node, id_),) = harbour.read(lambda view: json_rows(view, result.rows))
