@@ -24,20 +24,21 @@ class _StackEntry(NamedTuple):
     depth: int
 
 
-def parse_statement(text: str) -> ast.Statement | Refusal:
-    """Parse a statement; return a refusal if it is invalid."""
-    result: ast.Statement | Refusal = _parse(text, "statement")
+def parse_statement(text: str, *, any_length: bool = False) -> ast.Statement | Refusal:
+    """Parse a statement; return a refusal if it is invalid. `any_length` lifts `query_bytes`, for a user's own file."""
+    result: ast.Statement | Refusal = _parse(text, "statement", any_length)
     return result
 
 
-def parse_expression(text: str) -> ast.Expression | Refusal:
+def parse_expression(text: str, *, any_length: bool = False) -> ast.Expression | Refusal:
     """Parse a single expression; return a refusal if it is invalid."""
-    result: ast.Expression | Refusal = _parse(text, "expr")
+    result: ast.Expression | Refusal = _parse(text, "expr", any_length)
     return result
 
 
-def _parse(text: str, start: str) -> Any:
-    if len(text) > QUERY_BYTES.maximum or len(text.encode(errors="replace")) > QUERY_BYTES.maximum:
+def _parse(text: str, start: str, any_length: bool) -> Any:
+    maximum = QUERY_BYTES.maximum
+    if not any_length and (len(text) > maximum or len(text.encode(errors="replace")) > maximum):
         message = f"a query may have at most {QUERY_BYTES.maximum:,} bytes (`{QUERY_BYTES.name}`)"
         return _refusal(
             Problem("Q402", message, hint="pass long strings and lists as parameters", span=ast.NO_LOCATION)

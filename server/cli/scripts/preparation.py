@@ -10,6 +10,7 @@ from memql.syntax import ast
 from memql.syntax.parser import parse_expression
 from server.cli.scripts.constants import evaluate_constant
 from server.cli.scripts.csv_files import ImportDirectory
+from server.cli.scripts.large_statements import move_data_to_parameters
 from server.cli.scripts.load_csv import CsvLoad, prepare_load
 from server.cli.scripts.source import Edit, ScriptError, SourceText
 from server.cli.scripts.splitting import split_script
@@ -85,13 +86,14 @@ def prepare_script(
         if explain:
             prefix = EXPLAIN_PREFIX.match(source.text)
             source = source.edit(Edit(0, prefix.end() if prefix else 0, "EXPLAIN "))
+        source, own_params = move_data_to_parameters(source, params)
         if part.has_load_csv:
-            source, load = prepare_load(source, params, directory)
+            source, load = prepare_load(source, own_params, directory)
         source.parse()
         if load:
             warnings += [f"{load.file.path}: {warning}" for warning in load.file.warnings]
         place = f"{script.file}:{part.line}" if script.file else f"line {part.line}"
-        statements.append(ScriptStatement(number, place, title, source, params, load))
+        statements.append(ScriptStatement(number, place, title, source, own_params, load))
     if start != StartPoint():
         _check_start(start, statements)
     return Script(statements, start, params, list(dict.fromkeys(warnings)))
@@ -126,7 +128,7 @@ def _read_command(source: SourceText, params: Mapping[str, Any], warnings: list[
 def _read_parameters(source: SourceText, params: Mapping[str, Any]) -> dict[str, Any]:
     if name := _PARAMETER_NAME.match(source.text):
         source = source.slice(name.end(), len(source.text))
-    expression = parse_expression(source.text)
+    expression = parse_expression(source.text, any_length=True)
     if isinstance(expression, Refusal):
         raise ScriptError(source.render(expression.problems[0]))
     if not name and not isinstance(expression, ast.MapLiteral):

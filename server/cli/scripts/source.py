@@ -39,17 +39,18 @@ class SourceText:
 
     def edit(self, *edits: Edit) -> "SourceText":
         """Return the text after edits, which must not overlap."""
-        text = self.text
-        for each in sorted(edits, reverse=True):
-            text = text[: each.start] + each.text + text[each.end :]
-        return SourceText(text, self.file, self, tuple(sorted(edits)))
+        parts, offset = [], 0
+        for each in sorted(edits):
+            parts += [self.text[offset : each.start], each.text]
+            offset = each.end
+        return SourceText("".join(parts) + self.text[offset:], self.file, self, tuple(sorted(edits)))
 
     def slice(self, start: int, end: int) -> "SourceText":
         return SourceText(self.text[start:end], self.file, self, (Edit(0, start, ""),))
 
-    def parse(self) -> ast.Statement:
+    def parse(self, *, any_length: bool = False) -> ast.Statement:
         """Return the syntax tree. Raise `ScriptError`."""
-        statement = parse_statement(self.text)
+        statement = parse_statement(self.text, any_length=any_length)
         if isinstance(statement, Refusal):
             raise ScriptError(self.render(statement.problems[0]))
         return statement

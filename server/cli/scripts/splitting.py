@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from memql.syntax.lexer import Token, tokenize_leniently
+from server.cli.scripts.large_statements import is_too_long
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +41,8 @@ def split_script(text: str) -> Iterator[ScriptPart]:
 
 def is_script(text: str) -> bool:
     """Return whether a text is more than one statement that the server can run as it is."""
+    if is_too_long(text):
+        return True
     return any(index or part.is_command or part.has_load_csv for index, part in enumerate(split_script(text)))
 
 

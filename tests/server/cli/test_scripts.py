@@ -265,3 +265,35 @@ def test_all_transactions_of_a_statement_are_undone(memql: CommandLine, divisor:
     run_printed_undo(result.stderr)
     assert query_rows(memql, "MATCH (n) RETURN n") == []
     assert memql.run("query", text).exit_code == exit_code
+
+
+LOG = "Wind from the north; 'calm' sea. " * 150
+ROWS = ", ".join(
+    f'{{n: {n}, log: "{LOG}", depth: -2.0, day: date("2031-02-03"), at: datetime("2031-02-03T06:45")}}'
+    for n in range(20)
+)
+
+
+@pytest.mark.parametrize("script", [
+    f"UNWIND [{ROWS}] AS row CREATE (l:Log) SET l += row",
+    f"UNWIND [{ROWS}, {{n: 10 + 10}}] AS row WITH row WHERE row.n < 20 MERGE (l:Log {{n: row.n}}) SET l += row;",
+    "CREATE " + ", ".join(f"(:Log {{{row}}})" for row in ROWS[1:-1].split("}, {")),
+    " ".join(f"MERGE (:Log {{{row}}})" for row in ROWS[1:-1].split("}, {")),
+], ids=["unwind", "expression", "create", "merge"])  # fmt: skip
+def test_statement_may_have_more_data_than_a_query(memql: CommandLine, script: str) -> None:
+    Path("logs.memql").write_text(script)
+    result = memql.run("query", "logs.memql")
+    assert result.exit_code == ExitCode.OK, result.output[-500:]
+    query = "MATCH (l:Log) RETURN count(DISTINCT l.n), max(l.log), max(toString(l.depth)), max(l.day.day + l.at.hour)"
+    assert query_rows(memql, query) == [[20, LOG, "-2.0", 9]]
+
+
+def test_parameter_may_have_more_data_than_a_query(memql: CommandLine) -> None:
+    assert query_rows(memql, f":param numbers => {list(range(20_000))}\nRETURN size($numbers)") == [[20_000]]
+
+
+def test_errors_of_a_long_statement_have_their_place(memql: CommandLine) -> None:
+    result = memql.run("query", f"UNWIND [{ROWS}] AS row\nRETURN rwo")
+    assert ("Q104" in result.stderr, "2 | RETURN rwo" in result.stderr) == (True, True)
+    result = memql.run("query", "CREATE " + ", ".join(["(:Log)"] * 10_000))
+    assert ("`query_bytes`" in result.stderr, "after UNWIND" in result.stderr) == (True, True)
