@@ -62,9 +62,12 @@ class DeclareIndex(Command):
 
 
 class DropIndex(Command):
+    """Remove the index or constraint with this name, or else the one that has this `definition`."""
+
     name: str
     is_constraint: bool
     if_exists: bool = False
+    definition: DeclareIndex | None = None
 
 
 class SetCatalog(Command):

@@ -78,7 +78,10 @@ def _clause(clause: ast.Clause) -> str:
             return _create_index(clause)
         case ast.DropIndex(name=name, is_constraint=is_constraint, if_exists=if_exists):
             suffix = " IF EXISTS" if if_exists else ""
-            return f"DROP {'CONSTRAINT' if is_constraint else 'INDEX'} {quote_member(name)}{suffix}"
+            if clause.definition:
+                return f"DROP{_create_index(clause.definition).removeprefix('CREATE')}{suffix}"
+            quoted_name = f"`{name}`" if name.upper() in ("FOR", "ON") else quote_member(name)
+            return f"DROP {'CONSTRAINT' if is_constraint else 'INDEX'} {quoted_name}{suffix}"
         case _ if isinstance(clause, ast.VERBS):
             return _verb(clause)
     return _cypher_clause(clause)

@@ -10,7 +10,7 @@ from engine.database.query.write_summary import count_actions
 from engine.database.tenant_interface import TenantInterface
 from engine.model.catalog_commands import DeclareIndex, DropIndex
 from engine.model.commands import Principal
-from engine.model.events import Event, IndexDeclared
+from engine.model.events import Event, IndexDeclared, IndexDropped
 from engine.runtime.refusals import unwrap
 from memql.compiler import CompiledQuery
 from memql.errors import Refusal
@@ -49,8 +49,15 @@ def change_schema(
 
 
 def _create_command(clause: ast.SchemaClause) -> DeclareIndex | DropIndex:
-    if isinstance(clause, ast.DropIndex):
-        return DropIndex(name=clause.name, is_constraint=clause.is_constraint, if_exists=clause.if_exists)
+    if isinstance(clause, ast.CreateIndex):
+        return _create_declaration(clause)
+    definition = _create_declaration(clause.definition) if clause.definition else None
+    return DropIndex(
+        name=clause.name, is_constraint=clause.is_constraint, if_exists=clause.if_exists, definition=definition
+    )
+
+
+def _create_declaration(clause: ast.CreateIndex) -> DeclareIndex:
     return DeclareIndex(
         name=clause.name, type=clause.type, label=clause.label, keys=clause.keys, if_not_exists=clause.if_not_exists
     )
@@ -58,7 +65,9 @@ def _create_command(clause: ast.SchemaClause) -> DeclareIndex | DropIndex:
 
 def _describe(command: DeclareIndex | DropIndex, events: Sequence[Event], verb: str) -> str:
     if isinstance(command, DropIndex):
-        subject = f"{'constraint' if command.is_constraint else 'index'} `{command.name}`"
+        name = next((each.name for each in events if isinstance(each, IndexDropped)), command.name)
+        subject = "constraint " if command.is_constraint else "index "
+        subject += f"`{name}`" if name else "with this definition"
         return f"the {subject} {verb} dropped" if events else f"there is no {subject}; nothing {verb} changed"
     match events:
         case [IndexDeclared(definition=index)]:

@@ -76,3 +76,16 @@ def create_label_index(parts: list[RuleResult], span: Span) -> RuleResult:
 def drop_index(parts: list[RuleResult], span: Span) -> RuleResult:
     name, if_exists = role_value(parts, "name"), bool(role_value(parts, "if"))
     return ast.DropIndex(name, has_token(parts, "CONSTRAINT"), if_exists, span=span)
+
+
+@action()
+def drop_defined_index(parts: list[RuleResult], span: Span) -> RuleResult:
+    definition = replace(create_index(parts, span), if_not_exists=False)
+    return ast.DropIndex("", definition.type == "unique", bool(role_value(parts, "if")), definition, span=span)
+
+
+@action()
+def drop_label_index(parts: list[RuleResult], span: Span) -> RuleResult:
+    label, *keys = (part.name for part in parts if isinstance(part, ast.Name))
+    definition = ast.CreateIndex("range", label, tuple(keys), span=span)
+    return ast.DropIndex("", False, bool(role_value(parts, "if")), definition, span=span)

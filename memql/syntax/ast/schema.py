@@ -42,11 +42,12 @@ class CreateIndex(SyntaxNode):
 
 @dataclass(frozen=True, slots=True)
 class DropIndex(SyntaxNode):
-    """DROP INDEX or DROP CONSTRAINT."""
+    """DROP INDEX or DROP CONSTRAINT, by name or by the `definition` that created it."""
 
     name: str
     is_constraint: bool
     if_exists: bool = False
+    definition: CreateIndex | None = None
 
 
 SchemaClause: TypeAlias = CreateIndex | DropIndex

@@ -142,6 +142,20 @@ def test_repeated_declarations(tenant):
     assert tenant.position == first.position
 
 
+@pytest.mark.parametrize("definition", [
+    "CONSTRAINT ON (b:`Old boat`) ASSERT (b.`hull no`) IS UNIQUE", "INDEX ON :Boat(name, port)",
+    "CONSTRAINT FOR (b:Boat) REQUIRE (b.name, b.port) IS UNIQUE", "TEXT INDEX FOR (b:Boat) ON (b.name)",
+])  # fmt: skip
+def test_what_is_created_without_a_name_is_dropped_by_its_definition(tenant, definition):
+    execute(tenant, "CREATE INDEX other FOR (b:Boat) ON (b.name)")
+    execute(tenant, f"CREATE {definition}")
+    name = tenant.catalog.indexes[-1].name
+    assert f"`{name}` was dropped" in execute(tenant, f"DROP {definition}").notices[0]
+    assert [each.name for each in tenant.catalog.indexes] == ["other"]
+    assert refuse(tenant, f"DROP {definition}").code == "UNKNOWN_INDEX"
+    assert "nothing was changed" in execute(tenant, f"DROP {definition} IF EXISTS").notices[0]
+
+
 def test_index_says_that_it_is_only_recorded(tenant):
     assert "makes no query faster" in execute(tenant, "CREATE TEXT INDEX FOR (m:Movie) ON (m.title)").notices[0]
 

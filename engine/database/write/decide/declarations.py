@@ -49,6 +49,7 @@ from memql.catalog.catalog import (
     Kind,
     RelationKind,
 )
+from memql.catalog.indexes import IndexDefinition
 from memql.catalog.predicates import FACT_CATEGORIES, PREDICATES
 from memql.catalog.tenant_settings import MAX_DAYS, TenantSettings
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
@@ -285,7 +286,7 @@ def fold_state(view: DecisionView, command: FoldState, principal: Principal) -> 
 def declare_index(view: DecisionView, command: DeclareIndex, principal: Principal) -> Decision:
     _check_index_permission(principal)
     for index in view.catalog.indexes:
-        is_equivalent = (index.type, index.label, set(index.keys)) == (command.type, command.label, set(command.keys))
+        is_equivalent = _is_equivalent(index, command)
         if is_equivalent or index.name == command.name:
             # An index of the same name must not pass for the constraint that was asked for.
             if command.if_not_exists and index.is_constraint == (command.type == "unique"):
@@ -299,14 +300,21 @@ def declare_index(view: DecisionView, command: DeclareIndex, principal: Principa
 
 def drop_index(view: DecisionView, command: DropIndex, principal: Principal) -> Decision:
     _check_index_permission(principal)
-    names = [each.name for each in view.catalog.indexes if each.is_constraint == command.is_constraint]
-    if command.name in names:
-        return Decision((IndexDropped(command.name),))
+    indexes = [each for each in view.catalog.indexes if each.is_constraint == command.is_constraint]
+    definition = command.definition
+    for index in indexes:
+        if _is_equivalent(index, definition) if definition else index.name == command.name:
+            return Decision((IndexDropped(index.name),))
     if command.if_exists:
         return Decision(())
     noun, plural = ("constraint", "CONSTRAINTS") if command.is_constraint else ("index", "INDEXES")
-    hint = suggest_name(command.name, names) or f"SHOW {plural} lists the names"
-    raise RefusedError(invalid("UNKNOWN_INDEX", f"there is no {noun} `{command.name[:80]}`", "name", hint))
+    hint = suggest_name(command.name, [each.name for each in indexes]) or f"SHOW {plural} lists the names"
+    subject = "with this definition" if definition else f"`{command.name[:80]}`"
+    raise RefusedError(invalid("UNKNOWN_INDEX", f"there is no {noun} {subject}", "name", hint))
+
+
+def _is_equivalent(index: IndexDefinition, command: DeclareIndex) -> bool:
+    return (index.type, index.label, set(index.keys)) == (command.type, command.label, set(command.keys))
 
 
 def _check_index_permission(principal: Principal) -> None:
