@@ -29,6 +29,8 @@ def describe_operator(operator: Operator) -> tuple[str, str]:
             return "PathSelection", f"{selector_text(selector)} {path_text(path, pattern)}"
         case operators.PathSearch():
             return "PathSearch", _path_search(operator) + _time_suffix(operator)
+        case operators.Detour(step=step):
+            return "Detour", f"from {name_of(step.left)} to {name_of(step.right)}, if no shortest path matches"
         case operators.VisibilityCheck(nodes=nodes):
             return "VisibilityCheck", ", ".join(name_of(each) for each in nodes)
         case operators.AcyclicFilter(path=path):
@@ -111,6 +113,7 @@ def _expand(expand: operators.Expand) -> str:
     line = f"({name_of(expand.origin)}){_relation_text(expand)}{_node_text(expand.end, expand.kinds)}"
     line += " closing" if expand.end_is_bound else ""
     line += " reading all relations" if expand.reads_all else ""
+    line += " distinct ends" if expand.distinct_ends else ""
     line += " acyclic" if step.acyclic and step.repetition is not None else ""
     if step.element_condition is not None:
         line += f" each {as_text(step.element_condition)}"

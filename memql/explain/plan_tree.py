@@ -159,8 +159,12 @@ def _input_role(above: Operator, place: str) -> str:
     return _INNER_ROLES.get(type(above), "each row") if place == "inner" else _INPUT_ROLES.get(place, "")
 
 
-_INPUT_ROLES = {"candidates": "pre-filter", "row_filter": "pre-filter of each row", "matches": "once"}
-_INNER_ROLES = {operators.Repeat: "each repetition", operators.PathSelection: "all matches"}
+_INPUT_ROLES = {
+    "candidates": "pre-filter", "row_filter": "pre-filter of each row", "matches": "once", "tests": "each relation",
+}  # fmt: skip
+_INNER_ROLES = {
+    operators.Repeat: "each repetition", operators.PathSelection: "all matches", operators.Detour: "each path",
+}  # fmt: skip
 
 
 def walk_nodes(node: PlanNode, depth: int = 0) -> Iterator[tuple[int, PlanNode]]:

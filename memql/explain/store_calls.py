@@ -33,6 +33,6 @@ def fixed_store_calls(operator: Operator) -> tuple[StoreCall, ...]:
             return (StoreCall("columns"),)
         case operators.Expand():
             return (StoreCall("adjacency", find_obstacle(operator)),)
-        case operators.PathSearch():
+        case operators.PathSearch() | operators.Detour():
             return (StoreCall("adjacency", "shortest paths are searched in memory"),)
     return ()

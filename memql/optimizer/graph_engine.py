@@ -61,7 +61,10 @@ def find_obstacle(operator: Operator) -> str:
         return "a condition before this step can fail"
     if any(expand.relation_is_bound for expand in expands):
         return "a relation is already bound"
-    return _find_length_obstacle([expand.step for expand in expands])
+    obstacle = _find_length_obstacle([expand.step for expand in expands])
+    if not obstacle and any(expand.distinct_ends for expand in expands):
+        return "the graph store would list all chains, where only their ends count"
+    return obstacle
 
 
 def _find_length_obstacle(steps: list[ir.RelationStep]) -> str:

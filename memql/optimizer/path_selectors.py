@@ -12,6 +12,7 @@ from memql.planner import operators, traversal
 from memql.planner.lowering import add_filter, may_be_retired
 from memql.planner.operators import Operator
 from memql.planner.path_routes import build_route, endpoint_conditions
+from memql.syntax.ast import Selector
 
 
 def use_path_search(operator: Operator, _: Statistics = UNKNOWN) -> Operator:
@@ -72,6 +73,21 @@ def _path_search(selection: operators.PathSelection, conditions: tuple[Expressio
     return operators.PathSearch(
         source, route, origin, end, selection.selector, selection.path, pattern, closes, new_variables, pattern.time
     )
+
+
+def search_group_ends(repeat: operators.Repeat) -> Operator | None:
+    """Return a search for one path to each end of a repeated group, or None if the group doesn't allow one."""
+    group, bound_variables = repeat.step, traversal.row_variables(repeat.source)
+    path = ir.BoundPath(group.variable, (group.left, group.right), (group.variable,))
+    pattern = ir.Pattern(path.nodes, (group,), (), (), bound_variables, time=repeat.time)
+    route = build_route(pattern, path, bound_variables, is_reversed=operators.is_reversed(repeat))
+    if route is None or not route.never_repeats:
+        return None
+    variables = tuple(sorted(traversal.row_variables(repeat) - bound_variables, key=lambda each: each.number))
+    return operators.PathSearch(
+        repeat.source, route, repeat.origin, repeat.end, Selector("shortest"), path, pattern, repeat.end_is_bound,
+        variables, repeat.time,
+    )  # fmt: skip
 
 
 MAX_LOOKUP_COST = 1

@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import TypeAlias
 
 from memql.catalog.statistics import UNKNOWN, Statistics
+from memql.optimizer.distinct_ends import use_distinct_ends
 from memql.optimizer.filter_pushdown import cannot_fail, push_down_filters
 from memql.optimizer.graph_engine import use_graph_engine
 from memql.optimizer.index_scans import push_down_kinds, use_id_lookups, use_property_lookups
@@ -35,6 +36,7 @@ OPTIMIZER_RULES: tuple[Rule, ...] = (
     use_property_lookups,
     use_key_lookups,
     use_relation_scans,
+    use_distinct_ends,
     defer_projections,
     use_top_n_sorts,
     merge_projections,

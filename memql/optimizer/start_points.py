@@ -78,6 +78,8 @@ def _collect_pattern(operator: Operator) -> tuple[list[Variable], list[ir.Patter
 
 def _is_movable(scan: operators.Scan, steps: list[ir.PatternStep]) -> bool:
     """Return whether steps of a later MATCH may start elsewhere: they must match only visible items at this node."""
+    if any(scan.variable in visitor.pattern_inputs(ir.Pattern((), (step,), (), (), frozenset())) for step in steps):
+        return False  # A condition within a chain reads it.
     is_connected = not steps or any(scan.variable in (step.left, step.right) for step in steps)
     return is_connected and not scan.includes_retired and not may_be_retired(scan.variable, tuple(steps))
 

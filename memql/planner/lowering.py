@@ -14,6 +14,7 @@ from memql.ir.updates import UpdateClause
 from memql.ir.write_steps import WriteClause
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
+from memql.planner.path_conditions import PathConditions
 from memql.syntax.ast import OPPOSITE_DIRECTIONS
 from memql.types.expression_types import BOOLEAN
 
@@ -127,6 +128,71 @@ def lower_pattern(source: Operator, pattern: ir.Pattern, *, in_group: bool = Fal
 
     `in_group`: the pattern is one repetition of a quantified group.
     """
+    for step in reversed(pattern.steps):
+        is_shortest = step.repetition is not None and step.repetition.shortest and pattern.selection is None
+        if is_shortest and isinstance(step, ir.RelationStep) and (plan := _lower_shortest(source, pattern, step)):
+            return plan
+    return _lower_filtered(source, pattern, in_group=in_group)
+
+
+def _lower_shortest(source: Operator, pattern: ir.Pattern, step: ir.RelationStep) -> Operator | None:
+    """Return the plan of a pattern whose conditions read the shortest path of `step`, or None if they don't. As in
+    Cypher, it is the shortest of the paths that meet them."""
+    path = next((each for each in pattern.paths if step.variable in each.relations), None)
+    analysis = PathConditions(step, path)
+    conditions = tuple(filter(analysis.is_read_by, pattern.conditions))
+    if not conditions:
+        return None
+    assert step.element is not None
+    known_variables = traversal.row_variables(source) | {step.element}
+    element_conditions, needs_detour = [step.element_condition] if step.element_condition else [], False
+    for condition in conditions:
+        each = analysis.to_element_condition(condition)
+        if each is not None and visitor.free_variables(each) <= known_variables:
+            element_conditions.append(each)
+        else:  # If the shortest path is too long, all are.
+            bound = analysis.find_length_bound(condition)
+            needs_detour |= bound is None or not bound[0].startswith("<")
+    narrowed_step = replace(step, element_condition=_conjunction(element_conditions) if element_conditions else None)
+    rest = replace(
+        pattern,
+        steps=tuple(narrowed_step if each is step else each for each in pattern.steps),
+        paths=tuple(each for each in pattern.paths if each is not path),
+        conditions=tuple(each for each in pattern.conditions if not analysis.is_read_by(each)),
+    )
+
+    def add_path(rows: Operator) -> Operator:
+        return operators.PathConstruction(rows, path) if path else rows
+
+    operator = lower_pattern(source, rest)
+    if not needs_detour:
+        return add_filter(add_path(operator), conditions)
+    every, some = (
+        [analysis.to_relation_test(each) for each in conditions if analysis.find_quantity(each) == quantity]
+        for quantity in ("every", "some")
+    )
+    every += [step.element_condition] if step.element_condition else []
+    variables, tests = traversal.row_variables(operator), None
+    if every or some:
+        results: Expression = ir.ListLiteral((_conjunction(every), *some), type=operators.TEST_RESULTS.type)
+        tests, results = _extract_subqueries(
+            _argument({*variables, step.element, *([path.variable] if path else ())}), results
+        )
+        tests = operators.Project(tests, ((operators.TEST_RESULTS, results),), keeps_input=True)
+    bounds = filter(None, map(analysis.find_length_bound, conditions))
+    lengths = tuple(each for each in bounds if _extract_subqueries(source, each[1])[0] is source)
+    inner = add_filter(add_path(_argument(variables)), conditions)
+    return add_path(operators.Detour(operator, inner, step, path, rest, tests, len(some), lengths))
+
+
+def _conjunction(conditions: list[Expression]) -> Expression:
+    if len(conditions) > 1:
+        return ir.BooleanOperation("AND", tuple(conditions), type=BOOLEAN)
+    return conditions[0] if conditions else ir.Constant(True, type=BOOLEAN)
+
+
+def _lower_filtered(source: Operator, pattern: ir.Pattern, *, in_group: bool) -> Operator:
+    """Return the plan of the matches of a pattern, with its conditions as a filter above."""
     if pattern.selection is not None:
         operator = _lower_selection(source, pattern, pattern.selection)
     else:

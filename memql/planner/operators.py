@@ -13,6 +13,7 @@ from memql.ir.updates import UpdateClause
 from memql.ir.write_steps import WriteStep
 from memql.planner.path_routes import Route
 from memql.syntax.ast import Direction, SchemaClause, Selector
+from memql.types.expression_types import BOOLEAN, list_of
 
 ReadTime: TypeAlias = ir.ReadTime
 """The time at which an operator reads; None for the time of the query."""
@@ -64,7 +65,8 @@ class Expand(Operator):
     `direction` is seen from the origin, `kinds` are those of the end. A bound end or relation must be the one that is
     reached. `distinct_from`: relations of the same MATCH, which must differ. `passes_retired`: lasting relations are
     followed even if their ends are retired; a VisibilityCheck then filters the rows. `reads_all`: the source has only
-    the origin, and so many rows that all relations are read in their order.
+    the origin, and so many rows that all relations are read in their order. `distinct_ends`: nothing reads the chain,
+    and one row for each of its ends is enough.
     """
 
     source: Operator
@@ -80,6 +82,7 @@ class Expand(Operator):
     passes_retired: bool = False
     match_number: int = 0
     reads_all: bool = False
+    distinct_ends: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -192,6 +195,33 @@ class PathSearch(Operator):
     end_is_bound: bool
     variables: tuple[Variable, ...]
     time: ReadTime | None = None
+
+
+TEST_RESULTS = Variable(-1, "tests", list_of(BOOLEAN))
+
+
+@dataclass(frozen=True, slots=True)
+class Detour(Operator):
+    """Keep the rows whose shortest chain `inner` keeps. For two ends without such a row, return the shortest of the
+    longer chains that it keeps, if there are any.
+
+    The other fields narrow that search. `tests` takes one relation as the whole chain, and adds `TEST_RESULTS`: whether
+    a chain may have it, then `some_count` conditions that one relation of a chain must meet each. `lengths` are
+    comparisons that the length must pass.
+    """
+
+    source: Operator
+    inner: Operator
+    step: RelationStep
+    path: BoundPath | None
+    pattern: Pattern
+    tests: Operator | None
+    some_count: int
+    lengths: tuple[tuple[str, Expression], ...]
+
+    @property
+    def takes_all(self) -> bool:
+        return self.step.repetition is not None and self.step.repetition.shortest == "all"
 
 
 @dataclass(frozen=True, slots=True)

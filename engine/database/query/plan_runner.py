@@ -32,6 +32,7 @@ from engine.database.query.operators.graph_match import match_pattern
 from engine.database.query.operators.row_operators import distinct, filter_rows, order, page, project, union, unwind
 from engine.database.query.operators.scan import scan
 from engine.database.query.operators.search import search_rows
+from engine.database.query.paths.detours import find_detours
 from engine.database.query.paths.path_search import find_paths
 from engine.database.query.paths.path_selection import choose_paths, filter_acyclic
 from engine.database.query.paths.quantified_groups import repeat_group
@@ -117,6 +118,9 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
             return repeat_group(execution, operator, sources[0], lambda rows: _run_subplan(execution, operator, rows))
         case operators.PathSelection():
             return choose_paths(execution, operator, sources[0], lambda rows: _run_subplan(execution, operator, rows))
+        case operators.Detour():
+            test_paths = partial(_run_subplan, execution, operator)
+            return find_detours(execution, operator, sources[0], test_paths, partial(run_operator, execution))
         case operators.Union():
             return union(execution, operator, sources)
         case operators.Search(candidates=candidate_plan, row_filter=row_filter_plan):
@@ -143,7 +147,8 @@ _ROW_COMBINING = (operators.Aggregate, operators.Distinct, operators.Order, oper
 """Operators that combine different rows."""
 _SubplanOperator = (
     operators.OptionalMatch | operators.Apply | operators.SubqueryApply | operators.Repeat | operators.PathSelection
-)
+    | operators.Detour
+)  # fmt: skip
 
 
 def _combines_rows(operator: Operator) -> bool:

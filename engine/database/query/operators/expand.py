@@ -11,6 +11,7 @@ from engine.database.projections.columns.end_index import concatenate_ranges
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.database.query.batch import Batch, Column, RelationChains, Values, concat_batches, dense_ids_of, row_numbers
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
+from engine.database.query.paths.distinct_ends import find_distinct_ends
 from engine.database.read.read_view import ReadView
 from memql import ir
 from memql.catalog.catalog import LASTING
@@ -29,7 +30,8 @@ def expand(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]
     else:
         element_condition = operator.step.element_condition
         condition = None if element_condition is None else execution.prepare(element_condition)
-        results = map(partial(_expand_variable_length, execution, operator, condition=condition), batches)
+        follow_chains = _expand_to_ends if operator.distinct_ends else _expand_variable_length
+        results = map(partial(follow_chains, execution, operator, condition=condition), batches)
     for result in results:
         execution.count(result.size)
         yield result
@@ -192,6 +194,29 @@ def _expand_variable_length(
             rows, nodes, chains = rows[unfinished], nodes[unfinished], chains[unfinished]
             needs_inbound = needs_inbound[unfinished]
     return _chain_rows(execution, operator, batch, results)
+
+
+def _expand_to_ends(
+    execution: QueryExecution, operator: Expand, batch: Batch, condition: PreparedExpression | None
+) -> Batch:
+    """Like `_expand_variable_length`, but with few of the chains that lead to the same end."""
+    view = execution.view_at(operator.time)
+    include_retired_sources = operator.passes_retired or operator.end_is_bound
+
+    def follow(rows: Numbers, nodes: Numbers) -> tuple[Numbers, Numbers, Numbers]:
+        positions, steps = follow_relations(
+            execution, view, nodes, operator.direction, operator.step.kinds, include_retired_sources
+        )
+        mask = np.ones(len(positions), np.bool_)
+        for used_variable in operator.distinct_from:
+            mask &= unused_mask(execution, batch.columns[used_variable], rows[positions], steps.rows)
+        if condition is not None and mask.any():
+            mask[mask] = _condition_mask(execution, operator, batch, condition, rows[positions][mask], steps.rows[mask])
+        return positions[mask], steps.rows[mask], steps.ends[mask]
+
+    starts = roots_of(execution, batch.columns[operator.origin])
+    targets = roots_of(execution, batch.columns[operator.end]) if operator.end_is_bound else None
+    return _chain_rows(execution, operator, batch, find_distinct_ends(execution, operator, starts, targets, follow))
 
 
 def _condition_mask(
