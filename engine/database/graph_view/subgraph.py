@@ -9,6 +9,7 @@ from numpy.typing import NDArray
 from engine.database.graph_view.layout import Links
 from engine.database.projections.columns.adjacency import Direction, RelationSteps
 from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.query.item_queries.adopted_nodes import select_kinds
 from engine.database.read.read_view import ReadView
 from memql.types.plain_nodes import PLAIN_KIND
 
@@ -90,7 +91,9 @@ def select_subgraph(view: ReadView, request: GraphRequest) -> Subgraph:
 def _find_candidates(view: ReadView, kinds: Sequence[str]) -> Mask:
     """Return, by root, the visible identities of these kinds."""
     scope = view.scope
-    visible = scope.visible_of_kinds(*kinds) if kinds else scope.visible_mask & ~scope.visible_of_kinds(*HIDDEN_KINDS)
+    visible = select_kinds(view, scope.visible_mask, kinds)
+    if not kinds:
+        visible = visible & ~scope.visible_of_kinds(*HIDDEN_KINDS)
     mask = np.zeros(scope.count, np.bool_)
     mask[scope.columns.column("root")[np.flatnonzero(visible)]] = True
     return mask

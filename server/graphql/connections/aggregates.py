@@ -4,6 +4,12 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.item_queries.adopted_nodes import (
+    choose_catalog,
+    express_kind,
+    express_labels,
+    find_adopting_kinds,
+)
 from engine.database.query.item_queries.aggregation import (
     ColumnKey,
     ExpressionKey,
@@ -21,7 +27,7 @@ from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import invalid, suggest_name
 from memql.syntax import ast
 from memql.types.graph_values import Datum, Node
-from server.graphql.connections.filter_compiler import Subject, request_limit_refusal
+from server.graphql.connections.filter_compiler import Subject, request_limit_refusal, select_values
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.execution.selection import Path, RequestedField
 from server.graphql.types.connection import (
@@ -60,7 +66,8 @@ class _AggregateBuilder:
 
     def __init__(self, builder: ResponseBuilder, kinds: Sequence[str], dense_ids: Numbers) -> None:
         self._builder, self._kinds, self._dense_ids = builder, kinds, dense_ids
-        self._subject = Subject.of_items(kinds, builder.view.catalog)
+        self._catalog = choose_catalog(builder.view, kinds)
+        self._subject = Subject.of_items(kinds, self._catalog)
 
     def build(self, field: RequestedField) -> Aggregate:
         aggregated_fields = [subfield for subfield in field.inner if subfield.name in _AGGREGATED_FIELDS]
@@ -131,7 +138,12 @@ class _AggregateBuilder:
         return unwrap(group_items(self._builder.view, self._kinds, self._dense_ids, keys, measures))
 
     def _group_key(self, by: GroupBy) -> GroupingKey:
+        adopting_kinds = find_adopting_kinds(self._catalog, self._kinds)
         match by:
+            case GroupBy.KIND if adopting_kinds:
+                return ExpressionKey(express_kind(self._catalog, adopting_kinds))
+            case GroupBy.LABEL if adopting_kinds:
+                return ExpressionKey(express_labels(adopting_kinds), is_list=True)
             case GroupBy.KIND | GroupBy.OWNER | GroupBy.DOMAIN:
                 return ColumnKey(by.value)
             case GroupBy.TAG | GroupBy.LABEL:
@@ -155,6 +167,8 @@ class _AggregateBuilder:
         if not self._subject.has_property(name):
             hint = suggest_name(name, self._subject.property_names())
             raise RefusedError(invalid("UNKNOWN_PROPERTY", f"no property `{name[:80]}`", "name", hint))
+        if name in self._subject.plain_properties:
+            return Measure(select_values(self._subject.read_property(name), "number"))
         if not types & _NUMERIC_TYPES and not self._subject.is_open:
             type_names = " or ".join(sorted(types)) or "of every item"
             refusal = invalid("INVALID_TYPE", f"`{name}` is {type_names}", "name", "use a numeric property")

@@ -9,6 +9,7 @@ from strawberry import UNSET
 from strawberry.utils.str_converters import to_camel_case
 
 from engine.database.query.columns.column_filters import COLUMN_PROPERTIES
+from engine.database.query.item_queries.adopted_nodes import express_labels, find_adopting_kinds, match_adopted
 from engine.database.query.item_queries.conditions import ITEM
 from engine.database.query.item_queries.filters import (
     RELATION,
@@ -29,10 +30,12 @@ from engine.database.query.item_queries.filters import (
 from engine.database.query.item_queries.metadata_values import Operator
 from engine.runtime.refusals import RefusedError
 from memql.binder.binder import bind_item_condition, bind_relation_condition
+from memql.catalog.adoption import list_declared_kinds
 from memql.catalog.catalog import RESERVED, Catalog, Kind, RelationKind
 from memql.errors import Problem, Reason, Refusal, suggest_name
 from memql.syntax import ast
 from memql.types.graph_values import RELATION_PROPERTIES
+from memql.types.plain_nodes import PLAIN_KIND, PlainNames
 from memql.types.values import MAX_NESTING, ValueMismatch, check_text, convert_value, iso
 from server.graphql.types.filter_inputs import (
     DateTimeFilter,
@@ -94,33 +97,45 @@ _METADATA_OPERATORS: Mapping[str, Operator] = {
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """What a condition is about: items of these kinds, or relations. All of them have the `common_properties`."""
+    """What a condition is about: items of these kinds, or relations. All of them have the `common_properties`.
+    The plain nodes among them, or their relations, may have the `plain_properties` with values of any type."""
 
     variable: str
     kinds: Sequence[Kind | RelationKind]
     common_properties: frozenset[str]
     bind: Callable[[ast.Expression], object]
     is_open: bool
+    plain_properties: frozenset[str] = frozenset()
 
     @classmethod
     def of_items(cls, kinds: Sequence[str], catalog: Catalog) -> "Subject":
         """Return the subject for items of these kinds; an empty list stands for all kinds."""
         matching_kinds = [kind for kind in catalog.kinds.values() if not kinds or kind.name in kinds]
         names = [kind.name for kind in matching_kinds]
+        has_plain_nodes = not kinds or PLAIN_KIND in kinds or find_adopting_kinds(catalog, kinds)
         return cls(
             ITEM,
             matching_kinds,
             RESERVED,
             lambda expression: bind_item_condition(expression, ITEM, names, catalog),
             catalog.open,
+            catalog.plain_names.node_properties if catalog.plain_names and has_plain_nodes else frozenset(),
         )
 
     def has_property(self, name: str) -> bool:
         """Whether a condition may use the property."""
-        return self.is_open or name in self.common_properties or bool(self.declared_types(name))
+        is_undeclared = name in self.common_properties or name in self.plain_properties
+        return self.is_open or is_undeclared or bool(self.declared_types(name))
 
     def property_names(self) -> list[str]:
-        return [*self.common_properties, *(name for kind in self.kinds for name in kind.properties)]
+        declared_names = (name for kind in self.kinds for name in kind.properties)
+        return [*self.common_properties, *declared_names, *sorted(self.plain_properties)]
+
+    def read_property(self, name: str) -> ast.Expression:
+        """Return the MemQL expression for a property that the caller has named."""
+        if name in self.plain_properties:  # Unlike `item.name`, this has no declared type and no built-in meaning.
+            return ast.Index(ast.Name(self.variable), ast.Literal(name))
+        return self._property_access(name)
 
     def declared_types(self, name: str) -> set[str]:
         """Return the types with which the kinds declare the property."""
@@ -166,6 +181,7 @@ class _FilterCompiler:
         self._relations = Subject(
             RELATION, relation_kinds, RELATION_PROPERTIES,
             lambda expression: bind_relation_condition(expression, RELATION, (), catalog), catalog.open,
+            (catalog.plain_names or PlainNames()).relation_properties,
         )  # fmt: skip
 
     def compile_items(self, filter_input: ItemFilter, place: str, depth: int) -> Filter:
@@ -225,11 +241,28 @@ class _FilterCompiler:
                 yield from self._compile_relations_field(value, path, depth)
             case "properties":
                 yield from self._compile_properties(self._items, value, path)
+            case "kind":
+                self._check_kind_filter("kind", value, path, self._catalog.kind_names)
+                yield from self._compile_kinds(value, path)
+            case "labels":
+                names = [value.has or "", *(value.has_any or ()), *(value.has_all or ())]
+                kinds = list_declared_kinds(self._catalog, names)
+                operand = express_labels(kinds) if kinds else self._items.property_expression(name)
+                yield from map(ExpressionFilter, self._compile_conditions(self._items, operand, value, path))
             case _:
-                if name == "kind":
-                    self._check_kind_filter("kind", value, path, self._catalog.kind_names)
                 conditions = self._compile_conditions(self._items, self._items.property_expression(name), value, path)
                 yield from (ExpressionFilter(each, name in COLUMN_PROPERTIES) for each in conditions)
+
+    def _compile_kinds(self, filter_input: Any, place: str) -> Iterator[Filter]:
+        """Compile the conditions on the kind, which the nodes that a kind has adopted meet like its other items."""
+        conditions = self._compile_conditions(self._items, self._items.property_expression("kind"), filter_input, place)
+        for condition, (name, value, _) in zip(conditions, self._given_fields(filter_input, place), strict=True):
+            kinds = value if isinstance(value, list) else [value]
+            if not kinds or not find_adopting_kinds(self._catalog, kinds):
+                yield ExpressionFilter(condition, is_columnar=True)
+                continue
+            parts = ExpressionFilter(condition), ExpressionFilter(match_adopted(self._catalog, kinds))
+            yield And((parts[0], Not(parts[1]))) if name == "ne" else Or(parts)
 
     def _compile_metadata(self, filter_input: MetadataFilter, place: str) -> Iterator[Filter]:
         keys = tuple(filter_input.path)
@@ -297,16 +330,19 @@ class _FilterCompiler:
             for name, value, operators_path in self._given_fields(filter_input, path):
                 if name == "name":
                     continue
-                if types and not (types & (_OPERATOR_TYPES[name] | {"any"})):
+                is_plain = filter_input.name in subject.plain_properties
+                if types and not is_plain and not (types & (_OPERATOR_TYPES[name] | {"any"})):
                     message = f"`{filter_input.name}` is of type {' or '.join(sorted(types))}"
                     groups = [_input_name(word) for word, group_types in _OPERATOR_TYPES.items() if group_types & types]
                     self._add_problem("INVALID_TYPE", message, operators_path, f"use `{groups[0]}`" if groups else "")
                     continue
-                expression = ast.Property(ast.Name(subject.variable), filter_input.name)
-                yield from map(
-                    ExpressionFilter,
-                    self._compile_conditions(subject, expression, value, operators_path, date="date" in types),
-                )
+                operand, is_date = subject.read_property(filter_input.name), "date" in types
+                if is_plain and (name == "list_" or getattr(value, "contains_ignore_case", UNSET) is not UNSET):
+                    operand = select_values(operand, name)
+                elif is_plain and name == "time" and not is_date:
+                    operand = _convert_dates(operand)
+                conditions = self._compile_conditions(subject, operand, value, operators_path, date=is_date)
+                yield from map(ExpressionFilter, conditions)
 
     def _given_fields(self, filter_input: Any, place: str) -> Iterator[tuple[str, Any, str]]:
         """Yield the name, value and path of each field that was given. Null is rejected: it is no condition, and often
@@ -356,6 +392,24 @@ class _FilterCompiler:
     def _add(self, problem: Problem) -> None:
         if problem not in self.problems:
             self.problems.append(problem)
+
+
+def select_values(operand: ast.Expression, group: str) -> ast.Expression:
+    """Return an expression that is null unless the operand is a `string`, a `number` or a `list_`. A property of plain
+    nodes may have several types, and a value of another one must not fail the query."""
+    tests: Mapping[str, ast.Expression] = {
+        "string": ast.Binary("STARTS WITH", operand, ast.Literal("")),
+        "number": ast.Unary("IS NOT NULL", ast.Comparison((">=",), (operand, ast.Literal(0)))),
+        "list_": ast.Comparison((">=",), (operand, ast.ListLiteral(()))),
+    }
+    return ast.Case(None, (ast.Branch((tests[group],), operand),), None)
+
+
+def _convert_dates(operand: ast.Expression) -> ast.Expression:
+    """Return an expression in which a date is its midnight in UTC. The date itself would be before that time."""
+    is_date = ast.Binary("=~", operand, ast.Literal(r"\d{4}-\d\d-\d\d"))
+    midnight = ast.Binary("+", ast.Call("toString", (operand,)), ast.Literal("T00:00:00Z"))
+    return ast.Case(None, (ast.Branch((is_date,), midnight),), operand)
 
 
 def _condition(

@@ -7,6 +7,7 @@ from typing import Any
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers, Scope
+from engine.database.query.item_queries.adopted_nodes import choose_catalog, select_kinds
 from engine.database.query.item_queries.conditions import sort_items
 from engine.runtime.refusals import unwrap
 from memql.compiler import Store
@@ -50,7 +51,7 @@ class Listing:
         scope, paging, default_size = builder.view.scope, self.paging, builder.limits.page
         query_checksum = pages.query_checksum(self.order) if self.order else 0
         unwrap(paging.validate(default_size, builder.view.limits.read_rows, query_checksum))
-        candidates = self._candidates(scope)
+        candidates = select_kinds(builder.view, self._candidates(scope), self.kinds)
         if stream:
             candidates = scope.select(candidates, lambda rows: scope.columns.column("stream")[rows] == stream)
         if not self.order and not any(requested_field.name in _TOTAL_FIELDS for requested_field in self.fields):
@@ -62,12 +63,12 @@ class Listing:
         return builder.page(page, query_checksum, self.fields, aggregates)
 
     def _candidates(self, scope: Scope) -> Mask:
-        """Return the items that the filter is applied to."""
+        """Return the items of all kinds that the filter may be applied to."""
         masks: list[Mask] = [_LIFECYCLE_MASKS[stage](scope) for stage in self.lifecycle or (Lifecycle.CURRENT,)]
-        mask = np.logical_or.reduce(masks)
+        mask: Mask = np.logical_or.reduce(masks)
         if (roots := self.roots) is not None:
             mask = scope.select(mask, lambda rows: np.isin(scope.columns.column("root")[rows], roots))
-        return scope.of_kinds(mask, *self.kinds) if self.kinds else mask
+        return mask
 
     def _match_between_cursors(self, builder: ResponseBuilder, candidates: Mask) -> Mask:
         """Return the matching items between the cursors. For a page from the start, stop one item after its end."""
@@ -77,7 +78,8 @@ class Listing:
     def _sort_items(self, builder: ResponseBuilder, dense_ids: Numbers) -> Numbers:
         if not self.order:
             return dense_ids
-        sort_keys = unwrap(item_order(self.order, self.kinds, builder.view.catalog, builder.limits.orders))
+        catalog = choose_catalog(builder.view, self.kinds)
+        sort_keys = unwrap(item_order(self.order, self.kinds, catalog, builder.limits.orders))
         if not sort_keys:
             return dense_ids
         return unwrap(sort_items(builder.view, self.kinds, dense_ids, sort_keys))

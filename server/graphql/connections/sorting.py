@@ -6,11 +6,10 @@ import numpy as np
 from strawberry import UNSET
 
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.query.item_queries.conditions import ITEM, SortKey
+from engine.database.query.item_queries.conditions import SortKey
 from engine.database.read.read_view import ReadView
 from memql.catalog.catalog import Catalog
 from memql.errors import Refusal, invalid, suggest_name
-from memql.syntax import ast
 from server.graphql.connections.filter_compiler import Subject, request_limit_refusal
 from server.graphql.types.order_inputs import (
     ItemOrder,
@@ -47,7 +46,7 @@ def item_order(
         if field in _ACTIVITY_FIELDS:
             sort_keys.append(SortKey(None, descending, nulls_last, field.value))
             continue
-        expression = subject.property_expression(field.value) if field else ast.Property(ast.Name(ITEM), str(name))
+        expression = subject.property_expression(field.value) if field else subject.read_property(str(name))
         sort_keys.append(SortKey(expression, descending, nulls_last))
     return sort_keys
 

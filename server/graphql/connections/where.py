@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 
 from engine.database.projections.columns.visibility import Mask
+from engine.database.query.item_queries.adopted_nodes import choose_catalog
 from engine.database.query.item_queries.filters import filter_items
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Problem, Reason, Refusal
-from memql.types.plain_nodes import PLAIN_KIND
 from server.graphql.connections.filter_compiler import compile_filter
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.types.filter_inputs import ItemFilter
@@ -25,7 +25,7 @@ def apply_filter(
     """
     if where is None:
         return candidates
-    catalog = builder.view.own_catalog if not kinds or PLAIN_KIND in kinds else builder.view.catalog
+    catalog = choose_catalog(builder.view, kinds)
     compiled_filter = unwrap(compile_filter(where, kinds, catalog, builder.limits.conditions))
     try:
         return filter_items(builder.view, kinds, compiled_filter, candidates, limit)

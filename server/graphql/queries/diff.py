@@ -15,6 +15,7 @@ from strawberry.scalars import JSON
 
 from engine.database.live.row_diff import RowPair, key_rows, pair_rows
 from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.database.query.item_queries.adopted_nodes import select_kinds
 from engine.database.query.queries import QueryRequest, compile_cached, json_rows, open_result
 from engine.database.read.read_options import ReadOptions
 from engine.runtime.refusals import unwrap
@@ -271,9 +272,7 @@ async def compare_items(
 
 def _matching_items(builder: ResponseBuilder, kinds: Sequence[str] | None, where: Any) -> Mask:
     scope, kind_names = builder.view.scope, builder.check_kinds(kinds)
-    return apply_filter(
-        builder, kind_names, where, scope.visible_of_kinds(*kind_names) if kind_names else scope.visible_mask
-    )
+    return apply_filter(builder, kind_names, where, select_kinds(builder.view, scope.visible_mask, kind_names))
 
 
 class _VersionPairs(NamedTuple):

@@ -19,7 +19,9 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
+from memql.catalog.adoption import list_declared_kinds, list_kinds
 from memql.errors import Refusal
+from memql.types.plain_nodes import PLAIN_KIND
 from server.graphql.connections.cursors import ChangeCursor, format_cursor
 from server.graphql.connections.filter_compiler import check_names, compile_filter
 from server.graphql.connections.listing import vector_stores
@@ -112,7 +114,7 @@ class ItemFeed:
     fields: Sequence[RequestedField]
 
     def check_access(self, stream: StreamContext, tenant: Tenant) -> Refusal | None:
-        catalog = tenant.catalog
+        catalog = tenant.catalog_for(stream.principal)
         if refusal := check_names("kind", self.kinds, catalog.kind_names, catalog.open):
             return refusal
         filter_ = compile_filter(self.where, self.kinds, catalog, stream.limits.conditions) if self.where else None
@@ -125,7 +127,7 @@ class ItemFeed:
         options = ReadOptions(as_of=record.position, valid_at=record.recorded_at, stores=vector_stores(self.fields))
 
         def read(view: ReadView) -> Sequence[tuple[int, Any]] | Refusal:
-            states = self._visible_states(view, changes)
+            states = self._select_states(view, record, changes)
             if not states:
                 return ()
             visible_changes = renumber_changes([each for each in changes if each.root in states])
@@ -145,9 +147,24 @@ class ItemFeed:
         kinds."""
         if not self.kinds:
             return changes
-        codes = {tenant.columns.codes.get(kind) for kind in self.kinds}
+        may_adopt = list_declared_kinds(tenant.catalog, self.kinds)
+        codes = {tenant.columns.codes.get(kind) for kind in (*self.kinds, *([PLAIN_KIND] if may_adopt else ()))}
         kinds = tenant.columns.column("kind")
         return [each for each in changes if int(kinds[each.root]) in codes]
+
+    def _select_states(self, view: ReadView, record: Record, changes: Sequence[RecordedChange]) -> dict[int, ItemState]:
+        """Return the changed items that are visible, and of the kinds before or after the record, by root. An erased
+        plain node has lost the labels that would tell."""
+        states = self._visible_states(view, changes)
+        others = np.array([root for root, state in states.items() if not self._is_of_kinds(view, state)], np.int64)
+        previous_versions = view.scope.columns.newest_versions(others, record.position - 1)
+        previous_states = view.items(previous_versions[previous_versions > 0].tolist())
+        kept_roots = {state.root for state in previous_states if self._is_of_kinds(view, state)}
+        kept_roots.update(each.root for each in changes if each.action is ChangeAction.ERASED)
+        return {root: state for root, state in states.items() if root in kept_roots or self._is_of_kinds(view, state)}
+
+    def _is_of_kinds(self, view: ReadView, state: ItemState) -> bool:
+        return not self.kinds or not list_kinds(view.catalog, state.kind, state.labels).isdisjoint(self.kinds)
 
     def _visible_states(self, view: ReadView, changes: Sequence[RecordedChange]) -> dict[int, ItemState]:
         """Return the latest versions of the changed items that are visible, by root."""
@@ -200,6 +217,7 @@ class ItemFeed:
 
     def _matching_roots(self, builder: ResponseBuilder, states: Sequence[ItemState]) -> frozenset[int]:
         """Return the roots of the items that match the filter. Erased items never match one."""
+        states = [state for state in states if self._is_of_kinds(builder.view, state)]
         if self.where is None:
             return frozenset(state.root for state in states)
         states = [state for state in states if not state.erased]

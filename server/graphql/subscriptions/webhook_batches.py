@@ -12,6 +12,7 @@ from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
 from engine.tenant.tenant import Tenant
+from memql.catalog.adoption import list_kinds
 from memql.text.cleaning import clean_text
 from memql.types.values import iso
 from server.graphql.connections.cursors import ChangeCursor, format_cursor
@@ -56,7 +57,7 @@ def _read_changes(tenant: Tenant, view: ReadView, webhook: Webhook) -> Iterator[
     while records := tenant.record_feed.read_records(position):
         for record in records:
             position, recorded_at = record.position, iso(record.recorded_at)
-            changes = (it for it in _list_changes(view, record) if not webhook.kinds or it.node.kind in webhook.kinds)
+            changes = (it for it in _list_changes(view, record) if _is_selected(view, webhook, it))
             for index, change in enumerate(changes):
                 if (offset := ChangeCursor(position, index)) > webhook.offset:
                     place = {"cursor": format_cursor(offset), "position": position, "recordedAt": recorded_at}
@@ -79,6 +80,14 @@ def _list_changes(view: ReadView, record: Record) -> Iterator[_Change]:
         roots = [each.root for each in changes if each.root not in relations]
         ended_relations = view.index.relations(roots) if roots else {}
         yield from (_Change(each.action, relations.get(each.root) or ended_relations[each.root]) for each in changes)
+
+
+def _is_selected(view: ReadView, webhook: Webhook, change: _Change) -> bool:
+    node = change.node
+    labels = node.labels if isinstance(node, ItemRecorded | ItemState) else ()
+    if change.action is ChangeAction.ERASED:  # The node has lost the labels that would tell.
+        labels = tuple(webhook.kinds)
+    return not webhook.kinds or not list_kinds(view.catalog, node.kind, labels).isdisjoint(webhook.kinds)
 
 
 def _describe(view: ReadView, change: _Change, *, includes_text: bool) -> dict[str, Any]:

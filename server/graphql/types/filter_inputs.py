@@ -106,8 +106,8 @@ class NameFilter:
 
 
 @strawberry.input(
-    description="Conditions on a property of the catalog, built in or declared by the tenant. Use the operators for "
-    "the type of the property. All conditions must hold."
+    description="Conditions on a property that is built in, declared, or used by plain nodes that you see. Use the "
+    "operators for the type of the property. All conditions must hold."
 )
 class PropertyFilter:
     name: str = strawberry.field(description="Name of the property.")
@@ -151,7 +151,7 @@ class RelationFilter:
     valid_from: DateTimeFilter | None = _optional("From when it is true.")
     valid_to: DateTimeFilter | None = _optional("Until when it is true.")
     recorded_at: DateTimeFilter | None = _optional("When this version was recorded.")
-    properties: list[PropertyFilter] | None = _optional("Properties that the kind declares.")
+    properties: list[PropertyFilter] | None = _optional("Properties that are declared, or used at plain nodes.")
     other: "ItemFilter | None" = _optional("The item at the other end.")
 
 
@@ -176,7 +176,7 @@ class ItemFilter:
     or_: list["ItemFilter"] | None = _optional("At least one of these filters matches.", "or")
     not_: "ItemFilter | None" = _optional("This filter does not match.", "not")
     id: IdFilter | None = _optional("ID of the item.")
-    kind: KindFilter | None = _optional("Kind of the item.")
+    kind: KindFilter | None = _optional("Kind of the item. A declared kind includes the plain nodes with that label.")
     text: StringFilter | None = _optional(
         "The main text, such as a memory's text, a goal's title or an event's content."
     )
@@ -192,7 +192,7 @@ class ItemFilter:
         "True: goals, tasks and insights that the server derived. False: all other items."
     )
     tags: ListFilter | None = _optional("Tags of the item.")
-    labels: ListFilter | None = _optional("Labels of the item.")
+    labels: ListFilter | None = _optional("Labels of the item. A declared kind counts as a label of its items.")
     importance: FloatFilter | None = _optional("Importance, from 0 to 1.")
     confidence: FloatFilter | None = _optional("Confidence, from 0 to 1.")
     status: StatusFilter | None = _optional("Status of a goal or task.")

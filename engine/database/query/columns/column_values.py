@@ -102,6 +102,8 @@ def _built_in_column(sources: ColumnSources, column: Column, name: str) -> Colum
     view = sources.graph.view
     if name == "id" or not isinstance(column, Nodes | Relations):
         return None
+    if isinstance(column, Nodes) and name not in NODE_PROPERTIES:
+        return _property_column(sources, column, name)
     numbers = column.numbers
     if isinstance(column, Relations):
         numbers = np.concatenate([view.adjacency.column(end)[numbers] for end in ("source", "target")])

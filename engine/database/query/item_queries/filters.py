@@ -16,6 +16,7 @@ import numpy as np
 from engine.database.projections.columns.adjacency import Direction, RelationSteps
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.columns.column_filters import TRUTH_CODES
+from engine.database.query.item_queries.adopted_nodes import list_stored_kinds, select_kinds
 from engine.database.query.item_queries.conditions import ITEM, match_relations
 from engine.database.query.item_queries.metadata_values import Operator, evaluate_metadata, lacks_property
 from engine.database.query.queries import matching_items
@@ -133,8 +134,8 @@ def filter_items(
     With `candidates`, only those are tested. With `limit`, the evaluation may stop after that many matches.
     """
     if candidates is None:
-        candidates = view.scope.visible_of_kinds(*kinds) if kinds else view.scope.visible_mask
-    return _ItemFilterEvaluator(view, kinds).where(predicate, True, candidates, limit)
+        candidates = select_kinds(view, view.scope.visible_mask, kinds)
+    return _ItemFilterEvaluator(view, list_stored_kinds(view, kinds)).where(predicate, True, candidates, limit)
 
 
 def filter_steps(view: ReadView, predicate: Filter, steps: RelationSteps) -> Mask:

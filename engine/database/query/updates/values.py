@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from engine.database.query.errors import query_error
 from engine.database.query.updates.draft_graph import DraftGraph, Entity
 from engine.model.references import DOMAINS
+from memql.catalog.adoption import find_adopted_properties
 from memql.catalog.catalog import COMMON_PROPERTIES, RESERVED, WORK_KINDS, Catalog, Property
 from memql.errors import Span
 from memql.functions.function import describe_value
@@ -44,6 +45,8 @@ def set_properties(
     is_node = isinstance(entity, Node)
     is_plain = entity.is_plain if isinstance(entity, Relation) else entity.kind == PLAIN_KIND
     declarations = find_declarations(graph.stored.catalog, entity.kind, is_node=is_node, is_plain=is_plain)
+    if isinstance(entity, Node) and is_plain:
+        declarations = find_adopted_properties(graph.stored.catalog, entity.labels)
     properties = {name: value for name, value in entity.properties.items() if not replaces or name == "external_key"}
     for name, value in values.items():
         if is_node and name in ACCESS_PROPERTIES:

@@ -44,6 +44,7 @@ from engine.model.reference_resolution import ReferenceContext, resolve_referenc
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
+from memql.catalog.adoption import find_adopted_properties
 from memql.catalog.catalog import (
     ANSWER_KIND,
     COMMON_PROPERTIES,
@@ -55,6 +56,7 @@ from memql.catalog.catalog import (
     STATUSES,
     TRACKED_CATEGORIES,
     WORK_KINDS,
+    Property,
     RelationKind,
 )
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
@@ -126,7 +128,7 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
         hint = suggest_name(name, view.catalog.kinds) or "declare it with `declareKind`"
         raise RefusedError(invalid("UNKNOWN_KIND", f"no kind `{name[:80]}`", "kind", hint))
     owner = find_owner(command.owner, principal, "owner")
-    declared_properties = kind.properties if kind else COMMON_PROPERTIES if is_plain else {}
+    declared_properties = _find_declarations(view, name, command.labels)
     own_values = {
         field: list(value) if isinstance(value, tuple) else value
         for field in _property_fields(type(command))
@@ -170,6 +172,12 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     elif principal.id == CONSOLIDATION_ID and _belongs_to_stream(name, properties):
         item.stream = next((source.stream for source in sources), 0)
     return Decision((item, *relations), (item.id,))
+
+
+def _find_declarations(view: DecisionView, kind: str, labels: Sequence[str]) -> Mapping[str, Property]:
+    if kind == PLAIN_KIND:
+        return {**find_adopted_properties(view.catalog, labels), **COMMON_PROPERTIES}
+    return view.catalog.kinds[kind].properties if kind in view.catalog.kinds else {}
 
 
 def _belongs_to_stream(kind: str, properties: Mapping[str, Value]) -> bool:
@@ -389,13 +397,17 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
     kind = view.catalog.kinds.get(item.kind)
     if is_plain := item.kind == PLAIN_KIND:
         validator.check_plain_permission(principal)
-    declared_properties = kind.properties if kind else COMMON_PROPERTIES if is_plain else {}
+    declared_properties = _find_declarations(view, item.kind, item.labels if command.labels is None else command.labels)
     if "external_key" in command.set:
         message = "`external_key` identifies the item and cannot be changed"
         validator.add_problem("FIXED", message, "set.external_key")
     changes = validator.check_properties(
         item.kind, declared_properties, _writable_values(view, item.kind, command.set, principal), "set."
     )
+    if is_plain and command.labels is not None:  # A node that joins a kind brings its values along.
+        new_names = declared_properties.keys() - {*_find_declarations(view, item.kind, item.labels), *changes}
+        old_values = {name: value for name, value in item.properties.items() if name in new_names}
+        changes |= validator.check_properties(item.kind, declared_properties, old_values, "properties.")
     properties = {k: v for k, v in {**item.properties, **changes}.items() if v is not None}
     if item.kind == "Fact" and "text" in properties and "text" not in changes:
         properties["text"] = adapt_fact_text(item.properties, properties)

@@ -16,6 +16,7 @@ from numpy.typing import NDArray
 from strawberry import Private
 
 from engine.database.projections.columns.visibility import Mask
+from engine.database.query.item_queries.adopted_nodes import list_stored_kinds, select_kinds
 from engine.database.query.read_times import early_read_notice, future_events_notice
 from engine.database.read import lookup
 from engine.database.read.grants import find_facts_without_memory
@@ -310,7 +311,7 @@ def find_searched_items(
         return view.scope.visible_of_kinds(*names) if is_timed else session.valid_items(input_.text, names)
 
     if input_.kinds:
-        return find_valid(*kinds)
+        return select_kinds(view, find_valid(*list_stored_kinds(view, kinds)), kinds)
     items = find_valid(*kinds) & ~find_repeating_items(view.scope)
     if view.scope.shared.owners:
         items[find_facts_without_memory(view, items | find_valid("Fact"))] = True
