@@ -10,7 +10,7 @@ from typing import Any, Literal
 
 from memql import ir
 from memql.ir import Expression, Variable, visitor
-from memql.types.expression_types import BOOLEAN, NODE, list_of
+from memql.types.expression_types import BOOLEAN, INTEGER, NODE, list_of
 
 _MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<=", "=": "="}
 
@@ -73,10 +73,11 @@ class PathConditions:
             case _:
                 return None
         for operator, length, value in sides:
-            match length:
+            match length if self.is_read_by(length) and not self.is_read_by(value) else None:
                 case ir.Call("length" | "size", (ir.Local() | ir.Call("relationships", (ir.Local(),)),)):
-                    if self.is_read_by(length) and not self.is_read_by(value):
-                        return operator, value
+                    return operator, value
+                case ir.Call("size", (ir.Call("nodes", (ir.Local(),)),)) if operator != "IN":
+                    return operator, ir.Call("-", (value, ir.Constant(1, type=INTEGER)), type=value.type)
         return None
 
     def to_relation_test(self, condition: Expression) -> Expression:

@@ -60,6 +60,8 @@ def test_shortest_path_is_the_shortest_that_meets_the_conditions(harbour, seed):
     ("length(p) > 30", 31),
     ("length(p) > 39", None),
     ("length(p) < 13", None),
+    ("size(nodes(p)) < 14", None),
+    ("size(nodes(p)) = 26", 25),
     ("length(p) = $absent", None),
 ])  # fmt: skip
 def test_conditions_narrow_a_search_among_billions_of_paths(harbour, condition, length):
