@@ -95,6 +95,36 @@ def test_engine_and_oracle_return_the_same_rows(seed: int) -> None:
         tenant.read_sync(check, principal, ReadOptions(as_of=position))
 
 
+LONG_CHAINS = ("-[*..3]-", "-[*0..3]->", "<-[*2..4]-", "-[:DERIVED_FROM|LINKS*2..3]-", "<-[:DERIVED_FROM*..4]-")
+
+
+@example(15)  # A chain returns to a retired item that it has made visible.
+@settings(laws, max_examples=max(5, laws.max_examples // 4))
+@given(st.integers(0, 2**32))
+@pytest.mark.slow
+def test_searches_find_the_ends_of_all_chains(seed: int) -> None:
+    """Also where chains pass retired items, or end at them."""
+    rng = random.Random(seed)
+    with tempfile.TemporaryDirectory() as folder, open_tenant(Path(folder) / "t") as tenant:
+        fill(tenant, rng)
+
+        def check(view: ReadView) -> None:
+            def find_rows(text: str, rules: tuple = OPTIMIZER_RULES) -> object:
+                query = compile_question(text, view.catalog, rules)
+                assert not isinstance(query, Refusal), query
+                return run_on_engine(view, query, Question(text, {}, False))
+
+            for chain in LONG_CHAINS:
+                text = f"MATCH (a){chain}(b) RETURN DISTINCT a.id, b.id"
+                assert find_rows(text) == find_rows(text, ()), text
+            for chain in LONG_CHAINS[:2]:
+                rest = "WHERE length(p) > 1 AND a <> b RETURN a.id, b.id, min(length(p)) AS n"
+                shortest = find_rows(f"MATCH (a) MATCH p = shortestPath((a){chain}(b)) {rest}")
+                assert shortest == find_rows(f"MATCH (a) MATCH p = (a){chain}(b) {rest}"), chain
+
+        tenant.read_sync(check, rng.choice(PRINCIPALS))
+
+
 OUTER_PATTERNS = ("(m)", "(a)--(m)", "(a)-[:DERIVED_FROM]->(m)", "(a)<-[:DERIVED_FROM]-(m)")
 INNER_PATTERNS = (
     "(m)", "(x:Thing|Memory)-->(m)", "(m)-->(x:Thing|Memory)", "(x:Thing|Memory)-->{,2}(m)", "(m)-->{,2}(x)",
@@ -184,8 +214,8 @@ def test_most_random_queries_are_valid() -> None:
         tenant.read_sync(check, PRINCIPALS[-1])
     assert refused_count <= 10
     assert nonempty_count >= 40
-    # The other five need statistics, or a plan that was changed by another rule.
-    assert len(rules) >= len(OPTIMIZER_RULES) - 5
+    # The other six need statistics, longer chains, or a plan that was changed by another rule.
+    assert len(rules) >= len(OPTIMIZER_RULES) - 6
 
 
 def sort_lists(value: object) -> object:

@@ -11,7 +11,7 @@ from engine.database.projections.columns.end_index import concatenate_ranges
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.database.query.batch import Batch, Column, RelationChains, Values, concat_batches, dense_ids_of, row_numbers
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
-from engine.database.query.paths.distinct_ends import find_distinct_ends
+from engine.database.query.operators.distinct_ends import find_distinct_ends
 from engine.database.read.read_view import ReadView
 from memql import ir
 from memql.catalog.catalog import LASTING

@@ -5,13 +5,14 @@ need one of its first relations again, to have the minimum length or to return t
 differ in their first relations, and there are as many of them as it takes.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.execution import QueryExecution
+from engine.database.read.read_view import ReadView
 from memql.planner.operators import Expand
 
 ChainEnds: TypeAlias = tuple[Numbers, Numbers, Numbers]
@@ -51,27 +52,30 @@ def _search(
     width: int | None,
 ) -> _Search:  # fmt: skip
     """Search breadth first, with up to `width` chains through each node. With None, relations may be used twice."""
-    hops, scope = operator.step.repetition, execution.view_at(operator.time).scope
+    hops, view = operator.step.repetition, execution.view_at(operator.time)
+    scope = view.scope
     assert hops is not None
     rows = np.flatnonzero(starts > 0)
     rows = rows[scope.last_known_versions(starts[rows]) > 0]
     nodes, chains, passes_retired = starts[rows], np.empty((len(rows), 0), np.int64), np.zeros(len(rows), np.bool_)
     beginnings = np.zeros(len(rows), np.int64)  # Equal for chains that are the same up to the minimum length.
-    visits: dict[int, tuple[int, ...]] = {}
+    visits: dict[Hashable, tuple[int, ...]] = {}
     results, ends, is_exhaustive, depth, held_relations = list[ChainEnds](), set[int](), True, 0, 0
     while len(rows):
         passes_retired = (passes_retired | (scope.visible_versions(nodes) == 0)) & (width is not None)
         if depth <= hops.minimum:
             visits, beginnings = {}, np.arange(len(rows))
-        keys, mask = rows * scope.count + nodes, passes_retired.copy()
-        states = zip(keys.tolist(), beginnings.tolist(), passes_retired.tolist(), strict=True)
-        for index, (key, beginning, is_retired) in enumerate(states):
-            if beginning in (earlier := visits.get(key, ())):
-                mask[index] = False
-            elif len(earlier) >= (width or 1):
-                mask[index] = is_exhaustive = False
-            elif not is_retired:  # The VisibilityCheck may reject such a chain, so it stands for no other.
-                mask[index], visits[key] = True, (*earlier, beginning)
+        keys, mask = rows * scope.count + nodes, np.zeros(len(rows), np.bool_)
+        states: list[Hashable] = keys.tolist()
+        for index in np.flatnonzero(passes_retired).tolist():
+            states[index] = (states[index], _find_retired_relations(view, chains[index]))
+        for index, (state, beginning) in enumerate(zip(states, beginnings.tolist(), strict=True)):
+            if beginning in (earlier := visits.get(state, ())):
+                continue
+            if len(earlier) < (width or 1):
+                mask[index], visits[state] = True, (*earlier, beginning)
+            else:
+                is_exhaustive = False
         if depth >= hops.minimum:
             is_end: Mask = mask if targets is None else mask & (nodes == targets[rows])
             plain, retired = is_end & ~passes_retired, is_end & passes_retired
@@ -92,3 +96,10 @@ def _search(
         rows, beginnings, passes_retired = rows[positions], beginnings[positions], passes_retired[positions]
         chains = np.column_stack([chains[positions], relations[is_new]])
     return _Search(results, ends, is_exhaustive)
+
+
+def _find_retired_relations(view: ReadView, chain: Numbers) -> frozenset[int]:
+    """Return the relations at retired items. They decide whether a chain is visible, so it can stand only for chains
+    with the same ones."""
+    sources, targets = (view.scope.visible_versions(view.adjacency.column(end)[chain]) for end in ("source", "target"))
+    return frozenset(chain[(sources == 0) | (targets == 0)].tolist())
