@@ -45,6 +45,9 @@ def bind_procedure(
     items = clause.columns
     if procedure:
         _check_call(context, clause, procedure, arguments, needs_yield=not (is_standalone or clause.is_show))
+        for name, syntax in zip(procedure.parameters, clause.arguments or (), strict=False):
+            if name in SELECTION:
+                _warn_of_unknown_names(context, name, syntax)
         items = items or tuple(ast.YieldItem(ast.Name(name, span=clause.span)) for name in procedure.columns)
     else:
         context.add_problem("Q501", f"unknown procedure `{clause.name[:80]}`", clause.span, _suggest(clause.name))
@@ -80,6 +83,19 @@ def _check_call(
     for column in (item.column for item in clause.columns if item.column.name not in procedure.columns):
         hint = suggest_name(column.name, procedure.columns) or usage
         context.add_problem("Q104", f"`{procedure.name}` has no column `{column.name}`", column.span, hint)
+
+
+def _warn_of_unknown_names(context: BindingContext, parameter: str, argument: ast.Expression) -> None:
+    """Warn of a label or relation type that selects nothing. The scores of an empty graph would look like a result."""
+    catalog, plain = context.catalog, context.plain_names
+    code, noun, known_names = (
+        ("Q901", "label", [*catalog.kinds, *sorted(catalog.labels | plain.labels)])
+        if parameter == "labels"
+        else ("Q903", "relation kind", [*catalog.relations, *sorted(plain.relation_types)])
+    )
+    for each in argument.members if isinstance(argument, ast.ListLiteral) else ():
+        if isinstance(each, ast.Literal) and isinstance(name := each.value, str) and name not in known_names:
+            context.add_warning(code, f"unknown {noun} `{name[:80]}`", each.span, suggest_name(name[:80], known_names))
 
 
 def _suggest(name: str) -> str:

@@ -1,5 +1,6 @@
 """Computed fields: the query that computes one for many nodes at once, and the check of its type."""
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
@@ -8,18 +9,21 @@ from engine.database.query.queries import compile_cached, execute
 from engine.database.read.read_view import ReadView
 from engine.model.events import KindDeclared, RelationKindDeclared, apply_declaration
 from engine.model.state import ItemState
-from engine.runtime.refusals import RefusedError
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.catalog.catalog import RESERVED, Catalog
 from memql.compiler import CompiledQuery, Store, compile_query
 from memql.errors import Problem, Reason, Refusal
 from memql.functions.function import describe_value
+from memql.syntax import ast
 from memql.syntax.parser import parse_statement
+from memql.syntax.printer import print_tree
 from memql.syntax.quoting import quote_member, quote_name
 from memql.types.expression_types import ANY, Type
 from memql.types.values import PROPERTY_TYPES
 from server.typedefs.definitions import SCALARS, ComputedField, NodeType, PropertiesType, TypeDefinitions
 
 COMPUTED_FIELD = "COMPUTED_FIELD"
+VALUE = "value"
 _IDS = "_ids"
 """The parameter with the IDs of the nodes. No argument of a field begins with an underscore."""
 _NODES_PER_QUERY = 1_000
@@ -65,6 +69,15 @@ def compute_values(
     return values
 
 
+def evaluate_condition(view: ReadView, condition: ast.Expression, values: Sequence[Any]) -> list[bool | None]:
+    """Return the result of a condition on the variable `VALUE` for each value. Raise `RefusedError` if it fails."""
+    compiled = unwrap(
+        compile_query(f"UNWIND $values AS {VALUE} RETURN {print_tree(condition)} AS result", view.catalog)
+    )
+    batches = (values[start : start + _NODES_PER_QUERY] for start in range(0, len(values), _NODES_PER_QUERY))
+    return [result for batch in batches for (result,) in unwrap(execute(view, compiled, {"values": batch})).rows]
+
+
 def _join_rows(field: ComputedField, values: list[Any]) -> Any:
     """Return the values of all rows for a list, else that of the first. A single null is an empty list."""
     if field.type.is_list:
@@ -106,6 +119,7 @@ class ComputedFieldChecker:
     def __init__(self, types: TypeDefinitions, catalog: Catalog) -> None:
         self._types, self._catalog = types, catalog
         self._typed_catalog = _declare_as_kinds(types, catalog)
+        self._redefined_names = RESERVED & {each.property for it in types.nodes.values() for each in it.properties}
 
     def check(self, node: NodeType, field: ComputedField) -> list[Problem]:
         return [replace(_restate(node, field, it), span=field.span) for it in self._find_problems(node, field)]
@@ -123,7 +137,9 @@ class ComputedFieldChecker:
         for name in {each.name for each in compiled.parameters} - {_IDS, *(each.name for each in field.arguments)}:
             yield Problem(COMPUTED_FIELD, f"the query has the parameter `${name}`", hint="add an argument of that name")
         # Plain nodes have no types for the compiler. With them, it fails if the query uses what no type defines.
-        typed = compile_query(query, self._typed_catalog)
+        # A kind can't redefine a built-in property, so a query that may read such a one, like `id`, is only tried.
+        is_ambiguous = not self._redefined_names.isdisjoint(re.findall(r"\.\s*`?(\w+)", field.statement))
+        typed = compiled if is_ambiguous else compile_query(query, self._typed_catalog)
         if isinstance(typed, Refusal):
             yield from (each for each in typed.problems if each.code in _TYPE_ERRORS)
         if not self._fits(field, type_ := _column_type(compiled if isinstance(typed, Refusal) else typed, field)):

@@ -76,6 +76,9 @@ async def load(api, statements):
 def random_filter(rng, label, variable, depth=0):
     """Return a condition as an input, and as an expression of MemQL."""
     match rng.randrange(9 if depth < 3 else 5):
+        case 0 if label == "Box" and rng.random() < 0.4:
+            total = ORDERS["TOTAL"].replace("(b)", f"({variable})").replace("[h:", "[hh:").replace("h.size", "hh.size")
+            return {"total": {"gt": 1}}, f"{total} > 1"
         case 0:
             return random_comparison(rng, variable)
         case 1:

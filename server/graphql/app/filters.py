@@ -5,18 +5,22 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.item_queries.conditions import ITEM
 from engine.database.query.item_queries.filters import (
     RELATION,
     And,
+    ComputedFilter,
     ExpressionFilter,
     Filter,
     Not,
     Or,
     OtherEndFilter,
     RelationQuantifier,
+    combine_conditions,
 )
 from engine.database.query.item_queries.typed_nodes import find_kinds, label_condition
+from engine.database.read.read_view import ReadView
 from engine.runtime.refusals import unwrap
 from memql.binder.binder import bind_item_condition
 from memql.catalog.catalog import LASTING, Catalog
@@ -25,7 +29,15 @@ from server.graphql.app.classes import read_input
 from server.graphql.app.inputs import ID
 from server.graphql.app.scalars import to_stored
 from server.graphql.connections.filter_compiler import FilterCompiler, to_literal
-from server.typedefs.definitions import FieldType, NodeType, PropertiesType, RelationField, TypeDefinitions
+from server.typedefs.computed import VALUE, compute_values, evaluate_condition
+from server.typedefs.definitions import (
+    ComputedField,
+    FieldType,
+    NodeType,
+    PropertiesType,
+    RelationField,
+    TypeDefinitions,
+)
 
 _BUILT_IN_OPERANDS: Mapping[str, ast.Expression] = {
     ID: ast.Call("id", (ast.Name(ITEM),)),
@@ -35,6 +47,8 @@ _BUILT_IN_OPERANDS: Mapping[str, ast.Expression] = {
 
 class TypedFilterCompiler(FilterCompiler):
     """The compilation of one input. The methods raise `RefusedError` with all of its problems."""
+
+    _NULL_HINT = "leave it out, or ask for `isNull`; for a missing relation, write `not: {field: {}}`"
 
     def __init__(self, types: TypeDefinitions, catalog: Catalog, max_conditions: int) -> None:
         super().__init__((), catalog)
@@ -59,6 +73,9 @@ class TypedFilterCompiler(FilterCompiler):
         if relation := next((each for each in getattr(type_, "relations", ()) if each.name == name), None):
             yield from self._compile_relation(relation, value, path, depth)
             return
+        if isinstance(type_, NodeType) and (computed := next((it for it in type_.computed if it.name == name), None)):
+            yield self._compile_computed(type_, computed, value, path)
+            return
         subject, variable = (self._items, ITEM) if is_node else (self._relations, RELATION)
         field = next((each for each in type_.properties if each.name == name), None)
         operand = ast.Property(ast.Name(variable), field.property) if field else _BUILT_IN_OPERANDS[name]
@@ -67,6 +84,20 @@ class TypedFilterCompiler(FilterCompiler):
             subject, operand, value, path, lambda it: to_literal(to_stored(scalar, it))
         )
         yield from map(ExpressionFilter, conditions)
+
+    def _compile_computed(self, node: NodeType, field: ComputedField, where: Any, place: str) -> Filter:
+        subject = replace(self._items, bind=lambda condition: None)  # The schema has checked the types of the operands.
+        conditions = self._compile_operators(
+            subject, ast.Name(VALUE), where, place, lambda it: to_literal(to_stored(field.type, it))
+        )
+        condition = combine_conditions(list(conditions), "AND")
+
+        def evaluate(view: ReadView, versions: Numbers) -> list[bool | None]:
+            states, defaults = view.items(versions), {each.name: each.default for each in field.arguments}
+            values = compute_values(view, self._types, node, field, states, defaults)
+            return evaluate_condition(view, condition, [values[state.id] for state in states])
+
+        return ComputedFilter(evaluate)
 
     def _compile_relation(self, field: RelationField, value: Any, path: str, depth: int) -> Iterator[Filter]:
         conditions = self._given_fields(value, path) if field.type.is_list else [("some", value, path)]

@@ -24,6 +24,7 @@ from server.graphql.app.classes import (
 from server.graphql.app.scalars import BUILT_IN_FILTERS, PYTHON_TYPES, define_list_filter, define_value_filter
 from server.graphql.types.filter_inputs import IdFilter, StringFilter
 from server.typedefs.definitions import (
+    ComputedField,
     FieldType,
     NodeType,
     PropertiesType,
@@ -53,6 +54,14 @@ def generated(suffix: str) -> Callable[[Callable[..., object]], Callable[..., An
         return find_class
 
     return decorate
+
+
+def list_single_values(type_: PropertiesType) -> list[PropertyField | ComputedField]:
+    """Return the fields that have one comparable value, and need no argument."""
+    computed = type_.computed if isinstance(type_, NodeType) else ()
+    fields: list[PropertyField | ComputedField] = [*type_.properties]
+    fields += (each for each in computed if not any(map(is_needed, each.arguments)))
+    return [each for each in fields if not each.type.is_list and each.type.name != "JSON"]
 
 
 class InputClasses:
@@ -89,7 +98,11 @@ class InputClasses:
                 optional_input("properties", self.filter(properties), "The properties of the relation."),
             ]
         else:
-            fields = (each for each in type_.properties if each.type.name != "JSON")
+            computed = (each for each in list_single_values(type_) if isinstance(each, ComputedField))
+            fields: list[PropertyField | ComputedField] = [
+                each for each in type_.properties if each.type.name != "JSON"
+            ]
+            fields += computed
             members = [optional_input(it.name, self._value_filter(it.type), it.description) for it in fields]
         if isinstance(type_, NodeType) and not properties:
             members += [optional_input(it.name, self._relation_filter(it), it.description) for it in type_.relations]

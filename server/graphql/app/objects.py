@@ -25,7 +25,7 @@ from server.graphql.app.classes import (
     number_members,
     parameter,
 )
-from server.graphql.app.inputs import ID, InputClasses, describe_with_default, generated, is_needed
+from server.graphql.app.inputs import ID, InputClasses, describe_with_default, generated, is_needed, list_single_values
 from server.graphql.app.scalars import PYTHON_TYPES, to_output
 from server.graphql.execution.field_access import read_as
 from server.graphql.policy.cost import ASSUMED_LIST_SIZE, ASSUMED_PAGE_SIZE, Cost
@@ -81,14 +81,6 @@ class FieldPath:
     field: PropertyField | ComputedField | None
     through: RelationField | None = None
     is_of_relation: bool = False
-
-
-def list_single_values(type_: PropertiesType) -> list[PropertyField | ComputedField]:
-    """Return the fields that have one comparable value, and need no argument."""
-    computed = type_.computed if isinstance(type_, NodeType) else ()
-    fields: list[PropertyField | ComputedField] = [*type_.properties]
-    fields += (each for each in computed if not any(map(is_needed, each.arguments)))
-    return [each for each in fields if not each.type.is_list and each.type.name != "JSON"]
 
 
 def name_own_field(type_: PropertiesType, name: str) -> str:

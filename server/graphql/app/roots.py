@@ -1,11 +1,13 @@
 """The fields of Query, Mutation and Subscription for each type, and the schema that has them."""
 
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import fields as dataclass_fields
+from enum import Enum
 from functools import partial
 from typing import Any
 
 import strawberry
+from strawberry import UNSET
 from strawberry.schema.config import StrawberryConfig
 from strawberry.utils.str_converters import to_camel_case
 
@@ -59,7 +61,7 @@ _WRITE_ARGUMENTS = [
 _IF_VERSION = argument("if_version", "ifVersion", int, "Refuses the change unless the node has this `_version`.")
 _SEARCH_ARGUMENTS = [
     argument("search", "search", str, "Only nodes that match this text by words or meaning, by default best first."),
-    argument("min_relevance", "minRelevance", float, "How well they must match, from 0 to 1. Default: near the best."),
+    argument("min_relevance", "minRelevance", float, "The least relevance, from 0 to 1. Default: near the best."),
 ]
 
 
@@ -89,18 +91,31 @@ def build_types(types: TypeDefinitions) -> Schema:
     return Schema(query, mutation, subscription, config=config)
 
 
+def _list_filter_names(where: Any) -> Iterator[str]:
+    """Yield the names of the fields that a filter has, at any depth."""
+    pending = [where]
+    while pending:
+        if isinstance(value := pending.pop(), list):
+            pending += value
+        elif hasattr(value, "__strawberry_definition__") and not isinstance(value, Enum):
+            given = {each: getattr(value, each.name) for each in dataclass_fields(value)}
+            yield from (getattr(it, "graphql_name", None) or it.name for it in given if given[it] is not UNSET)
+            pending += given.values()
+
+
 class _RootFields:
     """The root fields of one type. `stores` are those that computed fields need, by their names."""
 
     def __init__(self, api: ApiClasses, node: NodeType, stores: dict[str, set[Store]]) -> None:
         self._api, self._node, self._stores = api, node, stores
 
-    def _find_stores(self, fields: Sequence[RequestedField], orders: Sequence[Any] = ()) -> set[Store]:
+    def _find_stores(self, fields: Sequence[RequestedField], arguments: Mapping[str, Any]) -> set[Store]:
         """Return the stores that a selection may need. Any computed field may be among the keys of an order."""
-        stores: set[Store] = set().union(*self._stores.values()) if orders else set()
+        is_ordered = arguments.get("order_by") or arguments.get("by")
+        names = self._stores if is_ordered else _list_filter_names(arguments.get("where"))
+        stores: set[Store] = set().union(*(self._stores.get(name, ()) for name in names))
         for field in fields:
-            keys = field.arguments.get("order_by") or field.arguments.get("by") or ()
-            stores |= self._stores.get(field.name, set()) | self._find_stores(field.inner, keys)
+            stores |= self._stores.get(field.name, set()) | self._find_stores(field.inner, field.arguments)
         return stores
 
     def _name_node_field(self, base: type, name: str) -> str:
@@ -140,7 +155,7 @@ class _RootFields:
         load: Callable[[NodeLoader, Sequence[RequestedField]], Any],
     ) -> Any:  # fmt: skip
         context, fields = info.context, requested_fields(info._raw_info)
-        stores = self._find_stores(fields, arguments.get("order_by") or ())
+        stores = self._find_stores(fields, arguments)
         stores |= {"texts", "vectors"} if arguments.get("search") is not None else set()
         as_of, valid_at, at_least = (arguments.get(name) for name in ("as_of", "valid_at", "at_least"))
         options = read_options(context, as_of, valid_at, at_least, False, cursor)
@@ -232,7 +247,7 @@ class _RootFields:
             return await info.context.read(
                 lambda builder: unwrap(run_or_refuse(lambda: load(NodeLoader(self._api, builder)))),
                 options,
-                self._find_stores(fields),
+                self._find_stores(fields, {}),
             )
         except RefusalError as error:
             return error
@@ -250,7 +265,8 @@ class _RootFields:
 
         def subscribe(info: StreamInfo, **arguments: Any) -> AsyncGenerator[Any, None]:
             fields = requested_fields(info._raw_info)
-            feed = NodeFeed(api, node, arguments.get("where"), message, name, fields, tuple(self._find_stores(fields)))
+            stores = tuple(self._find_stores(fields, arguments))
+            feed = NodeFeed(api, node, arguments.get("where"), message, name, fields, stores)
             return select_messages(info, RecordSubscription(feed, info._raw_info), arguments.get("after"))
 
         where = argument("where", "where", api.filter(node), "Only nodes that match before or after the change.")

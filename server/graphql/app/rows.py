@@ -28,9 +28,9 @@ from server.graphql.types.order_inputs import Nulls, SortDirection
 from server.typedefs.computed import compute_values
 from server.typedefs.definitions import ComputedField, NodeType, PropertiesType, RelationField
 
-_SHARE_OF_BEST = 0.6
-"""The share of the best hit's relevance that a hit needs by default. Short names are all a little similar in meaning,
-so the threshold of memories would list most of a catalogue for any word."""
+_SHARE_OF_BEST, _MIN_RELEVANCE_WITHOUT_WORDS = 0.6, 0.35
+"""What a hit needs by default: a share of the best one's relevance, and a minimum if it has no word of the text. Short
+names are all a little similar in meaning, so the threshold of memories would list most of a catalogue for any word."""
 
 
 class ListType(NamedTuple):
@@ -77,13 +77,18 @@ class RowReader:
     def find_all(self, node: NodeType, where: Any, search: str | None, min_relevance: float | None) -> Rows:
         """Return the one list of the nodes that match: best first for a search, else in the order of creation."""
         mask = self.nodes_of(node).find_all(where and self.compile_filter(node, where))
-        if search is None:
+        if not (search and search.strip()):  # An empty search box lists all.
             versions = np.flatnonzero(mask)
             versions = versions[np.argsort(self._roots[versions])]
         else:
             ranking = SearchSession(self.view).search(question_signals(search), mask, min_relevance=min_relevance)
             if min_relevance is None:
-                ranking = ranking.select_relevant(_SHARE_OF_BEST * float(ranking.relevances.max(initial=0)))
+                is_close = ranking.relevances >= _MIN_RELEVANCE_WITHOUT_WORDS
+                for part in (each for each in ranking.parts if each.name == "words"):
+                    is_close |= part.raw > 0
+                ranking = ranking.select(
+                    is_close & (ranking.relevances >= _SHARE_OF_BEST * ranking.relevances.max(initial=0))
+                )
             versions = ranking.dense_ids.astype(np.int64)
         return Rows(np.zeros(len(versions), np.int64), versions)
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+from collections.abc import Sequence
 from functools import lru_cache
 
 from cachetools import LRUCache
@@ -20,6 +21,8 @@ _MAX_TENANTS, _MAX_FILES = 256, 16
 """Tenants whose documents are cached, and different files whose types are. Tenants with the same file share these."""
 _MAX_CACHED_CHARACTERS = 200_000
 """Characters of the documents that are cached for one tenant."""
+_MAX_KEPT_DOCUMENTS = 100
+"""Cached documents that are validated again for new types, while the first request waits."""
 _BUILD_LOCK = threading.Lock()
 NO_TYPES = Refusal(
     Reason.NOT_FOUND,
@@ -62,19 +65,22 @@ class AppSchemas:
         if not (text := tenant.catalog.typedefs):
             return NO_TYPES
         if (entry := self._schemas.get(tenant.journal.uid)) is None or entry[0] != text:
-            schema = await asyncio.to_thread(self._create, text)
+            # Clients go on sending their documents, and the next change of the types is compared with them.
+            documents = entry[1].documents.list_cached_texts() if entry else []
+            schema = await asyncio.to_thread(self._create, text, documents)
             if isinstance(schema, Refusal):
                 return schema
             entry = self._schemas[tenant.journal.uid] = text, schema
         return entry[1]
 
-    def _create(self, text: str) -> Schema | Refusal:
+    def _create(self, text: str, documents: Sequence[str]) -> Schema | Refusal:
         if isinstance(types := find_types(text), Refusal):
             return types
         schema = types.configure(self._limits, self._rates)
-        schema.documents.add_trusted(
-            self._trusted_documents
-        )  # Some may be for other tenants, and fail if they are used.
+        # Some may be for other tenants, and fail if they are used.
+        schema.documents.add_trusted(self._trusted_documents)
+        for document in documents[-_MAX_KEPT_DOCUMENTS:]:
+            schema.documents.prepare(document)
         return schema
 
     async def list_documents(self, tenant: Tenant) -> list[DocumentNode]:

@@ -178,7 +178,9 @@ class WriteDraft:
     ) -> None:
         target, properties = self._reader.api.find_ends(field)
         if not relations:
-            raise RefusedError(not_found("relation", field.relation_type, f"{place}.update", "add one with `connect`"))
+            refusal = not_found("relation", field.relation_type, f"{place}.update", "add one with `connect`")
+            problem = replace(refusal.problems[0], message=f"`{field.name}` has no relation to this `{target.name}`")
+            raise RefusedError(replace(refusal, problems=(problem,)))
         assert properties, "only such a field has the action `update`"
         values = _read_properties(properties, read_input(link["properties"]) if link.get("properties") else {})
         weight, values = self._split_weight(field, values, (target,))

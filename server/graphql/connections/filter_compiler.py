@@ -171,6 +171,8 @@ _OPERATOR_TYPES: Mapping[str, frozenset[str]] = {
 class FilterCompiler:
     """The compilation of one input, with the problems found and the number of conditions."""
 
+    _NULL_HINT = "leave it out, or ask for `isNull`"
+
     def __init__(self, kinds: Sequence[str], catalog: Catalog) -> None:
         self.problems: list[Problem] = []
         self.conditions = 0
@@ -358,7 +360,7 @@ class FilterCompiler:
                 continue
             path = f"{place}.{getattr(field, 'graphql_name', None) or _input_name(field.name)}"
             if value is None:
-                self._add_problem("INVALID_VALUE", "null is not a condition", path, "leave it out, or ask for `isNull`")
+                self._add_problem("INVALID_VALUE", "null is not a condition", path, self._NULL_HINT)
             else:
                 yield field.name, value, path
 

@@ -150,6 +150,9 @@ class DocumentRegistry:
         documents = (*self._trusted_documents.values(), *list(self._cache.values()))
         return [each.syntax_tree for each in documents if not each.errors]
 
+    def list_cached_texts(self) -> list[str]:
+        return list(self._cache)
+
     def add_hint(self, error: GraphQLError) -> GraphQLError:
         """Return the error with the names that the schema has, if it is about an unknown one."""
         return add_schema_hint(error, self._schema)

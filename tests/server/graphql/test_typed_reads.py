@@ -49,11 +49,36 @@ async def test_fields_have_their_types_and_follow_relations(api):
         ("orderBy: [{field: SHELF_NAME}, {field: LOANS_COUNT}]", "T5 T4 T3 T1 T2"),
         ("last: 2", "T4 T5"),
         ('search: "sander"', "T3"),
+        ('search: " ", first: 2', "T1 T2"),
+        ("where: {loans: {some: {node: {member: {deposits: {lt: 64}}}}}}", "T1 T2 T3"),
         ('search: "trimmer drill", orderBy: [{field: CODE}], where: {deposit: {gt: 1}}', "T1 T4"),
     ],
 )
 async def test_lists_are_filtered_sorted_and_searched(api, arguments, expected):
     assert pluck(await api.ask(f"{{ tools({arguments}) {{ nodes {{ code }} }} }}"), "code") == expected.split()
+
+
+async def test_computed_fields_filter_with_the_nulls_of_properties(caller):
+    api = TypedApi(caller.http)
+    await api.apply("""enum Rig { SLOOP YAWL } type Boat @node {
+        id: Int! crew: Int berths: Int
+        isFull(spare: Int = 0): Boolean
+            @cypher(statement: "RETURN this.crew + $spare >= this.berths AS v", columnName: "v")
+        due: Date @cypher(statement: "RETURN date('2026-01-01') + duration({days: this.crew}) AS v", columnName: "v")
+        seen: DateTime
+            @cypher(statement: "RETURN datetime('2026-01-01T00:00Z') + duration({hours: this.id}) AS v",
+                columnName: "v")
+        rig: Rig @cypher(statement: "RETURN ['SLOOP', 'YAWL'][this.id - 1] AS v", columnName: "v")
+        sign: String @cypher(statement: "RETURN 'a\\\\'' + toString(this.id) AS v", columnName: "v") }""")
+    await api.run(
+        "CREATE (:Boat {id: 1, crew: 2, berths: 2}), (:Boat {id: 2, crew: 1, berths: 4}), (:Boat {id: 3, crew: 5})"
+    )
+    for where, expected in {
+        "isFull: {eq: true}": [1], "not: {isFull: {eq: true}}": [2], "isFull: {isNull: true}": [3],
+        'due: {gt: "2026-01-02", lt: "2026-01-06"}': [1], 'seen: {gte: "2026-01-01T02:00:00Z"}': [2, 3],
+        "or: [{rig: {in: [YAWL]}}, {id: {eq: 3}}]": [2, 3], 'sign: {containsIgnoreCase: "A\'2"}': [2],
+    }.items():  # fmt: skip
+        assert pluck(await api.ask(f"{{ boats(where: {{{where}}}) {{ nodes {{ id }} }} }}"), "id") == expected, where
 
 
 async def test_pages_continue_in_their_snapshot_and_changes_keep_the_order(api):

@@ -1,5 +1,6 @@
 """The typed API over HTTP, WebSocket and server-sent events, and its subscriptions."""
 
+import asyncio
 import json
 
 import httpx
@@ -114,8 +115,9 @@ async def test_operations_of_the_shop_work_as_written(caller, url, transport):
         await subscriber.send(
             {"type": "subscribe", "id": "1", "payload": {"query": document, "operationName": "LowStock"}}
         )
-        while not caller.streams.channel_count:
-            await run("Find")
+        async with asyncio.timeout(MAX_SECONDS):
+            while not caller.streams.channel_count:
+                await run("Find")
         results = {
             name: await run(name)
             for name in ("Customers", "BigBuyers", "ByCountry", "Find", "PlaceOrder", "Sell", "Cancel")

@@ -74,6 +74,7 @@ async def test_change_says_what_it_breaks_and_can_be_previewed_and_undone(api):
     assert not (await api.apply(TYPES))["isChanged"]
     await api.ask("query Deposits { tools { nodes { deposit } } }")
     await api.ask("query Names { tools { nodes { name } } }")
+    await api.apply(f"{TYPES} # The operations are still known after another change.")
     renamed = TYPES.replace("deposit: Float", "pledge: Float")
     preview = await api.apply(renamed, dryRun=True)
     assert preview["additions"] == ["Tool.pledge"]

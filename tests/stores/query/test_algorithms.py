@@ -195,3 +195,10 @@ def test_bad_arguments_are_refused(tenant):
         "gds.pageRank.stream('g')": "centrality.pageRank",
     }.items():
         assert message in str(refuse(tenant, f"{ENDS} CALL {call} YIELD * RETURN 1")), call
+
+
+def test_misspelled_label_or_type_gets_a_notice(tenant):
+    execute(tenant, "CREATE (:Harbour)-[:FERRY]->(:Harbour)")
+    assert execute(tenant, "CALL centrality.pageRank(['Harbour'], ['FERRY'])").warnings == ()
+    notices = execute(tenant, "CALL centrality.pageRank(['Harbor'], ['FERY'])").warnings
+    assert [each.hint for each in notices] == ["did you mean `Harbour`?", "did you mean `FERRY`?"]

@@ -7,7 +7,7 @@ MemQL.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
@@ -108,6 +108,14 @@ class OtherEndFilter:
 
 
 @dataclass(frozen=True, slots=True)
+class ComputedFilter:
+    """A condition on what a query computes for each item. `evaluate` returns its values for these versions. It is
+    costly, so it is tested after all other conditions."""
+
+    evaluate: Callable[[ReadView, Numbers], Sequence[bool | None]]
+
+
+@dataclass(frozen=True, slots=True)
 class And:
     operands: tuple["Filter", ...]
 
@@ -124,7 +132,7 @@ class Not:
 
 Filter: TypeAlias = (
     ExpressionFilter | StreamFilter | MentionFilter | MetadataValueFilter | InheritedFilter | RelationQuantifier
-    | DerivedFilter | OtherEndFilter | And | Or | Not
+    | DerivedFilter | OtherEndFilter | ComputedFilter | And | Or | Not
 )  # fmt: skip
 
 
@@ -161,6 +169,7 @@ class _FilterEvaluator(ABC):
                 return self.where(operand, not expected_value, candidates, limit)
             case And(operands=members) | Or(operands=members):
                 parts = _merge_expressions(members, "AND" if isinstance(predicate, And) else "OR")
+                parts.sort(key=lambda part: isinstance(part, ComputedFilter))
                 if isinstance(predicate, And) == expected_value:  # AND is true, and OR is false, only if all parts are.
                     return self._where_all(parts, expected_value, candidates, limit)
                 return self._where_any(parts, expected_value, candidates)
@@ -214,6 +223,10 @@ class _ItemFilterEvaluator(_FilterEvaluator):
                     self._view, dense_ids, path, operator, operand, by_element=predicate.by_element
                 )
                 return self._to_mask(dense_ids[results == TRUTH_CODES[expected_value]])
+            case ComputedFilter(evaluate=evaluate):
+                dense_ids = np.flatnonzero(candidates)
+                is_match = np.array([each is expected_value for each in evaluate(self._view, dense_ids)], np.bool_)
+                return self._to_mask(dense_ids[is_match])
             case DerivedFilter():
                 derived = find_derived(self._view, candidates)
                 return derived if expected_value else candidates & ~derived

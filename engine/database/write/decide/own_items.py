@@ -27,6 +27,8 @@ def check_own_items(view: DecisionView, events: Sequence[Event], principal: Prin
             if not principal.can_change(item.owner, item.domain) and not is_declined:
                 message = f"the role `user` writes only private items of its own, and this {_describe(item, principal)}"
                 hint = "use the domain USER, or suggest the change with the mutation `propose`"
+                if isinstance(event, RelationRecorded | RelationRetired):
+                    hint = "a relation belongs to the item at its start: let it start at one of yours, or use `propose`"
                 raise RefusedError(forbidden("NOT_YOURS", message, "", hint))
 
 
