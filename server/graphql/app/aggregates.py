@@ -11,12 +11,12 @@ from engine.database.query.execution import QueryExecution
 from engine.database.query.item_queries.aggregation import FUNCTIONS, GroupAggregates, aggregate_columns, sort_groups
 from engine.runtime.refusals import unwrap
 from memql.types.values import to_plain_json
+from server.graphql.app.inputs import list_single_values
 from server.graphql.app.objects import (
     AGGREGATES,
     DEFAULT_GROUPS,
     FieldPath,
     GroupKey,
-    list_single_values,
     name_own_field,
 )
 from server.graphql.app.rows import ListType, RowReader, Rows

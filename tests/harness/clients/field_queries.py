@@ -387,6 +387,7 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "memqlExplain": [
         f'{{ memqlExplain(query: """{text}""") {{ {PLAN} {ERROR} }} }}' for text in (*READS, *SEARCHES, *MISTAKES)
     ],
+    "typedefs": ["{ typedefs { text schema inferred } }"],
     "catalog": ["{ catalog { version open labels kinds { name properties { name type } } relations { name } } }"],
     "position": ["{ position }"],
     "timeZone": ["{ timeZone }"],

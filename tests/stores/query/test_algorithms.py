@@ -199,6 +199,6 @@ def test_bad_arguments_are_refused(tenant):
 
 def test_misspelled_label_or_type_gets_a_notice(tenant):
     execute(tenant, "CREATE (:Harbour)-[:FERRY]->(:Harbour)")
-    assert execute(tenant, "CALL centrality.pageRank(['Harbour'], ['FERRY'])").warnings == ()
-    notices = execute(tenant, "CALL centrality.pageRank(['Harbor'], ['FERY'])").warnings
+    assert execute(tenant, "CALL centrality.pageRank(['Harbour'], ['FERRY'])").notices == ()
+    notices = execute(tenant, "CALL centrality.pageRank(['Harbor'], ['FERY'])").notices
     assert [each.hint for each in notices] == ["did you mean `Harbour`?", "did you mean `FERRY`?"]
