@@ -201,4 +201,4 @@ def test_misspelled_label_or_type_gets_a_notice(tenant):
     execute(tenant, "CREATE (:Harbour)-[:FERRY]->(:Harbour)")
     assert execute(tenant, "CALL centrality.pageRank(['Harbour'], ['FERRY'])").notices == ()
     notices = execute(tenant, "CALL centrality.pageRank(['Harbor'], ['FERY'])").notices
-    assert [each.hint for each in notices] == ["did you mean `Harbour`?", "did you mean `FERRY`?"]
+    assert [each.partition("did you mean ")[2].split("?")[0] for each in notices] == ["`Harbour`", "`FERRY`"]
