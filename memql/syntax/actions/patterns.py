@@ -247,7 +247,7 @@ def transactions(parts: list[RuleResult], span: Span) -> RuleResult:
         " ".join(each.text.upper() if isinstance(each, Token) else "#" for each in parts)
     )
     if not words:
-        hint = "write IN TRANSACTIONS, or IN TRANSACTIONS OF 500 ROWS; they stop at the first error"
+        hint = "write IN TRANSACTIONS, or IN TRANSACTIONS OF 500 ROWS; they stop at the first batch that fails"
         raise syntax_error("Q501", "these options of a subquery are not supported", hint, span)
     numbers = [each for each in parts if not isinstance(each, Token)]
     return ast.Transactions(numbers[-1] if words[1] else None, span=span)
