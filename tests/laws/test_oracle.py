@@ -210,12 +210,15 @@ def test_most_random_queries_are_valid() -> None:
                     refused_count += 1
                 elif run_on_engine(view, query, question):
                     nonempty_count += 1
+            # The random chains are too short for a search of their ends.
+            long_chain = compile_question(f"MATCH (a){LONG_CHAINS[0]}(b) RETURN DISTINCT a.id, b.id", view.catalog, ())
+            rules.update(rule for rule, _ in apply_single_rules(long_chain))
 
         tenant.read_sync(check, PRINCIPALS[-1])
     assert refused_count <= 10
     assert nonempty_count >= 40
-    # The other six need statistics, longer chains, or a plan that was changed by another rule.
-    assert len(rules) >= len(OPTIMIZER_RULES) - 6
+    # The other five need statistics, or a plan that was changed by another rule.
+    assert len(rules) >= len(OPTIMIZER_RULES) - 5
 
 
 def sort_lists(value: object) -> object:
