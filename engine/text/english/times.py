@@ -57,7 +57,12 @@ _PART = (
 )
 _DAY = r"(?P<day>\d{1,2})(?:st|nd|rd|th)?"
 _LAST_DAY = r"(?P<last>\d{1,2})(?:st|nd|rd|th)?"
-_OF_YEAR = rf"(?:,?\s+(?:of\s+)?(?P<year>{_YEAR}))?"
+_EARLY_YEAR = (
+    r"1[0-8]\d\d\b(?![-/.,:]\d|\s*[%$€£]|\s+(?:people|k?m|k?g|h|(?!was\b|his\b|its\b)[a-z]{2,}s)\b)"
+    r"|[1-9]\d\d(?=\s*(?:[,.;)–](?!\d)|\Z)|\s+(?:ad|ce|in|at|and|to|was)\b)"
+)
+"""A year before 1900, unless the number counts something. It needs a month or a season before it."""
+_OF_YEAR = rf"(?:\s?,?\s+(?:of\s+)?(?P<year>{_YEAR}|{_EARLY_YEAR}))?"
 _PERIOD = r"(?:week|weekend|month|quarter|year|decade)"
 PHRASES_BY_KIND = {
     "iso": r"(?P<text>(?:19|20)\d\d-\d\d(?:-\d\d(?:[t\s]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:z|[+-]\d\d:\d\d)?)?)?)"
@@ -78,7 +83,7 @@ PHRASES_BY_KIND = {
     rf"(?P<name>{_PERIOD})\b",
     "month": rf"{_PART}(?P<month>{_MONTH}){_OF_YEAR}",
     "season": rf"{_PART}(?P<season>{_SEASON}){_OF_YEAR}",
-    "quarter": rf"q(?P<number>[1-4])\b{_OF_YEAR}",
+    "quarter": rf"q(?P<number>[1-4])\b(?:,?\s+(?:of\s+)?(?P<year>{_YEAR}))?",
     "decade": rf"{_PART}(?P<decade>(?:(?:19|20)\d|'?[2-9])0)'?s\b",
     "year": rf"{_PART}(?P<year>{_YEAR})",
     "holiday": rf"(?P<name>{_HOLIDAY}){_OF_YEAR}",
