@@ -37,7 +37,7 @@ class Speech:
     """A message with who said it, to whom, and when. `moment` is in the zone of the speaker.
 
     `names` are other people that the text may be about: a name at the start of a sentence is only recognized if it is
-    one of them. `antecedents` are whom "he" and "she" mean before the text says so."""
+    one of them. `antecedents` are whom "he" and "she" mean before the text says so. `title` is that of a document."""
 
     message: AnnotatedText
     author: str
@@ -45,6 +45,7 @@ class Speech:
     addressee: str | None = None
     names: Collection[str] = ()
     antecedents: Antecedents = NOBODY
+    title: str | None = None
 
     @property
     def text(self) -> str:

@@ -4,7 +4,7 @@ many are read at once: a short answer such as "Architect" or "Yes" is completed 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from engine.model.documents import is_section
+from engine.model.documents import is_section, read_metadata
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
@@ -23,6 +23,7 @@ from engine.text.event_text import read_content
 from engine.text.fact_conversion import convert_fact, create_message, create_speech
 from engine.text.fact_extractor import CONTEXT_EVENTS, NO_MESSAGES, ExtractedFact, Extraction, Messages
 from engine.text.facts import Antecedents, Fact, Speech, extract_procedures
+from engine.text.facts.fact import Mention
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 from engine.text.parsing.parser import MAX_PARSED_CHARACTERS, Parser
 from engine.text.parsing.text_facts import TextReader
@@ -72,7 +73,10 @@ class ParserFactExtractor:
                     continue
                 message = messages.get(event.id) or create_message(event)
                 if is_section(event):
-                    facts += self._read_section(event, Speech(message, _NOBODY, local_time(event), names=names))
+                    title = str(read_metadata(event).get("title") or "")
+                    facts += self._read_section(
+                        event, Speech(message, _NOBODY, local_time(event), None, names, title=title)
+                    )
                     continue
                 context = events[max(0, number - CONTEXT_EVENTS) : number]
                 speech = create_speech(event, context, names, message)
@@ -103,16 +107,18 @@ class ParserFactExtractor:
 
     def _read_section(self, event: ItemState, speech: Speech) -> Iterator[ExtractedFact]:
         """Yield what a document says about things and people by name. Its "I" and its commands are nobody's, and it
-        ends nothing that somebody has said: it may be old, or a story."""
+        ends nothing that somebody has said: it may be old, or a story. "The team" is another one in each document."""
         for fact in self._create_reader(speech).read():
             is_impersonal = _NOBODY not in f"{fact.subject.text} {fact.text} {fact.object and fact.object.text}"
             if (
                 is_impersonal
+                and not _is_bare_noun(fact.subject)
                 and not fact.is_negated
                 and fact.predicate.name not in OPPOSITES
                 and (converted := convert_fact(event, fact))
             ):
-                yield replace(converted, ends=(), exclusivity="none")
+                entity = None if fact.object_entity and _is_bare_noun(fact.object_entity) else converted.object_entity
+                yield replace(converted, ends=(), exclusivity="none", object_entity=entity)
 
     def _create_reader(self, speech: Speech) -> TextReader:
         finish(self.parser.parse_messages([message := speech.message]))
@@ -133,6 +139,10 @@ class ParserFactExtractor:
         for fact in reader.read():
             if fact.predicate.name in PREDICATES:
                 yield replace(fact, start=completion.start, end=completion.end)
+
+
+def _is_bare_noun(mention: Mention) -> bool:
+    return mention.text.isalpha() and mention.text.islower()
 
 
 def _complete_answer(question: str, answer: str) -> _Completion | None:

@@ -44,12 +44,36 @@ class Relation:
     role_token: Token
 
 
+class DocumentTopic:
+    """Decides whom "he" and "she" may mean in a section. Once it speaks of the person that its document is about,
+    by name or by a pronoun without an antecedent, they mean nobody else."""
+
+    def __init__(self, title: str) -> None:
+        self._words = frozenset(re.findall(r"\w+", title.lower()))
+        self.is_present = False
+
+    def admit(self, name: str, *, is_subject: bool) -> bool:
+        """Note that a person is named, and return whether the next pronouns may mean them."""
+        words = re.findall(r"\w+", name.lower())
+        # "John Henry Smith" is the subject of "John Smith", and "Peter Smith" isn't.
+        is_topic = bool(words) and (self._words >= {words[0], words[-1]} or set(words) >= self._words != set())
+        self.is_present |= is_topic
+        return is_topic or (is_subject and not self.is_present)
+
+
 class Referents:
     """What the phrases of one sentence refer to. `antecedents` are whom "he" and "she" mean before it, and
     `known_names` the names, in lower case, that count even where the parser sees none."""
 
-    def __init__(self, sentence: Sentence, speaker: str, antecedents: Antecedents, known_names: frozenset[str]) -> None:
-        self._sentence, self._speaker = sentence, speaker
+    def __init__(
+        self,
+        sentence: Sentence,
+        speaker: str,
+        antecedents: Antecedents,
+        known_names: frozenset[str],
+        topic: DocumentTopic | None = None,
+    ) -> None:
+        self._sentence, self._speaker, self._topic = sentence, speaker, topic
         self._names = find_names(sentence)
         self._names += [
             Name(token.text, "thing", token.index, token.index)
@@ -233,6 +257,8 @@ class Referents:
             elif token.lower in _PERSON_PRONOUNS:
                 if name := (antecedents.he if token.lower in ("he", "him", "his") else antecedents.she):
                     self.pronouns[token.index] = name
+                elif self._topic:
+                    self._topic.is_present = True
             elif token.dep not in ("compound", "npadvmod", "appos") and token.pos in ("NOUN", "PROPN"):
                 antecedents = self._after_noun(token, antecedents)
         return antecedents
@@ -245,6 +271,8 @@ class Referents:
             is_same = mention.text in (antecedents.he, antecedents.she)
             if mention.text == self._speaker or is_same:
                 return antecedents
+            if self._topic:
+                is_topic = self._topic.admit(mention.text, is_subject=noun.dep.startswith("nsubj")) and is_topic
             return antecedents.after_subject(mention.text, role) if is_topic else Antecedents()
         return antecedents.after_stranger(noun.lower) if noun.lower in ROLE_PREDICATES else antecedents
 

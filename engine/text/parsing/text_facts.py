@@ -20,7 +20,7 @@ from engine.text.parsing.clauses import Clause, find_clauses
 from engine.text.parsing.implied_facts import find_consequences, find_household, read_benefit
 from engine.text.parsing.instructions import read_instruction
 from engine.text.parsing.phrases import select_complements
-from engine.text.parsing.referents import Referents, Relation
+from engine.text.parsing.referents import DocumentTopic, Referents, Relation
 from engine.text.parsing.value_facts import read_value_fact
 from engine.text.parsing.vocabulary import TASTE_VERBS, WORK_VERBS
 from engine.text.parsing.wording import Wording
@@ -41,6 +41,7 @@ class TextReader:
         self._speech, self._parsed = speech, parsed
         self._own_words = _QUOTATION.sub(lambda quotation: " " * len(quotation[0]), speech.message.sincere_words)
         self._names = frozenset(name.lower() for name in speech.names)
+        self._topic = None if speech.title is None else DocumentTopic(speech.title)
         self._times = find_time_expressions(self._own_words, speech.moment)
 
     def read(self) -> list[Fact]:
@@ -52,7 +53,7 @@ class TextReader:
 
     def _read_sentence(self, sentence: Sentence) -> list[Fact]:
         speech, start, end = self._speech, sentence.start, sentence.end
-        referents = Referents(sentence, speech.author, self.antecedents, self._names)
+        referents = Referents(sentence, speech.author, self.antecedents, self._names, self._topic)
         self.antecedents = referents.antecedents
         times = [time for time in self._times if start <= time.start < end]
         times = [time for time in times if not (_is_booked(sentence, time, speech) or _is_undated(sentence, time))]
