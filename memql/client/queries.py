@@ -117,9 +117,7 @@ class AsyncQueries:
             key=key, text=text, file=None if file is None else to_file(file), domain=domain and domain.upper(),
             title=title, source=source, metadata=metadata,
         )  # fmt: skip
-        return DocumentChange.parse(
-            (await self._connection.execute(operations.PUT_DOCUMENT, {"input": fields}))["result"]
-        )
+        return await self._change_document(operations.PUT_DOCUMENT, fields)
 
     async def documents(self, *, domain: Domain | None = None) -> list[documents.Document]:
         """Return the documents that the caller may read, or those of one `domain`, in the order of their keys."""
@@ -129,9 +127,7 @@ class AsyncQueries:
     async def remove_document(self, key: str, *, domain: Domain | None = None) -> DocumentChange:
         """Forget the document with this `key` in this `domain`, with its facts. It stays in the history."""
         fields = without_none(key=key, domain=domain and domain.upper())
-        return DocumentChange.parse(
-            (await self._connection.execute(operations.REMOVE_DOCUMENT, {"input": fields}))["result"]
-        )
+        return await self._change_document(operations.REMOVE_DOCUMENT, fields)
 
     async def query(self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object) -> Table:
         """Run the MemQL query `text`. The dictionary `values` and the `parameters`, which take precedence, give the
@@ -244,6 +240,12 @@ class AsyncQueries:
 
     def _select_types(self, statement: Document) -> Document:
         return operations.select_time_types(statement) if self._connection.state.has_typed_times else statement
+
+    async def _change_document(self, operation: Document, fields: Mapping[str, Any]) -> DocumentChange:
+        change = DocumentChange.parse((await self._connection.execute(operation, {"input": fields}))["result"])
+        # The next read waits for the facts, entities and links that follow from it.
+        self._connection.state.note_events(self._connection.principal, self._connection.position)
+        return change
 
     async def _run_statement(self, statement: Document, variables: dict[str, Any]) -> Table:
         document = replace(self._select_types(statement), may_skip_wait=True)

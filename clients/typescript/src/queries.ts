@@ -105,7 +105,9 @@ export class Queries {
   ): Promise<DocumentChange> {
     const body = typeof content === "string" ? { text: content } : { file: await toFile(content) };
     const input = { ...options, ...body, key, domain: options.domain?.toUpperCase() };
-    return this.connection.execute(operations.putDocument, { input });
+    const change = await this.connection.execute<DocumentChange>(operations.putDocument, { input });
+    this.connection.noteEvents(); // The next read waits for the facts, entities and links that follow from it.
+    return change;
   }
 
   /** Returns the documents that the caller may read, or those of one domain, in the order of their keys. */
@@ -121,7 +123,9 @@ export class Queries {
     options: Pick<DocumentOptions, "domain"> = {},
   ): Promise<Pick<DocumentChange, "removed" | "outdatedAnswers">> {
     const input = { ...options, key, domain: options.domain?.toUpperCase() };
-    return this.connection.execute(operations.removeDocument, { input });
+    const change = await this.connection.execute<DocumentChange>(operations.removeDocument, { input });
+    this.connection.noteEvents();
+    return change;
   }
 
   /**
