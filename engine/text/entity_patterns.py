@@ -29,11 +29,13 @@ MAX_ACRONYM_LENGTH = 3
 
 @dataclass(frozen=True, slots=True)
 class EntityMention:
-    """A name as written in a text, and its category if the pattern determines it."""
+    """A name as written in a text, its category if the pattern determines it, and the abbreviation that the text
+    defines for it."""
 
     name: str
     category: str | None
     start: int
+    abbreviation: str | None = None
 
 
 _URL = re.compile(r"https?://[^\s<>\"'`|\\^{}]+", re.IGNORECASE)
@@ -127,6 +129,11 @@ def find_marked_names(text: str) -> tuple[list[EntityMention], str]:
     return mentions, _TICKET.sub(_blank_out, rest)
 
 
+def blank_urls(text: str) -> str:
+    """Return the text with "|" in place of its URLs."""
+    return _URL.sub(_blank_out, text)
+
+
 def is_title(text: str) -> bool:
     """Return whether a quotation is the title of a work: several words, all capitalized but the small ones."""
     words = text.split()
@@ -144,9 +151,8 @@ def _blank_out(match: re.Match[str]) -> str:
 
 def _clean_url(url: str) -> str:
     """Return the URL without the punctuation of the sentence, the fragment and the last slash."""
-    url = url.rstrip(".,;:!?")
-    if url.endswith(")") and "(" not in url:
-        url = url.rstrip(")")
+    url = url.partition("](")[0] if "[" not in url else url  # It is the text of a link.
+    url = (url if "(" in url else url.partition(")")[0]).rstrip(".,;:!?*")
     return url.partition("#")[0].rstrip("/")
 
 

@@ -14,6 +14,7 @@ from engine.text.analyzer import STOP_WORDS, WORD_START, FoldedText, WholeWords,
 from engine.text.english import read_words
 from engine.text.nicknames import strip_title
 from engine.text.speakers import is_unnamed_speaker
+from engine.text.spellings import fold_spelling
 
 ORGANIZATION = "organization"
 
@@ -84,12 +85,15 @@ class Lexicon:
     _by_name: dict[str, list[EntityRef]] = field(default_factory=dict)
     _by_word: dict[str, list[_SurfaceForm]] = field(default_factory=dict)
     _by_part: dict[str, list[EntityRef]] = field(default_factory=dict)
+    _by_spelling: dict[str, EntityRef] = field(default_factory=dict)
 
     def add(self, name: str, entity: EntityRef) -> None:
         folded = fold_for_lookup(name)
         namesakes = self._by_name.get(folded)
         if not folded:
             return
+        if (spelling := fold_spelling(name)) != folded and entity is not BLOCKED:
+            self._by_spelling.setdefault(spelling, entity)
         if name == entity.name and " " in folded and "'s " not in folded:
             for part in strip_title(folded).split():
                 self._by_part.setdefault(part, []).append(entity)
@@ -110,6 +114,10 @@ class Lexicon:
 
     def get_all(self, name: str) -> Sequence[EntityRef]:
         return self._by_name.get(fold_for_lookup(name), ())
+
+    def get_by_spelling(self, name: str) -> EntityRef | None:
+        """Return an entity whose name differs from this one only in punctuation."""
+        return self.get(spelling := fold_spelling(name)) or self._by_spelling.get(spelling)
 
     def get_by_part(self, word: str) -> Sequence[EntityRef]:
         """Return the entities with a name of several words, of which this is one."""
@@ -159,6 +167,7 @@ class _EntityVersion:
     state: ItemState
     successor: int
     is_changed_by_others: bool
+    is_unused: bool
 
     @property
     def is_replaced(self) -> bool:
@@ -181,14 +190,16 @@ class Gazetteer:
         return len(self._entities)
 
     def update(
-        self, states: Sequence[ItemState], successors: Mapping[int, int], changed_by_others: Collection[int] = ()
-    ) -> None:
+        self, states: Sequence[ItemState], successors: Mapping[int, int], changed_by_others: Collection[int] = (),
+        unused: Collection[int] = (),
+    ) -> None:  # fmt: skip
         """Add the newest versions of entities. `successors` maps retired and superseded entities to those that replaced
-        them, by root. `changed_by_others` are the roots of those whose version somebody else than the owner wrote."""
+        them, by root. `changed_by_others` are the roots of those whose version somebody else than the owner wrote.
+        The `unused` ones have ended with their last mention, and their names are free."""
         for state in sorted(states, key=lambda state: state.root):
             is_new = state.root not in self._entities
             entity = self._entities[state.root] = _EntityVersion(
-                state, successors.get(state.root, 0), state.root in changed_by_others
+                state, successors.get(state.root, 0), state.root in changed_by_others, state.root in unused
             )
             for scope in _scopes(state):
                 roots = self._roots_by_scope.setdefault(scope, {})
@@ -221,7 +232,7 @@ class Gazetteer:
 
     def _add_names(self, lexicon: Lexicon, entity: _EntityVersion) -> None:
         entity_ref = self._resolve(entity)
-        for name in _names(entity.state):
+        for name in () if entity.is_unused else _names(entity.state):
             lexicon.add(name, entity_ref)
 
     def _resolve(self, entity: _EntityVersion) -> EntityRef:

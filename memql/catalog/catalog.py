@@ -41,6 +41,9 @@ MODEL_LABELS = "model_labels"
 FICTION, FICTION_STATE = "fiction", "marked_as_fiction"
 """The property of a stream from which nothing is derived, and the state value of each that has ever had it."""
 
+LINKED_STATE = "linked_position"
+"""The state value of a document's stream: the position up to which its relations are up to date."""
+
 _NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY, MODEL_LABELS)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
@@ -469,7 +472,8 @@ LASTING = frozenset(relation.name for relation in RELATIONS if relation.lasting)
 _STATEMENTS = frozenset({"Memory", "Fact", "Insight", "Goal", "Task", "Proposal"})
 _EVIDENCE = frozenset({"Event", "Memory", "Fact"})
 USUAL_ENDS: Mapping[str, tuple[tuple[Set[str], Set[str]], ...]] = {
-    **dict.fromkeys(("MENTIONS", "ABOUT"), ((_STATEMENTS | {"Event"}, {"Entity"}),)),
+    "MENTIONS": ((_STATEMENTS | {"Event"}, {"Entity"}),),
+    "ABOUT": ((_STATEMENTS | {"Event", "Stream"}, {"Entity"}),),
     **dict.fromkeys(("SUBJECT", "OBJECT"), (({"Fact"}, {"Entity"}),)),
     "DERIVED_FROM": (
         (_STATEMENTS | {"Entity"}, _EVIDENCE),
@@ -524,6 +528,7 @@ ADDED_STATE = MappingProxyType(
         "revised_position": "integer",
         "ignored_sentences": "integer",
         FICTION_STATE: "integer",
+        LINKED_STATE: "integer",
     }
 )
 """State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""

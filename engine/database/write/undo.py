@@ -24,7 +24,7 @@ from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.limits import Limits
 from engine.model.commands import CONSOLIDATION_ID, FoldState, Principal, RecordVectors, Undo
-from engine.model.documents import is_versioned
+from engine.model.documents import is_versioned, read_document_details
 from engine.model.events import (
     FOLLOWED_SOURCE,
     Event,
@@ -247,7 +247,7 @@ def _later_uses(
         if relation.id in changes or is_older or relation.kind in _COMPUTED_RELATIONS or has_ended:
             continue
         is_automatic = relation.born not in written_by_others or relation.kind in (ANSWERED_FROM, CITED_WITH)
-        if is_automatic and _is_section(created_items[root].current):
+        if is_automatic and _is_document(created_items[root].current):
             continue
         name = f"`{other.id}`" if principal.can_see(other.owner, other.domain) else "an item that you may not see"
         message = f"`{created_items[root].current.id}` has been related to {name} since, by {relation.kind}"
@@ -256,6 +256,11 @@ def _later_uses(
 
 def _is_section(state: VersionState) -> bool:
     return isinstance(state, ItemState) and is_versioned(state)
+
+
+def _is_document(state: VersionState) -> bool:
+    """Return whether an item is a document, or a section of one."""
+    return isinstance(state, ItemState) and (is_versioned(state) or bool(read_document_details(state)))
 
 
 # The new record

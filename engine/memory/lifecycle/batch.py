@@ -29,6 +29,7 @@ from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import unwrap
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Annotation
+from engine.text.document_names import Dictionary
 from engine.text.entity_patterns import EntityMention
 from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage
 from engine.text.gazetteer import EntityRef
@@ -160,6 +161,10 @@ class StepContext:
     embedder: Embedder | None
     extractor: FactExtractor
     state: ConsolidationState
+
+    @property
+    def dictionary(self) -> Dictionary | None:
+        return self.tenant.parser.is_common_word if self.tenant.parser else None
 
     def read_view(self) -> AbstractContextManager[ReadView]:
         """Return the view from which the steps derive: of all owners and all valid times."""

@@ -26,9 +26,11 @@ from engine.memory.lifecycle.batch import (
     is_temporary,
     write_state,
 )
+from engine.memory.lifecycle.documents.subjects import name_subjects
+from engine.memory.lifecycle.documents.update import link_documents
 from engine.memory.lifecycle.edits import carry_over_edits
 from engine.memory.lifecycle.entities.aliases import merge_own_entities, propose_aliases, read_own_names
-from engine.memory.lifecycle.entities.entity_names import find_new_names, link_section_mentions, parse_events
+from engine.memory.lifecycle.entities.entity_names import find_new_names, parse_events
 from engine.memory.lifecycle.facts.fact_finder import plan_facts
 from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts, propose_replacements
 from engine.memory.lifecycle.forgetting.step import honour_pleas
@@ -101,6 +103,7 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
         if is_long and step in _SLOW_STEPS:
             yield
         step(context, batch)
+    yield from link_documents(context, batch)
     yield from honour_pleas(context, reader.model, batch)
     yield from store_analyses(context, batch)
     yield from track_batch(context, reader, batch)
@@ -249,6 +252,7 @@ def _fact_progress(context: StepContext, batch: Batch, stream: int) -> dict[str,
 CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     propose_tasks,
     find_new_names,
+    name_subjects,
     read_own_names,
     merge_own_entities,
     plan_memories,
@@ -257,7 +261,6 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     mark_ignored,
     write_memories,
     carry_over_edits,
-    link_section_mentions,
     propose_aliases,
     propose_replacements,
     link_outdated_facts,

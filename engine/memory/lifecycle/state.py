@@ -47,6 +47,10 @@ class ConsolidationState:
         """The key of the last memory of a stream that quotes an event, by root; "" if there is none."""
         self.memory_position = 0
         """The position at which the last memory was recorded."""
+        self.section_position = 0
+        """The last position of the sections that were consolidated since the tenant was opened."""
+        self.changed_documents: dict[int, int] = {}
+        """The position of the last change of each outdated document, by its stream. Another thread adds to it."""
         self.attempts: Counter[str] = Counter()
         """How often each unprocessed event could not be processed, by id."""
         self.is_closing = False
@@ -111,7 +115,8 @@ class ConsolidationState:
         retired, ended = newest[is_retired], newest[is_retired | (columns.column("valid_to")[newest] != FOREVER)]
         entities = view.items(newest.tolist())
         successors = _successors(view, columns.column("root")[ended])
-        self.gazetteer.update(entities, successors, _find_changed_by_others(view, entities))
+        unused = _find_unused(view, [each for each in entities if each.root not in successors])
+        self.gazetteer.update(entities, successors, _find_changed_by_others(view, entities), unused)
         unchanged = np.setdiff1d(self._entities, np.concatenate([retired_versions, newest]))
         unchanged = unchanged[~np.isin(columns.column("root")[unchanged], roots)]
         self._entities = np.union1d(unchanged, np.setdiff1d(newest, retired))
@@ -175,6 +180,13 @@ def _successors(view: ReadView, roots: Numbers) -> dict[int, int]:
     except RefusedError:
         return {}
     return dict(zip(relations.origins.tolist(), relations.ends.tolist(), strict=True))
+
+
+def _find_unused(view: ReadView, entities: Sequence[ItemState]) -> set[int]:
+    """Return the roots of the entities that consolidation has ended, since no document names them any more."""
+    ended = [entity for entity in entities if entity.valid_to != FOREVER and not entity.retired]
+    changes = read_creations(view.index.db, ended) if ended else {}
+    return {entity.root for entity in ended if changes[entity.dense].actor == CONSOLIDATION_ID}
 
 
 def _find_changed_by_others(view: ReadView, entities: Sequence[ItemState]) -> set[int]:

@@ -29,6 +29,10 @@ OWNED_TITLE = compile_lazily(
 COMPOUND_EMPLOYERS = compile_lazily(
     r"\b(?:call|data|law|post|nursing|care|retirement|tax|doctor's) (?:cent(?:er|re)|office|home)"
 )
+LEADING_ARTICLE = compile_lazily(r"(?i)\A(?:the|our) ")
+INFLECTED_VERB = compile_lazily(r"[a-z]{3}(?:ing|ed)\Z")
+INFLECTIONS = (("s", ""), ("es", ""), ("ies", "y"), ("ing", ""), ("ing", "e"), ("ed", ""), ("ed", "e"))
+"""Endings of words, each with what the form in a dictionary has in its place."""
 OCCUPATION_ENDINGS = ("ologist", "ographer", "ician", "analyst")
 JOB_ENDINGS = ("er", "or", "ist", "ian", "ant", "man", "woman", "ista", "eer", "ent")
 SYSTEM_WORDS = ("service", "system", "app", "project", "team")

@@ -14,6 +14,7 @@ from engine.runtime.refusals import unwrap
 from engine.runtime.turns import TURN_CHARACTERS, InTurns, finish
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english.grammar import SHORT_FORMS
+from engine.text.english.names import INFLECTIONS
 from engine.text.model_inputs import find_parsed_runs
 from engine.text.parse_tree import ParsedText, Sentence, Token
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
@@ -74,6 +75,14 @@ class Parser:
                     message = f"the parser's model in {self.directory} can't be loaded ({cause})"
                     self.problem = unavailable("PARSER_UNAVAILABLE", message, _INSTALL_HINT)
             return self.problem
+
+    def is_common_word(self, word: str) -> bool:
+        """Return whether the model's dictionary has a word in lower case, or its stem. Raise `RefusedError` if the
+        model can't be loaded."""
+        if not self._dictionary:
+            unwrap(self.load())
+        stems = (word.removesuffix(ending) + rest for ending, rest in INFLECTIONS if word.endswith(ending))
+        return word in self._dictionary or any(len(stem) > 2 and stem in self._dictionary for stem in stems)
 
     def parse(self, texts: Sequence[str]) -> list[ParsedText] | Refusal:
         """Return the sentences of each text, or a refusal if the model can't be loaded."""

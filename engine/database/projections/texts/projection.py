@@ -32,18 +32,21 @@ from engine.database.projections.texts.documents import (
     SCHEMA,
     SHARED,
     WRITER_HEAP_BYTES,
+    DenseIds,
     DocumentNumbers,
     Passage,
     audience_of,
     create_document,
     find_documents,
     open_index,
+    read_field,
     read_numbers,
     read_pages,
     select_values,
 )
 from engine.database.projections.texts.granted_texts import GrantedTexts, find_granted_texts
 from engine.database.projections.texts.segment_rewrite import REWRITE_FOLDER, Segment, SegmentRewrite, read_segments
+from engine.database.projections.texts.selection import select_term
 from engine.database.projections.texts.statistics import (
     CHECKPOINT_FILE,
     AudienceSizes,
@@ -53,6 +56,7 @@ from engine.database.projections.texts.statistics import (
     TextTraits,
     count_documents,
 )
+from engine.database.projections.texts.terms import tokenize_query
 from engine.database.projections.texts.word_query import WordQuery
 from engine.limits import Limits
 from engine.model.events import Event, ItemErased, ItemRecorded, KindDeclared, VersionsErased, apply_declaration
@@ -376,6 +380,17 @@ class TextIndex(Projection):
             if granted and self._is_consistent and snapshot is self._snapshot:
                 self._granted_texts[shared] = granted
         return WordQuery(snapshot, text, owners, granted)
+
+    def find_all_words(self, text: str, owner: str | None, limit: int) -> DenseIds:
+        """Return up to `limit` versions with all words of a text in one passage, among the private items of an owner.
+        Without one, return as many of the organization's, and as many of anybody's. Visibility is not checked."""
+        searcher, terms = self._snapshot.searcher, [select_term(word) for word in tokenize_query(text)]
+        audience = select_values("audience", [SHARED if owner is None else audience_of(owner)])
+        words, addresses = [(Occur.Must, term) for term in terms], []
+        for occur in (Occur.Must, Occur.MustNot) if owner is None else (Occur.Must,):
+            hits = searcher.search(Query.boolean_query([*words, (occur, audience)]), limit, count=False).hits
+            addresses += [address for _, address in hits if terms]
+        return read_field(searcher, "dense", addresses)
 
     def dump(self) -> list[tuple[int, int, str]]:
         """Return dense id, root and terms of every document, sorted. Tests compare a store with its rebuilt copy by

@@ -155,7 +155,9 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     if replaces_by_key(command) and command.external_key is None:
         validator.add_problem("MISSING", "an item is replaced by its external key", "external_key", "give one")
     validator.raise_problems()
-    if replaced_item and (replaced_item.retired or not replaces_by_key(command)):
+    if replaced_item and principal.id == CONSOLIDATION_ID and _is_unused_entity(view, replaced_item):
+        valid_from = min(valid_from, replaced_item.valid_from)
+    elif replaced_item and (replaced_item.retired or not replaces_by_key(command)):
         message = f"another `{name}` has the external key `{properties['external_key']}`"
         hint = "correct that one, or use another key"
         raise RefusedError(conflict("EXTERNAL_KEY_TAKEN", message, "external_key", hint))
@@ -172,6 +174,13 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     elif principal.id == CONSOLIDATION_ID and _belongs_to_stream(name, properties):
         item.stream = next((source.stream for source in sources), 0)
     return Decision((item, *relations), (item.id,))
+
+
+def _is_unused_entity(view: DecisionView, item: ItemState) -> bool:
+    """Return whether an item is an entity that has ended with its last mention. It continues if it is named again."""
+    has_ended = item.kind == "Entity" and item.valid_to != FOREVER and not (item.retired or item.erased)
+    is_automatic = has_ended and view.record(item.born).actor == CONSOLIDATION_ID
+    return is_automatic and not neighbours(view, "SUPERSEDES", item.root, "in")
 
 
 def _find_declarations(view: DecisionView, kind: str, labels: Sequence[str]) -> Mapping[str, Property]:

@@ -17,11 +17,11 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.memory.profiles.own_profile import choose_own_entities, find_authored_events, find_own_names
-from engine.memory.reads.overrides import find_overrides
+from engine.memory.reads.overrides import find_overrides, is_untouched
 from engine.model.commands import Link, NameEntity, Propose, ReviseItem, SupersedeItem
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
-from engine.text.gazetteer import BLOCKED, EntityRef, Gazetteer, fold_for_lookup, is_extracted
+from engine.text.gazetteer import BLOCKED, ORGANIZATION, EntityRef, Gazetteer, fold_for_lookup, is_extracted
 from engine.text.nicknames import addresses, find_first_name, is_other_name, short_forms
 from engine.text.speakers import is_from_other, is_from_owner, is_unnamed_speaker
 
@@ -50,6 +50,7 @@ def propose_aliases(context: StepContext, batch: Batch) -> None:
         aliases = [
             *_find_aliases(view, context.state.gazetteer, batch),
             *_find_first_names(view, context.state.gazetteer, batch),
+            *_find_abbreviations(view, context.state.gazetteer, batch),
         ]
     for alias in aliases:
         write_proposal(context, _create_proposal(alias), accept=alias.is_certain)
@@ -111,6 +112,18 @@ def _find_first_names(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> Ite
         is_other = {new.name, longer[0].name} & set(authors) or np.intersect1d(memories, other_memories).size
         if is_linked and not is_other and longer[0].category == "person":
             yield _Alias(entity, person, (event.id,), is_certain=True)
+
+
+def _find_abbreviations(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> Iterator[_Alias]:
+    """Yield the entities of abbreviations that were used before a text defined them."""
+    for event, mention in ((plan.event, each) for plan in batch.plans for each in batch.mentions[plan.event.id]):
+        if not mention.abbreviation:
+            continue
+        names = gazetteer.lexicons(event.owner, event.domain)[event.domain == ORGANIZATION]
+        refs = (names.get(name) for name in (mention.abbreviation, mention.name))
+        short, full = (view.item(ref.id) if ref and ref.id else None for ref in refs)
+        if short and full and short.root != full.root and short.properties["name"] == mention.abbreviation:
+            yield _Alias(short, full, (event.id,), is_certain=is_untouched(view, short))
 
 
 def _read_company(view: ReadView, entity: ItemState) -> tuple[Numbers, Numbers]:

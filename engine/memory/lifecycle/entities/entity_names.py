@@ -1,36 +1,35 @@
-"""The steps of consolidation that find the names which a text introduces, and link sections of documents to them.
+"""The steps of consolidation that find the names which a text introduces.
 
 Only people and documents introduce names, and not in fiction. What an assistant writes mentions the entities that
 exist, and a tool adds addresses and tickets.
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 
-from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
-from engine.model.commands import Command, Relate
+from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.model.documents import is_section
 from engine.model.state import ItemState
-from engine.runtime.refusals import RefusedError
 from engine.runtime.turns import InTurns
 from engine.text.analyzer import compose
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Attribution
 from engine.text.control_characters import remove_control_characters
+from engine.text.document_names import blank_addresses, count_lower_case, is_in_capitalized_run, is_sentence_opening
 from engine.text.entity_patterns import (
     EntityMention,
     find_capitalized_names,
     find_marked_names,
-    find_mentions,
     sort_mentions,
 )
 from engine.text.event_text import read_content
 from engine.text.label_matching import blank_spans
 from engine.text.machine_text import blank_machine_text
-from engine.text.parse_tree import ParsedText
-from engine.text.parsing.names import find_names
+from engine.text.parse_tree import ParsedText, Sentence
+from engine.text.parsing.names import Name, find_names
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
-from memql.errors import Refusal
+from engine.text.spellings import find_abbreviations
 
 
 def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
@@ -59,15 +58,28 @@ def _find_mentions(event: ItemState, message: AnnotatedText) -> list[EntityMenti
     sentences = message.annotation.sentences if message.annotation else ()
     fiction = ((each.start, each.end) for each in sentences if each.source is Attribution.FICTION)
     prose = blank_machine_text(compose(remove_control_characters(blank_spans(read_content(event), fiction))))
-    if message.parse is None:
-        return find_mentions(prose)
     marked_names, rest = find_marked_names(prose)
-    return sort_mentions([*marked_names, *_locate_names(event, message.parse, rest)])
+    names = find_capitalized_names(rest) if message.parse is None else _locate_names(event, message.parse, rest)
+    mentions = sort_mentions([*marked_names, *names])
+    defined = {
+        name.casefold(): EntityMention(name, None, start, abbreviation)
+        for start, name, abbreviation in find_abbreviations(rest)
+    }
+    for mention in (each for each in mentions if each.name.casefold() in defined):
+        key = mention.name.casefold()
+        defined[key] = replace(mention, abbreviation=defined[key].abbreviation)
+    return sort_mentions([*defined.values(), *(each for each in mentions if each.name.casefold() not in defined)])
 
 
 def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[EntityMention]:
     """Yield the names of a parsed text that are still in `rest`, the text without code and marked names."""
-    names = [(name.text, name.category) for sentence in parsed.sentences for name in find_names(sentence)]
+    text = blank_addresses(read_content(event)) if is_section(event) else None
+    names = [
+        (name.text, name.category)
+        for sentence in parsed.sentences
+        for name in find_names(sentence)
+        if text is None or not _is_common_word(sentence, name, text)
+    ]
     for start, end in parsed.foreign:
         paragraph = find_marked_names(compose(read_content(event)[start:end]))[1]
         names += [(mention.name, "thing") for mention in find_capitalized_names(paragraph)]
@@ -77,25 +89,11 @@ def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[E
             yield EntityMention(compose(name), category, start)
 
 
-def link_section_mentions(context: StepContext, batch: Batch) -> None:
-    """Write the links that sections lack: their memories are written with the document, before the names are known.
-    A link that is refused for good has an end that was forgotten meanwhile."""
-    plans = [plan for plan in batch.plans if plan.memory is None and plan.names and is_section(plan.event)]
-    if not plans:
-        return
-    links: list[tuple[Command, None]] = []
-    with context.read_view() as view:
-        for plan in plans:
-            for memory in view.last_known_items([view.index.memory_root(plan.event)]):
-                if not len(view.expand([memory.root], "out", ["MENTIONS"]).ends):
-                    entities = {each.identity: each for each in plan.names.values()}.values()
-                    targets = (
-                        each.reference.model_copy(update={} if each.id else {"owner": each.named_by})
-                        for each in entities
-                    )
-                    links += ((Relate(source=memory.id, kind="MENTIONS", target=target), None) for target in targets)
-    for result in context.tenant.write_batch(links, WORKER) if links else ():
-        if not isinstance(result, Refusal):
-            context.state.memory_position = max(context.state.memory_position, result.position)
-        elif is_temporary(result):
-            raise RefusedError(result)
+def _is_common_word(sentence: Sentence, name: Name, text: str) -> bool:
+    """Return whether what seems a name in a document is a word with a capital, as in "click Save" or "Best Film"."""
+    token = sentence.tokens[name.first]
+    if name.first != name.last or not token.is_common or not token.text.istitle() or name.category != "thing":
+        return False
+    follows_article = token.index > 0 and sentence.tokens[token.index - 1].pos == "DET"
+    is_explained = is_sentence_opening(text, token.start) or is_in_capitalized_run(text, token.start, token.end)
+    return not token.entity_type or follows_article or is_explained or count_lower_case(text, token.text) > 0

@@ -12,8 +12,10 @@ from engine.limits import Limits
 from engine.memory.lifecycle.entities.entity_names import read_plain_text
 from engine.memory.profiles.own_profile import choose_own_entities
 from engine.model.commands import Command, Curate, Link, NameEntity, Relate, ReviseItem
+from engine.model.documents import is_section
 from engine.model.local_time import known_from
 from engine.model.state import ItemState
+from engine.text.document_names import Dictionary, find_document_names
 from engine.text.english.names import SYSTEM_WORDS
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.entity_patterns import MAX_NAME_LENGTH, EntityMention
@@ -43,13 +45,16 @@ from memql.types.values import Value, instant
 
 _MIN_FIRST_NAME = 3
 """Letters from which a first name becomes an alias."""
+_SECTION_MENTIONS_FACTOR = 4
+"""A section may have so many times `limits.mentions_per_memory`: its names lead to other documents."""
 _STATEMENT = "// what an event says about an entity"
 
 
 class BatchNames:
     """The names of a tenant, with those that the events of one batch add or change."""
 
-    def __init__(self, gazetteer: Gazetteer) -> None:
+    def __init__(self, gazetteer: Gazetteer, dictionary: Dictionary | None = None) -> None:
+        self.dictionary = dictionary
         self._gazetteer = gazetteer
         self._new_names: defaultdict[tuple[str, str], Lexicon] = defaultdict(Lexicon)
         self._changes: dict[tuple[str | None, ...], EntityRef] = {}
@@ -90,6 +95,7 @@ class EntityLinker:
         self._speaker = find_speaker(event) or ""
         self._meant: dict[str, EntityRef] = {}
         """Whom the event means by each name, folded. Others may have it too."""
+        self.max_mentions = limits.mentions_per_memory * (_SECTION_MENTIONS_FACTOR if is_section(event) else 1)
         self.commands: list[Command] = []
         self.names: dict[str, EntityRef] = {}
         """The author and the mentioned entities, by their names as written."""
@@ -103,7 +109,11 @@ class EntityLinker:
     def link_mentions(self, new_names: Sequence[EntityMention]) -> list[EntityRef]:
         """Return the entities that the text names, in the order of their first mention."""
         text = read_plain_text(self._event)
-        known_entities = list(find_entities(text, self._lexicons))
+        if is_section(self._event):
+            longer_names = (mention.name for mention in new_names)
+            known_entities = list(find_document_names(text, self._lexicons, self._names.dictionary, longer_names))
+        else:
+            known_entities = list(find_entities(text, self._lexicons))
         categories = {mention.name: mention.category for mention in new_names}
         mentions = [
             (start, written, self._name_to_use(entity, written), categories.get(written))
@@ -120,12 +130,9 @@ class EntityLinker:
         ]
         unique: dict[tuple[str | None, ...], EntityRef] = {}
         for _, written_name, name, category in sorted(mentions, key=lambda mention: mention[0]):
-            if len(unique) >= self._limits.mentions_per_memory:
+            if len(unique) >= self.max_mentions:
                 break
-            entity = (
-                self.find(name, category) if self._find_fitting(name, category) else self._create_new(name, category)
-            )
-            if entity:
+            if entity := self._find_or_create(name, category):
                 # The first mention of a person may not show that it is one.
                 is_clearer = entity.category is None or (entity.category, category) == ("thing", "person")
                 entity = self._set_category(entity, category) if is_clearer else entity
@@ -133,6 +140,26 @@ class EntityLinker:
                 self._meant.setdefault(fold_for_lookup(written_name), entity)
                 unique.setdefault(entity.identity, entity)
         return list(unique.values())
+
+    def link_name(self, mention: EntityMention) -> EntityRef | None:
+        """Return the entity of a name, and create it if needed. It gets the name's abbreviation as an alias, unless
+        that is an entity already: `propose_aliases` merges the two."""
+        entity = self._find_or_create(mention.name, mention.category) if self.max_mentions else None
+        if entity and (abbreviation := mention.abbreviation):
+            namesakes = self._find_all(abbreviation)
+            if not any(it is BLOCKED or it.identity == entity.identity or it.name == abbreviation for it in namesakes):
+                entity = self._change(entity, aliases=(*entity.aliases, abbreviation))
+            if BLOCKED not in namesakes:
+                self._meant[fold_for_lookup(abbreviation)] = entity
+        return entity
+
+    def define_abbreviations(self, new_names: Sequence[EntityMention]) -> None:
+        """Let the abbreviations that the text defines stand for their names, also in its facts."""
+        for mention in [each for each in new_names if each.abbreviation][: self.max_mentions]:
+            self.link_name(mention)
+
+    def _find_or_create(self, name: str, category: str | None) -> EntityRef | None:
+        return self.find(name, category) if self._find_fitting(name, category) else self._create_new(name, category)
 
     def _name_to_use(self, entity: EntityRef, written_name: str) -> str:
         """Return the name by which a mentioned entity is looked up in the domain of the event, or created there."""
@@ -195,6 +222,9 @@ class EntityLinker:
             return None
         if len(namesakes) > 1 and any(each in namesakes for each in self._find_people(name)):
             return None
+        is_abbreviation = name.isupper() and all(name in each.aliases for each in namesakes)
+        if is_abbreviation and len({each.name for each in namesakes}) > 1:
+            return None  # Texts have defined this abbreviation in different ways.
         related = [entity for entity in namesakes if _read_relations(entity)]
         if len(related) < 2:
             return namesakes[0]
@@ -333,7 +363,11 @@ class EntityLinker:
         return changed_entity
 
     def _create_new(self, name: str, category: str | None) -> EntityRef | None:
-        """Plan an entity, also if one of another category has its name."""
+        """Plan an entity, also if one of another category has its name. A new spelling of a name becomes an alias."""
+        spelled = (self._names.update(it) for lexicon in self._usable if (it := lexicon.get_by_spelling(name)))
+        entity = next((each for each in spelled if each is not BLOCKED and _can_be(each, category)), None)
+        if entity and len(name) <= MAX_NAME_LENGTH and name.isprintable() and not self._find_all(name):
+            return self._change(entity, aliases=(*entity.aliases, name))
         is_taken = any(not _can_be(each, category) for each in self._find_all(name))
         return self._create(name, category, key_name=f"{name} ({category})" if is_taken else None)
 

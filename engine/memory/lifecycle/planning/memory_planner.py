@@ -29,15 +29,16 @@ _MAX_DATED_CHARACTERS = 8_000
 def plan_memories(context: StepContext, batch: Batch) -> None:
     """Plan the commands for each event, in order, with the facts that were found so far. An event that has a memory
     already may still lack entities and facts."""
-    names, last_memories = BatchNames(context.state.gazetteer), dict(context.state.last_memories)
+    names, last_memories = BatchNames(context.state.gazetteer, context.dictionary), dict(context.state.last_memories)
     pending = {pending.event.id: pending for pending in batch.pending}
     limits, rejections = context.tenant.limits, Counter[str]()
     plans = []
     for event in batch.events_with_memories:
         # A committed event gets no commands: they would give it the names that later events have introduced.
         is_committed = event.id in batch.committed_ids
-        event_names = BatchNames(context.state.gazetteer) if is_committed else names
+        event_names = BatchNames(context.state.gazetteer, context.dictionary) if is_committed else names
         linker = EntityLinker(event, event_names, limits, batch.own_names.get(event.owner, ()))
+        linker.define_abbreviations(batch.mentions[event.id])
         planner = FactPlanner(event, linker, rejections)
         of_facts = planner.resolve_entities(
             batch.facts.get(event.id, ()), batch.recorded_facts.get(event.id, ()), has_memory=event.id not in pending
@@ -47,7 +48,7 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
         if event.id in pending:
             if _has_statement(batch.annotations.get(event.id)) and (speaker := find_speaker(event)):
                 linker.resolve(EntityDescription(speaker, "person"))  # A profile needs an entity, even without facts.
-            mentioned = [*entities.values()][: limits.mentions_per_memory]
+            mentioned = [*entities.values()][: linker.max_mentions]
             links = _create_links(pending[event.id], last_memories.get(event.stream), mentioned)
             memory = _remember_command(pending[event.id], links, batch.annotations.get(event.id), limits)
             last_memories[event.stream] = event.id

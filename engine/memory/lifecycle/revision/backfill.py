@@ -1,4 +1,4 @@
-"""Find facts and tracked items in events that were consolidated before, by another method or an earlier release.
+"""Find facts, tracked items and links in events that were consolidated before, by another method or an earlier release.
 
 Each call reads as many events as one batch of consolidation. What exists is not written again, so a backfill can be
 interrupted and repeated. A language model reads them as its worker does: each owner's in order, and owners at once.
@@ -15,6 +15,7 @@ import numpy as np
 from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, Batch
+from engine.memory.lifecycle.documents.update import link_again
 from engine.memory.lifecycle.reading_progress import find_lock_keys, split_segments
 from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again, plan_events
 from engine.memory.lifecycle.runs import write_run
@@ -67,6 +68,7 @@ def backfill_facts(
             raise
     if not dry_run:
         with reading.contexts.borrow() as context:
+            link_again(context, reading.batches)
             track_again(context, events)
     plans = sorted((plan for batch in reading.batches for plan in batch.plans), key=lambda plan: plan.event.dense)
     return Backfill(

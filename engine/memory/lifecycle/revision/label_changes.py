@@ -12,6 +12,7 @@ from engine.database.read.read_options import ANY_TIME
 from engine.database.read.tracked_items import list_own_versions
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, StepContext, write_state
+from engine.memory.lifecycle.documents.update import update_changed_documents
 from engine.memory.lifecycle.ignored_sentences import IGNORED_STATE, digest_spans
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.reading_progress import plan_waiting
@@ -56,7 +57,7 @@ def find_outdated_streams(tenant: TenantInterface, key: GroupKey | None = None) 
 
 
 def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InTurns[None]:
-    """Bring a group up to date with its memories, and with the settings if they have changed."""
+    """Bring a group up to date with its memories and documents, and with the settings if they have changed."""
     tenant = context.tenant
     # The catalog and the columns of a commit don't appear at the same moment.
     position, settings = tenant.columns.position, tenant.catalog.settings
@@ -67,6 +68,7 @@ def revise_group(context: StepContext, reader: TurnReader, key: GroupKey) -> InT
         for first in range(0, len(events), _EVENTS_PER_TURN):
             _apply_labels(context, events[first : first + _EVENTS_PER_TURN].tolist())
             yield
+    yield from update_changed_documents(context, key)
     if key.domain != ORGANIZATION:
         yield from track_group(context, reader, key, reads_all=bool(streams))
     if streams:

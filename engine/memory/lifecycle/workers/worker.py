@@ -6,7 +6,7 @@ The messages of people who are chatting go before all others, and contexts befor
 """
 
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence, Set
+from collections.abc import Callable, Collection, Iterator, Sequence, Set
 from contextlib import contextmanager
 from typing import NamedTuple
 
@@ -15,6 +15,7 @@ import structlog
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
+from engine.memory.lifecycle.documents.changes import find_changed_documents, find_interrupted_documents
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.memory.lifecycle.revision.label_changes import find_changed_streams, find_outdated_streams, revise_group
@@ -134,6 +135,16 @@ class ConsolidationWorker(Worker):
                     self._changes.add_streams(find_changed_streams(record), record.position)
                 self._last_event_position = with_events[-1]
                 self.wake()
+            for record in records:
+                self._add_documents(find_changed_documents(self._context.tenant.columns, record), record.position)
+
+    def _add_documents(self, streams: Collection[int], position: int) -> None:
+        """Let changed documents be updated with their groups."""
+        if streams:
+            self._context.state.changed_documents.update(dict.fromkeys(streams, position))
+            self._changes.add_streams(streams, position)
+            self._last_event_position = max(self._last_event_position, position)
+            self.wake()
 
     def wake(self) -> None:
         """Look for unprocessed events, such as those left when the tenant was last closed."""
@@ -145,7 +156,9 @@ class ConsolidationWorker(Worker):
     def find_interrupted_work(self) -> None:
         """Note the groups whose memories changed just before the tenant was last closed, or in another process."""
         self._changes.add_interrupted()
+        documents = find_interrupted_documents(self._context.tenant.columns)
         with self._condition:
+            self._add_documents(documents, self._last_position)
             self._settings_position = self._last_position
 
     def find_memory_position(self, position: int, awaited: AwaitedEvents | None = None) -> int | None:

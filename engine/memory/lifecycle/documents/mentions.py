@@ -1,0 +1,129 @@
+"""Link sections to the entities that they name, in whatever order the documents arrive.
+
+The memories of a document are written before its names are known. A name may also become known only from a later
+document, so the text index is searched for the earlier sections that have it.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+
+import numpy as np
+
+from engine.database.read.read_view import ReadView
+from engine.memory.lifecycle.batch import Batch, StepContext
+from engine.memory.lifecycle.documents.relations import plan_relations, select_derived, write_commands
+from engine.memory.lifecycle.entities.entity_names import read_plain_text
+from engine.memory.lifecycle.planning.entity_linker import BatchNames, EntityLinker
+from engine.memory.lifecycle.store_reads import read_when_ready, wait_for_texts
+from engine.model.commands import Command, RetireRelation
+from engine.model.documents import is_section, read_body
+from engine.model.state import ItemState
+from engine.runtime.turns import InTurns
+from engine.text.document_names import find_document_names, find_only_word
+from engine.text.entity_patterns import EntityMention
+from engine.text.gazetteer import ORGANIZATION, EntityRef, Lexicon, to_entity_ref
+
+MAX_EARLIER_TEXTS = 2_000
+"""Hits of the text index among which the earlier sections with a new name are searched. Each section is two."""
+_SECTIONS_PER_TURN, _NAMES_PER_TURN = 64, 64
+
+
+def link_mentions(context: StepContext, batch: Batch) -> InTurns[None]:
+    """Link the sections of a batch, and the earlier ones that have a name which it has introduced."""
+    sections = [plan.event for plan in batch.plans if is_section(plan.event)]
+    if not sections:
+        return
+    for start in range(0, len(sections), _SECTIONS_PER_TURN):
+        _link_sections(context, [(each, batch.mentions[each.id]) for each in sections[start:][:_SECTIONS_PER_TURN]])
+        yield
+    with context.read_view() as view:
+        derived = view.expand([each.root for each in sections], "in", ["DERIVED_FROM"]).ends
+        entities = view.last_known_items(np.unique(derived[view.scope.columns.are_of_kinds(derived, ["Entity"])]))
+    context.state.section_position = max(context.state.section_position, *(each.born for each in sections))
+    yield from link_earlier_sections(context, entities, context.state.section_position)
+
+
+def link_earlier_sections(context: StepContext, entities: Sequence[ItemState], position: int) -> InTurns[None]:
+    """Link the consolidated sections up to a position that name one of these entities."""
+    entities = [each for each in entities if each.properties.get("category") != "url"]
+    candidates: set[int] = set()
+    for start in range(0, len(entities), _NAMES_PER_TURN):
+        search = partial(_search_events, context, entities[start : start + _NAMES_PER_TURN], position)
+        candidates |= yield from read_when_ready(context.tenant, (), search)
+    names, versions = Lexicon(), sorted(candidates)
+    for entity in map(to_entity_ref, entities):
+        for name in (entity.name, *entity.aliases):
+            names.add(name, entity)
+    for start in range(0, len(versions), _SECTIONS_PER_TURN):
+        yield
+        with context.read_view() as view:
+            sections = filter(is_section, view.items(versions[start : start + _SECTIONS_PER_TURN]))
+            naming = [
+                it for it in sections if any(find_document_names(read_plain_text(it), [names], context.dictionary))
+            ]
+        _link_sections(context, [(each, None) for each in naming])
+
+
+def _search_events(context: StepContext, entities: Sequence[ItemState], position: int, view: ReadView) -> set[int]:
+    """Return the consolidated events that have all words of a name. Private documents may name what the organization
+    shares."""
+    for owner in {each.owner for each in entities}:
+        wait_for_texts(context.tenant, owner, position)
+    columns, events = view.scope.columns, set[int]()
+    progress, streams = columns.state.get("consolidated", {}), columns.column("stream")
+    for entity in entities:
+        owner, reference = None if entity.domain == ORGANIZATION else entity.owner, to_entity_ref(entity)
+        for name in (reference.name, *reference.aliases):
+            hits = view.stores.texts.find_all_words(name, owner, MAX_EARLIER_TEXTS)
+            hits = hits[hits < view.scope.count]
+            hits = hits[columns.are_of_kinds(hits, ["Event"]) & (columns.column("died")[hits] > view.position)]
+            events.update(dense for dense in hits.tolist() if dense <= progress.get(int(streams[dense]), 0))
+    return events
+
+
+def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Sequence[EntityMention] | None]]) -> None:
+    """Write the missing relations of sections, each with the names that were found in it, or None if it wasn't read."""
+    for is_last_attempt in (False, True) if sections else ():
+        with context.read_view() as view:
+            context.state.update_entities(view)
+            names = BatchNames(context.state.gazetteer, context.dictionary)
+            entities, relations = list[Command](), list[Command]()
+            for event, mentions in sections:
+                if (memory := _find_memory(view, event)) is None:
+                    continue
+                # A name that was corrected or hidden in the memory isn't linked.
+                text = read_body(memory)
+                current = replace(event, properties={**event.properties, "content": text})
+                linker = EntityLinker(current, names, view.limits)
+                mentioned = linker.link_mentions(list(_locate(mentions or (), text)))
+                entities += linker.commands
+                relations += plan_relations(view, memory, "MENTIONS", {each.id: {} for each in mentioned if each.id})
+                if mentions is not None:
+                    relations += _plan_corrections(context, view, memory, mentioned)
+        if is_last_attempt or not entities:
+            write_commands(context, relations)
+            return
+        write_commands(context, entities)  # A private section gets its own entity for one of the organization.
+
+
+def _find_memory(view: ReadView, event: ItemState) -> ItemState | None:
+    memories = view.last_known_items([root] if (root := view.index.memory_root(event)) else [])
+    return next((each for each in memories if not (each.retired or each.erased)), None)
+
+
+def _locate(mentions: Iterable[EntityMention], text: str) -> Iterator[EntityMention]:
+    words = " ".join(text.replace("’", "'").casefold().split())
+    return (each for each in mentions if each.name.replace("’", "'").casefold() in words)
+
+
+def _plan_corrections(
+    context: StepContext, view: ReadView, memory: ItemState, mentioned: Sequence[EntityRef]
+) -> Iterator[RetireRelation]:
+    """End the relations that releases up to 0.5.0 made for a common word. A name in the title keeps its own."""
+    ids, title = {each.id for each in mentioned}, str(memory.properties["text"]).removesuffix(read_body(memory)).lower()
+    for relation in view.relations(view.expand([memory.root], "out", ["MENTIONS"]).rows):
+        (entity,) = view.last_known_items([relation.target])
+        word = None if entity.id in ids else find_only_word(str(entity.properties.get("name")))
+        if word and word not in title and context.dictionary and context.dictionary(word):
+            yield from (RetireRelation(id=each.id) for each in select_derived(view, [relation]))

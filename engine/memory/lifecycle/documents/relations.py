@@ -1,0 +1,59 @@
+"""Compare the relations that consolidation has written at a document with those that it should have."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+import numpy as np
+
+from engine.database.journal.provenance import read_creations, read_endings
+from engine.database.read.read_view import ReadView
+from engine.memory.lifecycle.batch import WORKER, StepContext
+from engine.memory.lifecycle.proposals.proposal_writer import check_result
+from engine.model.commands import CONSOLIDATION_ID, Command, Relate, RetireRelation, ReviseRelation, Values
+from engine.model.state import ItemState, RelationState
+
+_COMMANDS_PER_COMMIT = 256
+"""More would keep other writers waiting."""
+
+
+def plan_relations(
+    view: ReadView, source: ItemState, kind: str, targets: Mapping[str, Values], *, is_complete: bool = False
+) -> Iterator[Command]:
+    """Yield the commands that give an item relations to `targets`, which has their properties by ID. If these are
+    complete, its other relations of that kind end. What a person has written or removed stays so."""
+    relations, roots = _read_relations(view, source, kind), view.roots_of(targets)
+    wanted = {root: id_ for id_, root in roots.items()}
+    ended = [each for each in relations if each.retired and each.target in wanted]
+    endings = read_endings(view.index.db, ended) if ended else {}
+    settled = {each.target for each in ended if endings[each.row].actor != CONSOLIDATION_ID}
+    settled.update(each.target for each in relations if not each.retired)
+    for root, id_ in wanted.items():
+        if root not in settled:
+            yield Relate(source=source.id, kind=kind, target=id_, properties=targets[id_])
+    current = (each for each in relations if is_complete and not each.retired)
+    differing = [it for it in current if it.target not in wanted or it.properties != targets[wanted[it.target]]]
+    for relation in select_derived(view, differing):
+        if relation.target in wanted:
+            yield ReviseRelation(id=relation.id, set=targets[wanted[relation.target]])
+        else:
+            yield RetireRelation(id=relation.id)
+
+
+def select_derived(view: ReadView, relations: Sequence[RelationState]) -> list[RelationState]:
+    """Return those versions of relations that consolidation has written."""
+    creations = read_creations(view.index.db, relations) if relations else {}
+    return [each for each in relations if creations[each.row].actor == CONSOLIDATION_ID]
+
+
+def write_commands(context: StepContext, commands: Iterable[Command]) -> None:
+    """Write commands. One that is refused for good has an end that was forgotten meanwhile."""
+    requests = [(command, None) for command in commands]
+    for start in range(0, len(requests), _COMMANDS_PER_COMMIT):
+        for result in context.tenant.write_batch(requests[start : start + _COMMANDS_PER_COMMIT], WORKER):
+            check_result(context, result)
+
+
+def _read_relations(view: ReadView, source: ItemState, kind: str) -> list[RelationState]:
+    """Return the last version of each relation of a kind from an item, even if it is retired or its target is."""
+    column, rows = view.adjacency.column, view.adjacency.rows_at(np.array([source.root]))
+    rows = rows[view.adjacency.are_of_kinds(rows, [kind]) & (column("source")[rows] == source.root)]
+    return list({each.root: each for each in view.relations(rows[column("born")[rows] <= view.position])}.values())

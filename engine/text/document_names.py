@@ -1,0 +1,91 @@
+"""Find known names in a section of a document.
+
+People type names in any case, but a document is edited text: there, "film" and "Film critics agree" don't name an
+entity called Film. Nor do the words in an address.
+"""
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+
+from engine.text.analyzer import STOP_WORDS
+from engine.text.entity_patterns import blank_urls
+from engine.text.gazetteer import EntityRef, Lexicon, find_entities
+
+Dictionary = Callable[[str], bool]
+"""Returns whether a word in lower case is in a dictionary. That also has some names, such as "paris"."""
+
+_MIN_UNLISTED_LETTERS = 4
+"""A shorter word that the dictionary lacks is usually a clipped one, such as "app"."""
+_NAMED_CATEGORIES = ("person", "place", "organization", "product")
+_SHADOW = EntityRef("", key="")
+"""Stands for a name that has no entity yet."""
+_LINK_TARGET = re.compile(r"(?<=\])\([^()\s]{1,2000}\)|^ {0,3}\[[^\]\n]{1,300}\]:[ \t]*\S+[ \t]*$", re.MULTILINE)
+_OPENING = re.compile(r"(?:\A|[.!?…:;|>\[]|\n\s*\n|(?:\A|\n)\s*(?:[-+*•]|\d+[.)]))[\s\"“«(*_`#]*\Z")
+_WORD_BEFORE, _WORD_AFTER = re.compile(r"(\w+)[ -]\Z"), re.compile(r"[ -](\w+)")
+_CONTEXT_CHARACTERS = 40
+
+
+def find_document_names(
+    text: str, lexicons: Sequence[Lexicon], dictionary: Dictionary | None, new_names: Iterable[str] = ()
+) -> Iterator[tuple[int, int, EntityRef]]:
+    """Iterate over the known names in a composed text as start, end and entity.
+
+    A part of a longer name, known or among the `new_names`, counts only if it has several words and ends that name:
+    "Emperor Joseph II" names Joseph II, but "New York Times" doesn't name New York.
+    """
+    prose, shadows = blank_addresses(text), Lexicon()
+    for name in new_names:
+        shadows.add(name, _SHADOW)
+    for start, end, entity in find_entities(prose, [*lexicons, shadows]):
+        if entity is not _SHADOW and _is_name(prose, start, end, entity, dictionary):
+            yield start, end, entity
+        for space in re.finditer(r"\s+(?=\S+\s)", prose[start:end]):
+            first = start + space.end()
+            inner_start, inner_end, inner = next(find_entities(prose[first:end], lexicons), (0, 0, _SHADOW))
+            if (inner_start, inner_end) == (0, end - first) and _is_name(prose, first, end, inner, dictionary):
+                yield first, end, inner
+
+
+def blank_addresses(text: str) -> str:
+    """Return the text without URLs and the targets of links. Nothing else moves."""
+    return blank_urls(_LINK_TARGET.sub(lambda match: "|" * len(match[0]), text))
+
+
+def is_sentence_opening(text: str, start: int) -> bool:
+    """Return whether any word at `start` may have a capital: it begins a sentence, an item, a cell or a link."""
+    return _OPENING.search(text, max(0, start - _CONTEXT_CHARACTERS), start) is not None
+
+
+def is_in_capitalized_run(text: str, start: int, end: int) -> bool:
+    """Return whether a word stands beside another one with a capital, as "Film" does in "Best Film"."""
+    before, after = _WORD_BEFORE.search(text, max(0, start - _CONTEXT_CHARACTERS), start), _WORD_AFTER.match(text, end)
+    follows_name = before is not None and before[1][0].isupper() and not is_sentence_opening(text, before.start())
+    return follows_name or (after is not None and after[1][0].isupper())
+
+
+def count_lower_case(text: str, word: str) -> int:
+    """Return how often a text uses a word in lower case, in the singular or the plural, outside of paths and code."""
+    return len(re.findall(rf"(?<![\w/.@`-]){re.escape(word.lower().removesuffix('s'))}s?(?![\w/`-]|\.\w)", text))
+
+
+def find_only_word(name: str) -> str | None:
+    """Return the word of a name that has only one besides stop words, such as "The Office", in lower case. Return None
+    for others, and for a word that can't be a common one: "S3", "docs.rs", or one in a script without capitals."""
+    words = [word for word in name.lower().split() if word not in STOP_WORDS] or name.lower().split()
+    return words[0] if len(words) == 1 and words[0].isalpha() and words[0].islower() else None
+
+
+def _is_name(text: str, start: int, end: int, entity: EntityRef, dictionary: Dictionary | None) -> bool:
+    written = text[start:end]
+    if (word := find_only_word(written)) is None:
+        return True
+    is_common = dictionary is not None and dictionary(word)
+    if written.split()[-1].islower():
+        return dictionary is not None and not is_common and len(word) >= _MIN_UNLISTED_LETTERS
+    if not is_common:
+        return True
+    names = (entity.name, *entity.aliases)
+    if not any(written.split() == name.split() for name in names) or is_in_capitalized_run(text, start, end):
+        return False
+    has_telling_capital = not written.istitle() or " " in written or not is_sentence_opening(text, start)
+    return has_telling_capital or (entity.category in _NAMED_CATEGORIES and not count_lower_case(text, word))
