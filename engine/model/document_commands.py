@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from pydantic import Field
 
 from engine.model.commands import Command, Embedding, Values
+from engine.model.documents import TextLink
 from engine.model.references import Domain, FrozenModel
 
 
@@ -12,6 +13,8 @@ class SectionInput(FrozenModel):
     text: str
     headings: tuple[str, ...] = ()
     page: int | None = None
+    links: tuple[TextLink, ...] = ()
+    """Those of which the text has only the words."""
 
 
 class DocumentCommand(Command):

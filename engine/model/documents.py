@@ -6,6 +6,7 @@ searched and shown with them. Its metadata has what can change while the text st
 
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from itertools import groupby
 
 from engine.model.state import ItemState
@@ -14,8 +15,20 @@ from memql.types.values import Value
 DOCUMENT_ROLE = "document"
 DOCUMENT_KEY = "memql_document"
 """The entry in the metadata of a stream that makes it a document."""
+LINKS_KEY = "memql_links"
+"""The entry in the metadata of a section with the links of which its text has only the words."""
 SEPARATOR = " › "
 _MARKDOWN_HEADINGS = re.compile(r"\A(?:(?: {0,3}#{1,6} [^\n]*|[^\n]+\n {0,3}(?:=+|-+) *)\n\s*)+")
+
+
+@dataclass(frozen=True, slots=True)
+class TextLink:
+    """A link as it is written, from the character `start` up to `end`. In a wiki, `target` is the name of a page."""
+
+    target: str
+    start: int
+    end: int
+    is_wiki: bool = False
 
 
 def read_metadata(item: ItemState) -> Mapping[str, Value]:

@@ -13,7 +13,9 @@ from memql.errors import Refusal
 
 def estimate_bytes(command: PutDocument, budget: WriteBudget) -> int:
     """Return a document's size before anything is copied. The event and the memory of a section repeat its place."""
-    return 2 * budget.measure([(each.text, each.headings, command.source) for each in command.sections])
+    return 2 * budget.measure(
+        [(each.text, each.headings, command.source, *(it.target for it in each.links)) for each in command.sections]
+    )
 
 
 def write_document(

@@ -129,6 +129,11 @@ def find_marked_names(text: str) -> tuple[list[EntityMention], str]:
     return mentions, _TICKET.sub(_blank_out, rest)
 
 
+def find_urls(text: str) -> Iterator[tuple[int, str]]:
+    """Yield the start of each URL in a text, and the URL without the punctuation of its sentence."""
+    return ((match.start(), _trim_url(match[0])) for match in _URL.finditer(text))
+
+
 def blank_urls(text: str) -> str:
     """Return the text with "|" in place of its URLs."""
     return _URL.sub(_blank_out, text)
@@ -151,9 +156,12 @@ def _blank_out(match: re.Match[str]) -> str:
 
 def _clean_url(url: str) -> str:
     """Return the URL without the punctuation of the sentence, the fragment and the last slash."""
+    return _trim_url(url).partition("#")[0].rstrip("/")
+
+
+def _trim_url(url: str) -> str:
     url = url.partition("](")[0] if "[" not in url else url  # It is the text of a link.
-    url = (url if "(" in url else url.partition(")")[0]).rstrip(".,;:!?*")
-    return url.partition("#")[0].rstrip("/")
+    return (url if "(" in url else url.partition(")")[0]).rstrip(".,;:!?*")
 
 
 # Capitalized words

@@ -10,7 +10,7 @@ _ABBREVIATION = r"[A-Z](?:[a-z&]?[A-Z\d]){1,7}"
 _SHORT_AFTER_LONG = re.compile(rf"(?<=[\w*_\]])\s?\([\"“*`]{{0,2}}({_ABBREVIATION})(s?)[\"”*`]{{0,2}}\)")
 _LONG_AFTER_SHORT = re.compile(rf"(?<![\w-])({_ABBREVIATION}) \((\w[\w &'’-]{{4,{_MAX_DEFINITION_CHARACTERS}}})\)")
 _LAST_WORDS = re.compile(r"(?:[\w'’&-]+\s)*[\w'’&-]+(?=[*_\]]*\Z)")
-_SEPARATOR = re.compile(r"(?<=[^\W\d_])[.,_–-]+|(?<=[a-z]{2})(?=[A-Z][a-z])|(?<=[A-Z]{2})s\Z")
+_SEPARATOR = re.compile(r"(?<=[^\W\d_])[.,_–-]+|(?<=\w[a-z])(?=[A-Z][a-z])|(?<=[A-Z]{2})s\Z")
 _BETWEEN_INITIALS = re.compile(r"(?<=\b[^\W\d_]) (?=[^\W\d_]\b)")
 
 

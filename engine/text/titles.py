@@ -26,7 +26,7 @@ _MAX_TERM_WORDS = 4
 _MARKUP = re.compile(r"[`*]|\[(?=[^\]]*\]\()|\]\([^()]*\)|\A[^\w\"“(.]+")
 _QUALIFIER = re.compile(r"\s*\([^()]*\)\Z")
 _SITE_SEPARATOR = re.compile(r"\s+(?:[-–—|·•›»]|::)\s+")
-_FILE_NAME = re.compile(r"(?i)(?:\S*/)?([^/]+)\.(?:md|markdown|txt|html?|pdf|docx|odt|pptx|xlsx)")
+_FILE_SUFFIXES = (".md", ".markdown", ".txt", ".html", ".htm", ".pdf", ".docx", ".odt", ".pptx", ".xlsx")
 _SLUG = re.compile(r"[^\W\d_]+(?:[-_][^\W\d_]+)+")
 _TERM_WORD = re.compile(r"[^\W\d_][\w'’&+#.-]*")
 _DIGITS_OF_TIME = re.compile(r"\d[-./:]\d+[-./:]\d|\d:\d\d|\d{6}")
@@ -35,7 +35,8 @@ _DIGITS_OF_TIME = re.compile(r"\d[-./:]\d+[-./:]\d|\d:\d\d|\d{6}")
 def find_subject(title: str, text: str, parser: Parser | None) -> str | None:
     """Return the name of what a document is about, or None. `text` is the beginning of the document."""
     title, text = " ".join(_MARKUP.sub("", compose(title)).split()), blank_addresses(compose(text))
-    title = file[1] if (file := _FILE_NAME.fullmatch(title)) else title
+    if title.lower().endswith(_FILE_SUFFIXES):
+        title = title.rpartition("/")[2].rpartition(".")[0]
     if _SLUG.fullmatch(title) and title not in text:
         title = re.sub("[-_]", " ", title)
     page = _SITE_SEPARATOR.split(title)[0]

@@ -70,6 +70,7 @@ ANSWER_KIND = "AgentAnswer"
 ANSWERED_FROM, CITED_WITH = "ANSWERED_FROM", "CITED_WITH"
 POSSIBLY_OUTDATED_BY = "POSSIBLY_OUTDATED_BY"
 RETRIEVED_WITH = "RETRIEVED_WITH"
+LINKS_TO = "LINKS_TO"
 GRANT_KIND, RESPONSE_KIND = "AccessGrant", "GrantResponse"
 READING_KIND = "ModelReading"
 SHAREABLE_KINDS = ("Fact", "Memory")
@@ -77,7 +78,7 @@ SHAREABLE_KINDS = ("Fact", "Memory")
 
 ADDED_KINDS = frozenset(
     {ANSWER_KIND, ANSWERED_FROM, CITED_WITH, POSSIBLY_OUTDATED_BY, RETRIEVED_WITH, GRANT_KIND, RESPONSE_KIND}
-    | {READING_KIND}
+    | {READING_KIND, LINKS_TO}
 )
 """The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
 it could then, and does without the built-in ones."""
@@ -465,6 +466,9 @@ RELATIONS = (
     RelationKind(
         RETRIEVED_WITH, "was returned by the same searches as", properties=_create_properties(count="integer")
     ),
+    RelationKind(
+        LINKS_TO, "links to this document or section", properties=_create_properties(start="integer", end="integer")
+    ),
 )
 LASTING = frozenset(relation.name for relation in RELATIONS if relation.lasting)
 """Relation kinds whose other end stays visible after it was retired or became invalid."""
@@ -630,6 +634,8 @@ class Catalog:
         """Return the relation kind with that name, or None. In an open catalog every valid name is a relation kind. The
         relations of plain nodes may have any name; of the built-in rules, provenance and typed properties apply."""
         relation = self.relations.get(name)
+        if name == LINKS_TO and (is_plain or self.open) and not self.is_declared(name):
+            return RelationKind(name)  # Before it was built in, its properties could have any type.
         if is_plain and not (relation and (relation.is_declared or relation.lasting or relation.properties)):
             return RelationKind(name)
         return relation or (RelationKind(name) if self.open and NAME.match(name) else None)

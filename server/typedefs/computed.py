@@ -10,7 +10,7 @@ from engine.database.read.read_view import ReadView
 from engine.model.events import KindDeclared, RelationKindDeclared, apply_declaration
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
-from memql.catalog.catalog import RESERVED, Catalog
+from memql.catalog.catalog import ADDED_KINDS, RESERVED, Catalog
 from memql.compiler import CompiledQuery, Store, compile_query
 from memql.errors import Problem, Reason, Refusal
 from memql.functions.function import describe_value
@@ -178,7 +178,8 @@ def _declare_as_kinds(types: TypeDefinitions, catalog: Catalog) -> Catalog:
         if node.label not in catalog.kinds:
             catalog = apply_declaration(catalog, KindDeclared(node.label, "", "", declare(node)))
         for field in node.relations:
-            if field.relation_type not in catalog.relations:
+            is_free = field.relation_type in ADDED_KINDS and not catalog.is_declared(field.relation_type)
+            if is_free or field.relation_type not in catalog.relations:
                 properties = declare(types.find_properties(field))
                 catalog = apply_declaration(catalog, RelationKindDeclared(field.relation_type, False, properties))
     return catalog

@@ -1,7 +1,8 @@
 """Mask the secrets in commands that record what was said, for the setting `mask_stored_secrets`."""
 
 from engine.model.commands import Command, Curate, EventInput, Propose, RecordAnswer, RecordEvents
-from engine.model.document_commands import PutDocument
+from engine.model.document_commands import PutDocument, SectionInput
+from engine.text.links import move_link
 from memql.text.cleaning import clean_json, clean_text, clean_value
 
 
@@ -11,8 +12,7 @@ def mask_command(command: Command) -> Command:
         case RecordEvents():
             return command.model_copy(update={"events": tuple(map(_mask_event, command.events))})
         case PutDocument():
-            sections = (each.model_copy(update={"text": clean_text(each.text).text}) for each in command.sections)
-            return command.model_copy(update={"sections": tuple(sections)})
+            return command.model_copy(update={"sections": tuple(map(_mask_section, command.sections))})
         case RecordAnswer():
             return command.model_copy(update=clean_value({"content": command.content, "question": command.question}))
         case Propose() if command.command in (RecordEvents.__name__, RecordAnswer.__name__):
@@ -20,6 +20,14 @@ def mask_command(command: Command) -> Command:
         case Curate():
             return command.model_copy(update={"steps": tuple(map(mask_command, command.steps))})
     return command
+
+
+def _mask_section(section: SectionInput) -> SectionInput:
+    text = clean_text(section.text).text
+    if text == section.text:
+        return section
+    links = (moved for each in section.links for moved in move_link(each, section.text, text))
+    return section.model_copy(update={"text": text, "links": tuple(links)})
 
 
 def _mask_event(event: EventInput) -> EventInput:

@@ -16,12 +16,12 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.item_names import item_names, normalize_name
-from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH
+from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, LINKS_TO, RETRIEVED_WITH
 from memql.errors import Refusal, conflict
 
 FIRST_PROVISIONAL = 2**48
 """The first dense id and row of such a decision. No tenant reaches it, so they can't be taken for committed ones."""
-UNREAD_RELATIONS = frozenset({"MENTIONS", "ABOUT", "SIMILAR_TO", ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH})
+UNREAD_RELATIONS = frozenset({"MENTIONS", "ABOUT", "SIMILAR_TO", LINKS_TO, ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH})
 """Relations that such a decision doesn't see. Nothing follows along them, and a document in use gets more all day."""
 OUTDATED = conflict("CHANGED", "another write has changed what this one has read", "", "repeat it")
 

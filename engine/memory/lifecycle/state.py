@@ -17,6 +17,7 @@ from engine.model.messages import is_transcript_only
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
+from engine.text.link_index import LinkIndex
 from memql.catalog.catalog import RUN_KIND
 from memql.types.values import FOREVER
 
@@ -30,6 +31,7 @@ class ConsolidationState:
 
     def __init__(self) -> None:
         self.gazetteer = Gazetteer()
+        self.link_index = LinkIndex()
         self.backlog = Backlog()
         self._last_event_version = 0
         """The version up to which events were read."""

@@ -13,6 +13,7 @@ from server.documents.sync.plan import ChangedFile, SyncPlan, digest_file
 from server.documents.sync.stored_documents import StoredDocument
 from server.graphql_calls import GraphQLClient, build_mutation, parse_refusal
 from server.importers.conversations import MAX_TITLE_CHARACTERS
+from server.importers.documents.sections import Section
 from server.importers.fields import clean_name
 from server.importers.lines import Location, RefusedInputError, RefusedLine, Skipped
 from server.importers.recorder import CONCURRENT_STREAMS, ImportAbortedError
@@ -139,6 +140,12 @@ def _to_input(document: Document) -> dict[str, Any]:
     details = {name: value for name, value in (("author", document.author), ("date", document.time)) if value}
     return {
         "title": clean_name(document.title)[:MAX_TITLE_CHARACTERS],
-        "sections": [{"text": each.text, "headings": each.headings, "page": each.page} for each in document.sections],
+        "sections": [_to_section_input(each) for each in document.sections],
         "metadata": {**document.metadata, **details},
     }
+
+
+def _to_section_input(section: Section) -> dict[str, Any]:
+    links = [{"target": it.target, "start": it.start, "end": it.end, "isWiki": it.is_wiki} for it in section.links]
+    fields = {"text": section.text, "headings": section.headings, "page": section.page}
+    return fields | {"links": links} if links else fields

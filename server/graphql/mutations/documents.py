@@ -16,6 +16,7 @@ from engine.database.read.documents import find_sections
 from engine.database.read.read_options import ReadOptions
 from engine.model.commands import Principal
 from engine.model.document_commands import DocumentCommand, PutDocument, RemoveDocument, SectionInput
+from engine.model.documents import TextLink
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.record_format import Receipt as WriteReceipt
 from engine.runtime.refusals import RefusedError, unwrap
@@ -50,11 +51,20 @@ class RemoveDocumentInput:
     )
 
 
+@strawberry.input(description="A link to another document, of which the text of a section has only the words.")
+class DocumentLinkInput:
+    target: str = field("A path or a URL, perhaps with a `#fragment`. It is compared with keys, sources and titles.")
+    start: int = field("Where its words begin in the text, in code points from 0.")
+    end: int = field("Where they end.")
+    is_wiki: bool = strawberry.field(default=False, description="Whether `target` names a page in any folder.")
+
+
 @strawberry.input(description="A part of a document that is found and replaced as one.")
 class DocumentSectionInput:
     text: str = field("The text, without the headings.")
     headings: list[str] | None = optional_field("The headings above it, from the outermost.")
     page: int | None = optional_field("The page on which it begins.")
+    links: list[DocumentLinkInput] | None = optional_field("Its links, besides those that `text` has in Markdown.")
 
 
 @strawberry.input(
@@ -202,11 +212,17 @@ def _create_command(input_: PutDocumentInput, tenant: Tenant, limits: ImportLimi
     command = PutDocument(
         key=input_.key, owner=input_.owner, domain=input_.domain and input_.domain.value,
         title=input_.title or " ".join(title.split())[: tenant.limits.name_characters],
-        sections=tuple(SectionInput(text=it.text, headings=tuple(it.headings or ()), page=it.page) for it in sections),
+        sections=tuple(map(_create_section, sections)),
         source=input_.source or (input_.file.name if input_.file else None), collection=input_.collection,
         digest=input_.digest, metadata=metadata or None,
     )  # fmt: skip
     return command, notices
+
+
+def _create_section(section: Any) -> SectionInput:
+    """Convert a section of the input, or one that was read from a file."""
+    links = tuple(TextLink(each.target, each.start, each.end, each.is_wiki) for each in section.links or ())
+    return SectionInput(text=section.text, headings=tuple(section.headings or ()), page=section.page, links=links)
 
 
 def _read_bytes(input_: PutDocumentInput) -> tuple[str, bytes]:

@@ -1,14 +1,15 @@
 """Read a file of Markdown or plain text, with its front matter and its links to other notes."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any
 
 from server.importers.documents.document import Document
 from server.importers.documents.front_matter import FRONT_MATTER, parse_front_matter
-from server.importers.documents.sections import split_sections
+from server.importers.documents.links import mark_link, take_links
+from server.importers.documents.sections import Section, split_sections
 from server.importers.lines import Notice, RefusedInputError, RefusedLine, create_limit_problem
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import choose_date_order, format_written_time, parse_written_time
@@ -48,10 +49,7 @@ def read_markdown(source: Source, options: ReadOptions) -> Document:
     if note.is_template:
         return Document(source.path.stem, [], notices=[Notice("it is a template for notes, and was left out")])
     sections = split_sections(note.text) or split_sections(note.describe_properties(note.title or source.path.stem))
-    sections = [
-        replace(section, text=remove_links(section.text), headings=tuple(map(remove_links, section.headings)))
-        for section in sections
-    ]
+    sections = [_take_wiki_links(section) for section in sections]
     top_headings = {section.headings[0] for section in sections if section.headings}
     has_title = len(top_headings) == 1 and re.search(r"(?m)^(?:# |=+$)", note.text)
     title = note.title or (top_headings.pop() if has_title else source.path.stem)
@@ -85,8 +83,24 @@ def parse_note(source: Source, options: ReadOptions) -> Note:
     return Note(text, title, author, _take_time(properties, source, options), properties, notices, errors, is_template)
 
 
+def _take_wiki_links(section: Section) -> Section:
+    text, links = take_links(mark_links(section.text), is_wiki=True)
+    return replace(section, text=text, headings=tuple(map(remove_links, section.headings)), links=links)
+
+
 def remove_links(text: str) -> str:
     """Replace links between notes, `[[Ben]]` and `[[Ben Okafor|Ben]]`, by their words. Code is kept as it is."""
+    return _replace_links(text, lambda link: link[1])
+
+
+def mark_links(text: str) -> str:
+    """Mark the same links for `take_links`. In a table, the bar between the page and the words is escaped."""
+    return _replace_links(
+        text, lambda link: mark_link(link[0][2:-2].partition("|")[0].strip(" \\") or link[1], link[1])
+    )
+
+
+def _replace_links(text: str, replacement: Callable[[re.Match[str]], str]) -> str:
     if "[[" not in text:
         return text
     parts = _CODE_DELIMITER.split(text)
@@ -100,7 +114,7 @@ def remove_links(text: str) -> str:
         else:
             blocks = part.split("\n\n")
             parts[index] = "\n\n".join(
-                each if _INDENTED_CODE.match(each) else WIKI_LINK.sub(r"\1", each) for each in blocks
+                each if _INDENTED_CODE.match(each) else WIKI_LINK.sub(replacement, each) for each in blocks
             )
     return "".join(parts)
 

@@ -8,6 +8,8 @@ from itertools import accumulate, pairwise
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
+from engine.model.documents import TextLink
+
 MAX_SECTION_CHARACTERS = 1_500
 """Length above which a block is split. A part may be longer by its lead-in, and by the header or fence it repeats."""
 MAX_HEADING_CHARACTERS = 200
@@ -31,12 +33,13 @@ _Part = tuple[int, str]
 @dataclass(frozen=True, slots=True)
 class Section:
     """A block of a document, or a part of a long one. `headings` are those above it, outermost first. `page` and `line`
-    are where it begins, from 1."""
+    are where it begins, from 1. Of its `links`, the text has only the words."""
 
     text: str
     headings: tuple[str, ...]
     page: int | None
     line: int
+    links: tuple[TextLink, ...] = ()
 
 
 @dataclass(slots=True)
@@ -60,7 +63,7 @@ def split_sections(markdown: str) -> list[Section]:
     r"""Return the sections of a text. A form feed ends a page; a text without any has no pages.
 
     >>> split_sections("# Returns\n\nTo return it:\n\n1. Pack it.\n2. Send it.")
-    [Section(text='To return it:\n\n1. Pack it.\n2. Send it.', headings=('Returns',), page=None, line=3)]
+    [Section(text='To return it:\n\n1. Pack it.\n2. Send it.', headings=('Returns',), page=None, line=3, links=())]
     """
     lines = re.split(r"\r\n?|\n", markdown.removeprefix("\ufeff"))
     pages: list[int] = []

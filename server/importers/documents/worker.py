@@ -13,6 +13,7 @@ from pydantic import TypeAdapter
 from memql.errors import Problem
 from server.importers.documents.converters.markup import Conversion
 from server.importers.documents.document import RECOGNIZED, ConversionRequest, ConversionResult, Document
+from server.importers.documents.links import add_links
 from server.importers.documents.sections import MAX_HEADING_CHARACTERS, split_sections
 from server.importers.lines import Notice, RefusedInputError, create_limit_problem
 
@@ -103,6 +104,6 @@ def _to_document(conversion: Conversion, request: ConversionRequest) -> Document
     title = " ".join(conversion.title.split())[:MAX_HEADING_CHARACTERS]
     sections = [
         replace(each, headings=(*each.headings, RECOGNIZED)) if each.page in conversion.recognized_pages else each
-        for each in split_sections(conversion.markdown)
+        for each in add_links(split_sections(conversion.markdown), conversion.marked_markdown)
     ]
     return Document(title, sections, notices=list(map(Notice, conversion.notices)), omissions=conversion.omissions)

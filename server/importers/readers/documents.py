@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 
-from engine.model.documents import DOCUMENT_ROLE
+from engine.model.documents import DOCUMENT_ROLE, LINKS_KEY
+from engine.text.links import format_links, move_link
 from server.importers.conversations import Conversation
 from server.importers.documents.reader_processes import convert_document
 from server.importers.lines import Notice, Record, Skipped
@@ -20,9 +21,11 @@ def read_sections(format_: str, source: Source, options: ReadOptions) -> Iterato
     # The stream has the key that --sync gives the document, so that a later sync adopts it.
     conversation = Conversation(options.stream or source.path_key, options.stream or document.title)
     for section in document.sections:
+        text = section.text.strip()
+        links = (moved for link in section.links for moved in move_link(link, section.text, text))
         yield conversation.create_event(
             source.locate(part=f"page {section.page}" if section.page else " > ".join(section.headings)),
-            section.text,
+            text,
             id_=conversation.create_key(path, *section.headings, section.text),
             role=DOCUMENT_ROLE,
             metadata={
@@ -30,5 +33,6 @@ def read_sections(format_: str, source: Source, options: ReadOptions) -> Iterato
                 "headings": list(section.headings),
                 "page": section.page,
                 "source": path,
+                LINKS_KEY: format_links(links, text) or None,
             },
         )

@@ -11,9 +11,11 @@ from dataclasses import replace
 
 from markdown_it import MarkdownIt
 
-from engine.model.documents import DOCUMENT_ROLE
+from engine.model.documents import DOCUMENT_ROLE, LINKS_KEY
+from engine.text.links import format_links
 from server.importers.conversations import Conversation
-from server.importers.documents.markdown import WIKI_LINK, parse_note, remove_links
+from server.importers.documents.links import take_links
+from server.importers.documents.markdown import WIKI_LINK, mark_links, parse_note, remove_links
 from server.importers.documents.sections import MAX_HEADING_CHARACTERS, Section
 from server.importers.lines import EventLine, Record, Skipped
 from server.importers.sources import ReadOptions, Source
@@ -55,6 +57,7 @@ def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
                 "title": title,
                 "headings": list(paragraph.headings),
                 "section": section,
+                LINKS_KEY: format_links(paragraph.links, paragraph.text) or None,
             },
         )
         yield replace(line, earlier_content=key_text.strip()) if isinstance(line, EventLine) else line
@@ -71,14 +74,12 @@ def _split_paragraphs(text: str) -> Iterator[tuple[Section, str]]:
         assert token.map
         block = "\n".join(lines[slice(*token.map)]).strip("\n")
         start = start if parts else token.map[0] + 1
-        parts.append(block if token.type == "fence" else remove_links(block))
+        parts.append(block if token.type == "fence" else mark_links(block))
         key_parts.append(block if token.type == "fence" else WIKI_LINK.sub(r"\1", block))
         if is_heading := token.type == "heading_open":
             headings = {tag: heading for tag, heading in headings.items() if tag < token.tag}
             headings[token.tag] = remove_links(tokens[index + 1].content)[:MAX_HEADING_CHARACTERS]
         if index == indexes[-1] or not (is_heading or block.rstrip().endswith(":")):
-            yield (
-                Section("\n\n".join(parts), tuple(filter(None, headings.values())), None, start),
-                "\n\n".join(key_parts),
-            )
+            paragraph, links = take_links("\n\n".join(parts).strip(), is_wiki=True)
+            yield Section(paragraph, tuple(filter(None, headings.values())), None, start, links), "\n\n".join(key_parts)
             parts, key_parts = [], []

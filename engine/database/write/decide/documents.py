@@ -18,6 +18,7 @@ from engine.model.document_commands import DocumentCommand, PutDocument, RemoveD
 from engine.model.documents import (
     DOCUMENT_KEY,
     DOCUMENT_ROLE,
+    LINKS_KEY,
     format_header,
     is_section,
     is_versioned,
@@ -32,6 +33,7 @@ from engine.model.item_names import NameQuery, digest_texts
 from engine.model.messages import inherit_metadata
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
+from engine.text.links import format_links
 from engine.text.speakers import THE_USER
 from memql.errors import conflict, not_found
 from memql.text.cleaning import clean_text, clean_value
@@ -136,6 +138,12 @@ def _check_command(view: DecisionView, command: PutDocument) -> None:
     validator.raise_problems()
     for index, section in enumerate(command.sections):
         validator.check_text(section.text, f"sections[{index}].text")
+        validator.check_limit("relations_per_command", len(section.links), f"sections[{index}].links")
+        for number, link in enumerate(section.links):
+            place = f"sections[{index}].links[{number}]"
+            validator.check_text(link.target, f"{place}.target")
+            if not 0 <= link.start < link.end <= len(section.text):
+                validator.add_problem("INVALID_VALUE", "`start` and `end` are no part of the text", place)
     validator.raise_problems()
 
 
@@ -250,6 +258,7 @@ class _SectionWriter:
             "headings": list(section.headings),
             "page": section.page,
             "source": command.source,
+            LINKS_KEY: format_links(section.links, section.text),
         }
         return {
             **self._metadata,

@@ -8,6 +8,7 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.documents import read_sections
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext, write_state
+from engine.memory.lifecycle.documents.links import update_links
 from engine.memory.lifecycle.documents.mentions import link_earlier_sections, link_mentions
 from engine.memory.lifecycle.documents.relations import write_commands
 from engine.memory.lifecycle.documents.subjects import plan_subject
@@ -68,6 +69,7 @@ def _update_documents(context: StepContext, progress: dict[int, int]) -> InTurns
             commands = list(plan_validity(view, find_named_entities(view, waiting), may_end=False))
         write_commands(context, commands)
         yield from _link_subjects(context, ready, position)
+        yield from update_links(context, ready)
         with context.read_view() as view:
             entities = find_named_entities(view, _find_changed_items(view, ready))
             commands = list(plan_validity(view, entities, may_end=True))

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable
 from typing import cast
+from urllib.parse import quote
 
 from bs4 import BeautifulSoup, Tag
 from bs4.element import PageElement, PreformattedString
@@ -17,6 +18,7 @@ from server.importers.documents.converters.markup import (
     remove_invisible,
 )
 from server.importers.documents.converters.struck_html import mark_struck_text
+from server.importers.documents.links import mark_link
 
 HEADINGS = ["h1", "h2", "h3", "h4", "h5", "h6"]
 
@@ -43,8 +45,14 @@ def read_title(heading: Tag | None) -> str:
     return "".join(text for text in heading.strings if not text.find_parent("s")).strip() if heading else ""
 
 
-def to_markdown(root: Tag) -> str:
-    """Return the content of an element, which this changes. Items may have a `data-marker`, such as "(a)"."""
+def is_local_address(address: str | None) -> bool:
+    """Return whether a link leads to a page of the same site, or to a place in its own."""
+    return bool(address and address.strip(" #")) and not re.match(r"(?i)\s*[a-z][a-z\d+.-]*:", address or "")
+
+
+def to_markdown(root: Tag, *, marks_links: bool = False) -> str:
+    """Return the content of an element, which this changes. Items may have a `data-marker`, such as "(a)".
+    Of a link within its site only the words remain, with `marks_links` between marks."""
     for node in list(root.descendants):
         if isinstance(node, PreformattedString) or (isinstance(node, Tag) and node.name in _NO_TEXT):
             node.extract()
@@ -62,7 +70,7 @@ def to_markdown(root: Tag) -> str:
         for item in list_.find_all("li", recursive=False):
             number = _read_number(item, "value", number + 1)
             item.attrs.setdefault("data-marker", f"{number}.")
-    converter = _Converter(
+    converter = (_LinkMarker if marks_links else _Converter)(
         heading_style="atx", strip=["b", "strong", "i", "em", "tr", "caption"], wrap=True, wrap_width=None
     )
     markdown = re.sub(f"(?m)^( *){_ESCAPE}", r"\1\\", converter.convert_soup(cast(BeautifulSoup, root)))
@@ -142,6 +150,14 @@ class _Converter(MarkdownConverter):
         others = (each for each in el.children if not isinstance(each, Tag) or not (each.name == "tr" or each.tr))
         caption = "".join(self.process_element(each, parent_tags) for each in others).strip()
         return f"\n\n{caption}\n\n{table}\n\n" if caption else f"\n\n{table}\n\n"
+
+
+class _LinkMarker(_Converter):
+    def convert_a(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        address, words = str(el.get("href", "")).strip(), text.strip().partition("\n")[0].rstrip()
+        if not (words and is_local_address(address)) or parent_tags & {*HEADINGS}:
+            return super().convert_a(el, text, parent_tags)
+        return text.replace(words, mark_link(quote(address, safe="%/#?&=:+"), words), 1)
 
 
 def _join_amounts(grid: list[dict[int, str]]) -> None:

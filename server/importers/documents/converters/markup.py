@@ -21,6 +21,7 @@ COVERED: str = _Covered()
 @dataclass(frozen=True, slots=True)
 class Conversion:
     """A file as Markdown, with a form feed after each page. The text of `recognized_pages` is from OCR.
+    `marked_markdown` is the same text with marks for the links of which it has only the words.
     `Document` describes the other fields."""
 
     title: str
@@ -28,6 +29,7 @@ class Conversion:
     notices: Sequence[str] = ()
     omissions: Sequence[str] = ()
     recognized_pages: Set[int] = frozenset()
+    marked_markdown: str = ""
 
 
 def remove_invisible(text: str) -> str:

@@ -3,12 +3,19 @@
 import codecs
 import re
 from contextlib import suppress
+from copy import copy
 
 from bs4 import Tag
 from bs4.dammit import EncodingDetector
 
 from memql.errors import Problem
-from server.importers.documents.converters.html_markdown import HEADINGS, parse_html, read_title, to_markdown
+from server.importers.documents.converters.html_markdown import (
+    HEADINGS,
+    is_local_address,
+    parse_html,
+    read_title,
+    to_markdown,
+)
 from server.importers.documents.converters.markup import Conversion
 from server.importers.lines import RefusedInputError
 from server.importers.sources import decode_file, is_encoding
@@ -44,9 +51,10 @@ def convert_web_page(data: bytes, encoding: str | None) -> Conversion:
     headings = root.find_all("h1", class_="page-title") or root.find_all("h1")
     if len(headings) == 1 and root.find(HEADINGS) is headings[0]:
         title = read_title(headings[0]) or title
+    marked = to_markdown(copy(root), marks_links=True) if root.find("a", href=is_local_address) else ""
     if not (markdown := to_markdown(root)) and has_scripts:
         notices.append("it has no text without its scripts, which are not run; save it from a browser")
-    return Conversion(title, markdown, notices, omissions)
+    return Conversion(title, markdown, notices, omissions, marked_markdown=marked)
 
 
 def decode_declared(data: bytes, declared: str | None, encoding: str | None) -> tuple[str, list[str]]:
