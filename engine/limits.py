@@ -139,7 +139,8 @@ class Limits(BaseModel):
     similar_relations: int = Field(8, ge=0)
     """SIMILAR_TO relations from a new memory to the most similar earlier ones. More would add little information."""
     mentions_per_memory: int = Field(16, ge=0)
-    """MENTIONS relations of a new memory, and entities created for it. A text with more names is usually a list."""
+    """MENTIONS relations of a new memory, and entities created for it. A text with more names is usually a list. A
+    section of a document may have four times as many."""
     facts_per_event: int = Field(64, ge=0)
     """Facts that consolidation finds in one event: each is a record. A longer text is a document rather than speech."""
     read_attachments: int = Field(10, ge=1)

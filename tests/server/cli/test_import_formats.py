@@ -45,6 +45,28 @@ def test_documents_and_mail_are_imported_once(memql):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("options", [(), ("--sync",)])
+def test_imported_files_have_subjects_and_links(memql, options):
+    write(memql, "apps/billing.html", "<h1>Billing service</h1><p>Ask <a href='../teams/payments.html'>them</a>.")
+    write(
+        memql,
+        "teams/payments.md",
+        "---\ntitle: Payments team\n---\n  We own [[billing|it]].\n\nOr the billing service.",
+    )
+    assert memql.run("import", *options, memql.folder / "files").exit_code == ExitCode.OK
+
+    def query(text):
+        result = memql.run("query", f"{text} ORDER BY name", "--format", "json")
+        return [[*row.values()] for row in json.loads(result.stdout)["rows"]]
+
+    words = "substring(m.text, r.start, r.end - r.start)"
+    links = query(f"MATCH (m)-[r:LINKS_TO]->(d) RETURN d.name AS name, {words} AS words")
+    assert links == [["Billing service", "it"], ["Payments team", "them"]]
+    mentions = query("MATCH (m)-[:MENTIONS]->(e)<-[:ABOUT]-(:Stream) RETURN e.name AS name, count(m) AS n")
+    assert mentions == [["Billing service", 2], ["Payments team", 1]]
+
+
+@pytest.mark.slow
 def test_sync_adopts_an_imported_document(memql):
     memql.import_files(write(memql, "returns.html", "<p>Return it within 30 days."))
     write(memql, "returns.html", "<p>Return it within 14 days.")

@@ -148,8 +148,10 @@ class _Linker:
     def _resolve(self, source: _Document, destination: Destination) -> ItemState | None:
         """Return the stream or the memory that a link means; None if there is none, or if several fit equally."""
         document = self._choose_document(source, destination) if destination.name else source
+        if document is None:
+            return None
         anchor = fold_anchor(destination.fragment)
-        return document and ((document.anchors.get(anchor) if anchor else None) or document.stream)
+        return document.anchors.get(anchor, document.stream) if anchor else document.stream
 
     def _choose_document(self, source: _Document, destination: Destination) -> _Document | None:
         """Whoever reads the source must be able to read the target, so a shared document links to no private one."""

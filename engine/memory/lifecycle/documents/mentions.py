@@ -12,17 +12,17 @@ import numpy as np
 
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import Batch, StepContext
-from engine.memory.lifecycle.documents.relations import plan_relations, select_derived, write_commands
+from engine.memory.lifecycle.documents.relations import plan_relations, write_commands
 from engine.memory.lifecycle.entities.entity_names import read_plain_text
 from engine.memory.lifecycle.planning.entity_linker import BatchNames, EntityLinker
 from engine.memory.lifecycle.store_reads import read_when_ready, wait_for_texts
-from engine.model.commands import Command, RetireRelation
-from engine.model.documents import is_section, read_body
+from engine.model.commands import Command
+from engine.model.documents import is_section, is_versioned, read_body
 from engine.model.state import ItemState
 from engine.runtime.turns import InTurns
-from engine.text.document_names import find_document_names, find_only_word
+from engine.text.document_names import find_document_names
 from engine.text.entity_patterns import EntityMention
-from engine.text.gazetteer import ORGANIZATION, EntityRef, Lexicon, to_entity_ref
+from engine.text.gazetteer import ORGANIZATION, Lexicon, to_entity_ref
 
 MAX_EARLIER_TEXTS = 2_000
 """Hits of the text index among which the earlier sections with a new name are searched. Each section is two."""
@@ -73,9 +73,9 @@ def _search_events(context: StepContext, entities: Sequence[ItemState], position
     columns, events = view.scope.columns, set[int]()
     progress, streams = columns.state.get("consolidated", {}), columns.column("stream")
     for entity in entities:
-        owner, reference = None if entity.domain == ORGANIZATION else entity.owner, to_entity_ref(entity)
+        audience, reference = None if entity.domain == ORGANIZATION else entity.owner, to_entity_ref(entity)
         for name in (reference.name, *reference.aliases):
-            hits = view.stores.texts.find_all_words(name, owner, MAX_EARLIER_TEXTS)
+            hits = view.stores.texts.find_all_words(name, audience, MAX_EARLIER_TEXTS)
             hits = hits[hits < view.scope.count]
             hits = hits[columns.are_of_kinds(hits, ["Event"]) & (columns.column("died")[hits] > view.position)]
             events.update(dense for dense in hits.tolist() if dense <= progress.get(int(streams[dense]), 0))
@@ -98,9 +98,11 @@ def _link_sections(context: StepContext, sections: Sequence[tuple[ItemState, Seq
                 linker = EntityLinker(current, names, view.limits)
                 mentioned = linker.link_mentions(list(_locate(mentions or (), text)))
                 entities += linker.commands
-                relations += plan_relations(view, memory, "MENTIONS", {each.id: {} for each in mentioned if each.id})
-                if mentions is not None:
-                    relations += _plan_corrections(context, view, memory, mentioned)
+                # A section that is read again loses what an earlier release took for a name. The memory of an imported
+                # note also mentions the entities of its facts, which aren't known here.
+                is_complete = mentions is not None and is_versioned(event)
+                ids = [*filter(None, (each.id for each in mentioned)), *_find_mentioned_subjects(view, memory)]
+                relations += plan_relations(view, memory, "MENTIONS", {it: {} for it in ids}, is_complete=is_complete)
         if is_last_attempt or not entities:
             write_commands(context, relations)
             return
@@ -117,13 +119,10 @@ def _locate(mentions: Iterable[EntityMention], text: str) -> Iterator[EntityMent
     return (each for each in mentions if each.name.replace("’", "'").casefold() in words)
 
 
-def _plan_corrections(
-    context: StepContext, view: ReadView, memory: ItemState, mentioned: Sequence[EntityRef]
-) -> Iterator[RetireRelation]:
-    """End the relations that releases up to 0.5.0 made for a common word. A name in the title keeps its own."""
-    ids, title = {each.id for each in mentioned}, str(memory.properties["text"]).removesuffix(read_body(memory)).lower()
-    for relation in view.relations(view.expand([memory.root], "out", ["MENTIONS"]).rows):
-        (entity,) = view.last_known_items([relation.target])
-        word = None if entity.id in ids else find_only_word(str(entity.properties.get("name")))
-        if word and word not in title and context.dictionary and context.dictionary(word):
-            yield from (RetireRelation(id=each.id) for each in select_derived(view, [relation]))
+def _find_mentioned_subjects(view: ReadView, memory: ItemState) -> list[str]:
+    """Return the ID of a document's subject if a section mentions it, as the first one does without naming it."""
+    mentioned, subjects = (
+        view.expand([memory.root], "out", ["MENTIONS"]),
+        view.expand([memory.stream], "out", ["ABOUT"]),
+    )
+    return [each.id for each in view.last_known_items(np.intersect1d(mentioned.ends, subjects.ends))]

@@ -31,13 +31,13 @@ def find_named_entities(view: ReadView, items: Numbers) -> Numbers:
 
 def plan_validity(view: ReadView, roots: Numbers, *, may_end: bool) -> Iterator[ReviseItem]:
     """Yield the commands that end the unused ones of these entities, and continue those that are used again. One that
-    a person has made or changed, that came from a message, or that was merged into another one, stays as it is."""
+    a person has made or changed, that came from a message, or that was part of a merge, stays as it is."""
     for entity in view.last_known_items(roots):
         has_ended = entity.valid_to != FOREVER
         if not (has_ended or may_end) or _is_used(view, entity) != has_ended or not is_untouched(view, entity):
             continue
         sources = view.last_known_items(view.expand([entity.root], "out", ["DERIVED_FROM"]).ends)
-        is_merged = len(view.expand([entity.root], "in", ["SUPERSEDES"]).ends) > 0
+        is_merged = len(view.expand([entity.root], "any", ["SUPERSEDES"]).ends) > 0
         if sources and all(is_section(each) or each.erased for each in sources) and not is_merged:
             end = NO_END if has_ended else instant(max(view.now, entity.valid_from + 1))
             reason = "a document names it again" if has_ended else "no document names it any more"

@@ -122,6 +122,7 @@ def test_other_values_become_metadata():
         return read_lines(name, SAMPLES[name])[0].event["metadata"]
 
     assert get_metadata("note.md") == {
+        "memql_links": [{"start": 18, "end": 21, "target": "Ben Okafor", "wiki": True}],
         "tags": ["house", "no"],
         "section": "Roof",
         "title": "Shed",
