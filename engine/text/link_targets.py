@@ -138,7 +138,7 @@ def _decode(text: str) -> str:
 
 
 def _normalize(path: str) -> str:
-    normalized = posixpath.normpath(compose(path).replace("\\", "/").casefold()).lstrip("/")
+    normalized = posixpath.normpath(" ".join(compose(path).replace("\\", "/").casefold().split())).lstrip("/")
     return "" if normalized == "." else normalized + "/" * (path.endswith("/") and bool(normalized))
 
 

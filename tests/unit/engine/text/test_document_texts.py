@@ -91,7 +91,7 @@ def test_links_are_found(text, targets):
         ("setup.html?lang=en", "apps/setup.md", Match.PAGE),
         ("..", "README.md", Match.FOLDER),
         ("../teams/index.html", "teams/README.md", Match.FOLDER),
-        ("/teams/payments", "docs/teams/payments.md", Match.PATH_END),
+        ("/teams/payments", "site/teams/payments.md", Match.PATH_END),
         ("../teams/payments.md", "payments.md", Match.FILE_NAME),
         ("Payments-team", "17", Match.TITLE),
         ("../teams/setup.md", "apps/setup.md", None),
