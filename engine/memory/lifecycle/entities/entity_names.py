@@ -90,10 +90,12 @@ def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[E
 
 
 def _is_common_word(sentence: Sentence, name: Name, text: str) -> bool:
-    """Return whether what seems a name in a document is a word with a capital, as in "click Save" or "Best Film"."""
+    """Return whether what seems a name in a document is a word with a capital, as in "the Project" or "Best Film"."""
     token = sentence.tokens[name.first]
     if name.first != name.last or not token.is_common or not token.text.istitle() or name.category != "thing":
         return False
     follows_article = token.index > 0 and sentence.tokens[token.index - 1].pos == "DET"
-    is_explained = is_sentence_opening(text, token.start) or is_in_capitalized_run(text, token.start, token.end)
-    return not token.entity_type or follows_article or is_explained or count_lower_case(text, token.text) > 0
+    if is_sentence_opening(text, token.start) or is_in_capitalized_run(text, token.start, token.end):
+        return True
+    # One sign isn't enough: "the Senate" is a name, and the model misses many.
+    return sum((not token.entity_type, follows_article, count_lower_case(text, token.text) > 0)) > 1
