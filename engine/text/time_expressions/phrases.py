@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
 from engine.text.english import read_words
-from engine.text.english.grammar import CLAUSE_START
+from engine.text.english.grammar import CLAUSE_START, FIRST_PERSON
 from engine.text.english.times import (
     HABIT,
     NAMED,
@@ -56,6 +56,7 @@ _NEEDS_PREPOSITION = frozenset(
 """Kinds that are no times without a preposition, a year, or a part such as "early"."""
 _HOMONYMS = read_words("words.phrases.homonyms")
 
+_FIRST_MODERN_YEAR = 1900
 _REGULAR = frozenset(["weekday", "weekend", "month", "season", "holiday"])
 """What isn't a date in a sentence about a habit: "On Fridays we always …"."""
 
@@ -78,9 +79,23 @@ def find_phrases(text: str, lower: str) -> Iterator[Phrase]:
     for cue in TIME_CUE.finditer(lower):
         for word in _WORD_START.finditer(lower, max(end, cue.start() - _MAX_BEFORE_CUE), cue.end()):
             if word.start() >= end and (match := _PHRASE.match(lower, word.start())):
+                phrase = _create_phrase(match, text, lower)
+                if phrase and _has_doubtful_year(phrase, lower):
+                    match = _PHRASE.match(lower, word.start(), phrase.end - len(phrase.groups["year"])) or match
+                    phrase = _create_phrase(match, text, lower)
                 end = match.end()
-                if phrase := _create_phrase(match, text, lower):
+                if phrase:
                     yield phrase
+
+
+def _has_doubtful_year(phrase: Phrase, lower: str) -> bool:
+    """Return whether an early year may be an amount or a time of day, as in "Dentist on 7 May 1530". A round number is
+    a year only in the past tense, and not in the writer's own life."""
+    year = int(phrase.groups.get("year", _FIRST_MODERN_YEAR))
+    if year >= _FIRST_MODERN_YEAR or year % 5:
+        return False
+    is_own_life = any(map(FIRST_PERSON.search, split_sentence(lower, phrase.start, phrase.end)))
+    return is_own_life or find_tense(lower, phrase.start, phrase.end) not in ("past", "perfect")
 
 
 def _create_phrase(match: re.Match[str], text: str, lower: str) -> Phrase | None:

@@ -31,6 +31,22 @@ def test_time_expressions_are_found_and_resolved() -> None:
     assert sum(not case.times for case, _ in problems) <= MAX_INVENTIONS, report
 
 
+@pytest.mark.parametrize(
+    ("text", "year"),
+    [
+        ("She died on 7 September 1687.", 1687),
+        ("The town was founded in March 1200.", 1200),
+        ("He was born on May 3, 812.", 812),
+        ("Dentist on 7 September 1530.", 2023),
+        ("I paid the rent in March 1200.", 2023),
+        ("On June 3, 1512 guests came.", 2023),
+    ],
+)
+def test_a_year_before_1900_is_told_from_other_numbers(text: str, year: int) -> None:
+    (expression,) = find_time_expressions(text, THURSDAY)
+    assert to_datetime(expression.time_span.start).year == year
+
+
 @pytest.mark.parametrize("zone", ["UTC", "Asia/Kathmandu", "America/New_York"])
 def test_days_are_those_of_the_speaker(zone: str) -> None:
     """On the night in which clocks change, a day has 23 hours."""
