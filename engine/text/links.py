@@ -5,7 +5,7 @@ A parser of Markdown doesn't say where in a paragraph a link stands, so these ar
 
 import html
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from engine.model.documents import TextLink
@@ -38,10 +38,10 @@ def find_definitions(texts: Iterable[str]) -> dict[str, str]:
     return definitions
 
 
-def find_links(text: str, definitions: Mapping[str, str]) -> Iterator[TextLink]:
-    """Yield the links in a text, without pictures and definitions.
+def find_links(text: str, look_up: Callable[[str], str | None]) -> Iterator[TextLink]:
+    """Yield the links in a text, without pictures and definitions. `look_up` returns the target of a label.
 
-    >>> [each.target for each in find_links("See [this](a.md#top), [[Page|that]] and [more].", {"more": "b.md"})]
+    >>> [each.target for each in find_links("See [this](a.md#top), [[Page|that]] and [more].", {"more": "b.md"}.get)]
     ['a.md#top', 'Page', 'b.md']
     """
     if "[" not in text and "://" not in text and "<" not in text:
@@ -53,7 +53,7 @@ def find_links(text: str, definitions: Mapping[str, str]) -> Iterator[TextLink]:
         elif match["target"] or match["address"]:
             target = _unescape(match["target"] or match["address"])
         else:
-            target = definitions.get(_fold_label(text[slice(*match.span("label" if match["label"] else "text"))]))
+            target = look_up(_fold_label(text[slice(*match.span("label" if match["label"] else "text"))]))
         if target and not match["image"]:
             yield TextLink(target, *match.span(), is_wiki=bool(match["page"]))
     for start, url in find_urls(_LINK.sub(lambda match: " " * len(match[0]), prose).replace("\0", " ")):

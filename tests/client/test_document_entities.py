@@ -4,6 +4,9 @@ from datetime import UTC, datetime
 
 import pytest
 
+import memql
+from tests.harness.waiting import wait_until
+
 BILLING = ("billing", "It sends an invoice each month.", "Billing service")
 PAYMENTS = ("payments", "Mira Holt leads us.\n\nWe own the billing service.", "Payments team")
 
@@ -83,6 +86,15 @@ def test_the_subject_follows_the_title(memql_db):
     assert mentioning(memql_db, "Invoice engine") == [BILLING[1]]
     put(memql_db, "billing", f"It is new.\n\n{BILLING[1]}", "Invoice engine")
     assert mentioning(memql_db, "Invoice engine") == ["It is new."]
+
+
+def test_a_change_just_before_closing_is_followed(tmp_path):
+    with memql.open(tmp_path, embedder="none") as db:
+        put(db, *BILLING)
+        assert subjects(db) == ["Billing service"]
+        put(db, *BILLING[:2], "Invoice engine")
+    with memql.open(tmp_path, embedder="none") as db:
+        wait_until(lambda: subjects(db) == entities(db) == ["Invoice engine"])
 
 
 def test_a_common_word_is_no_hub(memql_db, ann):

@@ -133,3 +133,11 @@ def test_a_tenant_with_its_own_kind_of_that_name_gets_no_links(memql_db):
     put(memql_db, "team", TEAM)
     put(memql_db, "page", "Ask the [[Payments team]].")
     assert len(memql_db.query("MATCH ()-[r:LINKS_TO]->() RETURN r")) == 0
+
+
+def test_an_open_catalog_keeps_the_name_with_any_properties(memql_db):
+    memql_db.graphql("mutation { setCatalog(input: {open: true}) { __typename } }")
+    memql_db.execute("REMEMBER (:Memory {text: 'a'})-[:LINKS_TO {start: 'May'}]->(:Memory {text: 'b'})")
+    put(memql_db, "team", TEAM)
+    put(memql_db, "page", "[[Payments team]]", title="Ask")
+    assert {row["first"] for row in memql_db.query(LINKS)} == {"May", len("Ask\n\n")}

@@ -191,7 +191,7 @@ def _bind_relations(
         kind = check_one_relation(builder.context, relation, verb) or ""
         if relation.kinds is not None:
             check_relation_kinds(builder.context, relation.kinds, allows_plain=builder.context.plain_names.has_nodes)
-        property_types = {**_declared_types(builder.context.catalog.relations.get(kind)), "weight": "float"}
+        property_types = {**_declared_types(builder.context.catalog.relation(kind)), "weight": "float"}
         values = bind_properties(builder, relation.properties, property_types, f"`{kind}`")
         relation_type = Type("relation", False, kinds=frozenset({kind}) if kind else None)
         if relation.variable is not None:

@@ -92,8 +92,9 @@ class _Document:
     def find_links(self, memory: ItemState) -> Iterator[tuple[TextLink, Destination]]:
         """Yield the links of a section, with their places in the text of its memory."""
         text, body = str(memory.properties.get("text")), read_body(memory)
-        offset, definitions = len(text) - len(body), self.definitions if "[" in body else {}
-        links = [*find_links(body, definitions), *self._read_removed_links(memory, body)]
+        offset = len(text) - len(body)
+        # Definitions may be in any section, so they are only read for a link that needs one.
+        links = [*find_links(body, lambda label: self.definitions.get(label)), *self._read_removed_links(memory, body)]
         for link in sorted(links, key=lambda each: each.start):
             yield replace(link, start=link.start + offset, end=link.end + offset), Destination.create(link, self.names)
 

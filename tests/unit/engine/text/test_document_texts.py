@@ -81,7 +81,7 @@ def test_an_abbreviation_has_the_initials_of_its_name(text, definitions):
     ],
 )
 def test_links_are_found(text, targets):
-    assert [each.target for each in find_links(text, find_definitions([text]))] == targets
+    assert [each.target for each in find_links(text, find_definitions([text]).get)] == targets
 
 
 @pytest.mark.parametrize(
