@@ -566,6 +566,7 @@ amounts, goals and threads are up to date, and the lowest `statements_since` is 
 stored. The highest `reread_through` is the last version of a memory from before the reader that was read again.
 The events after `unread_after`, up to `unread_through`, were consolidated without a language model.
 Those that begin with `run_` count the results of a run of consolidation.
+`linked_position` is the position up to which the relations of a document are up to date.
 `revised_position` and `ignored_sentences` are the progress of engine/memory/lifecycle/keeping.
 """
 

@@ -93,10 +93,13 @@ class _Document:
         """Yield the links of a section, with their places in the text of its memory."""
         text, body = str(memory.properties.get("text")), read_body(memory)
         offset = len(text) - len(body)
-        # Definitions may be in any section, so they are only read for a link that needs one.
-        links = [*find_links(body, lambda label: self.definitions.get(label)), *self._read_removed_links(memory, body)]
+        links = [*find_links(body, self._look_up), *self._read_removed_links(memory, body)]
         for link in sorted(links, key=lambda each: each.start):
             yield replace(link, start=link.start + offset, end=link.end + offset), Destination.create(link, self.names)
+
+    def _look_up(self, label: str) -> str | None:
+        """Definitions may be in any section, so they are only read for a link that needs one."""
+        return self.definitions.get(label)
 
     def _read_removed_links(self, memory: ItemState, body: str) -> Iterator[TextLink]:
         """Yield the links of which the reader of the file has left only the words, unless those are gone too."""
