@@ -36,6 +36,8 @@ STEPS = {
 }  # fmt: skip
 HISTORY = """WITH HISTORY MATCH (n) RETURN id(n) AS id, kind(n) AS kind, n.owner AS owner, n.domain AS domain,
     properties(n) AS properties, retired_at(n) IS NULL AS is_current ORDER BY recorded_at(n)"""
+NAMED_BY = """MATCH (e:Entity)-[:DERIVED_FROM]->(:Event {role: 'document'}) WITH DISTINCT e
+    MATCH (e)<-[:MENTIONS|ABOUT|SUBJECT|OBJECT]-(n:Memory|Fact|Stream) RETURN id(e) AS id, collect(id(n)) AS sources"""
 UNDO_PREVIEW = "query ($at: Position) { undoPreview(position: $at, first: 1000) { effects { node { id } } } }"
 
 
@@ -198,6 +200,7 @@ class Story:
         assert preview.derived_count in (None, len(alone["items"]) - preview.count)
         current, unerased = self.list_ids("is_current"), self.list_ids("properties")
         dry_run = apply_rules(db, "items", "erasedItems", is_dry=True)
+        sources = {row["id"]: set(row["sources"]) for row in db.query(NAMED_BY)}
         counts, before = apply_rules(db), self.items
         forgotten, erased = (set().union(*lists) for lists in zip(*dry_run, strict=True))
         self.read_state()
@@ -205,7 +208,8 @@ class Story:
         assert counts == [tuple(map(len, lists)) for lists in dry_run]
         assert current - self.list_ids("is_current") == (forgotten | erased) & current
         self.check_erased()
-        return forgotten | erased
+        # The manual: an entity that came from documents ends when nothing names it any more.
+        return forgotten | erased | {id_ for id_, own in sources.items() if own <= forgotten | erased}
 
     def undo(self, actor):
         for position in self.writes[actor][-self.rng.choice([1, 1, 2]) :][:1]:
