@@ -7,8 +7,8 @@ repeated.
 import asyncio
 import threading
 from collections import OrderedDict
-from collections.abc import Iterator, Mapping, Sequence, Set
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Mapping, Sequence, Set
+from contextlib import contextmanager, nullcontext, suppress
 
 from cachetools import LRUCache
 
@@ -20,6 +20,7 @@ from engine.database.projections.worker import ProjectionWorker
 from engine.database.read.read_options import ReadOptions
 from engine.limits import Limits
 from engine.memory.lifecycle.backlog import AwaitedEvents
+from engine.memory.lifecycle.workers.mention_worker import MentionWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
 from engine.model.events import ItemRecorded
@@ -100,7 +101,9 @@ class Readiness:
         consolidation: ConsolidationWorker | None,
         clock: Clock,
         limits: Limits,
+        mentions: MentionWorker | None = None,
     ) -> None:
+        self._mentions = mentions
         self._journal = journal
         self._columns = columns
         self._grants = grants
@@ -168,8 +171,9 @@ class Readiness:
                 self._commit_condition.wait(remaining)
 
     def memory_progress(
-        self, position: int, wait_ms: int | None = None, awaited: AwaitedEvents | None = None
-    ) -> "MemoryProgress":
+        self, position: int, wait_ms: int | None = None, awaited: AwaitedEvents | None = None, *,
+        skips_mentions: bool = False,
+    ) -> "MemoryProgress":  # fmt: skip
         """Return the progress of the memories of the awaited events, or else of all, up to `position`. Raise
         `RefusedError` if there are none because consolidation is off, or if another process makes them."""
         if self._consolidation is None:
@@ -177,7 +181,8 @@ class Readiness:
             raise RefusedError(unavailable("CONSOLIDATION_OFF", message, "turn it on, or do not wait for memories"))
         if self._consolidation.is_paused:
             raise RefusedError(NOT_OWNER)
-        return MemoryProgress(self._consolidation, self._clock, self._limits, position, wait_ms, awaited)
+        mentions = None if skips_mentions else self._mentions
+        return MemoryProgress(self._consolidation, self._clock, self._limits, position, wait_ms, awaited, mentions)
 
     def recent_memory_wait_ms(self, principal: Principal) -> int:
         """Return how long a search waits for the memories of the principal's last events. After one has waited in vain,
@@ -198,8 +203,8 @@ class Readiness:
 class MemoryProgress(Iterator[float]):
     """The wait of one read for the memories of events up to a position.
 
-    As an iterator, it yields the seconds until the next look. It ends when the memories exist;
-    `memory_position` is then the position of the last one. It raises `RefusedError` if this takes too long.
+    As an iterator, it yields the seconds until the next look. It ends when the memories and their links to
+    nodes exist; `memory_position` is then the last position of these. It raises `RefusedError` if this takes too long.
     """
 
     def __init__(
@@ -210,8 +215,9 @@ class MemoryProgress(Iterator[float]):
         position: int,
         wait_ms: int | None,
         awaited: AwaitedEvents | None,
+        mentions: MentionWorker | None,
     ) -> None:
-        self._worker = worker
+        self._worker, self._mentions = worker, mentions
         self._clock = clock
         self._started_at = clock.monotonic()
         self._max_seconds = (limits.memory_wait_ms if wait_ms is None else wait_ms) / 1000
@@ -220,11 +226,12 @@ class MemoryProgress(Iterator[float]):
         self._blocked_at: float | None = None
         """Since when consolidation has had a problem. Most problems pass, such as a store that is still loading."""
         self._position, self._awaited = position, awaited
+        self._written_at: int | None = None
         self.memory_position = 0
 
     def wait_sync(self) -> None:
         has_progress = threading.Event()
-        with self._worker.report_progress(has_progress.set):
+        with self._report_progress(has_progress.set):
             for delay in self:
                 has_progress.wait(delay)
                 has_progress.clear()
@@ -237,7 +244,7 @@ class MemoryProgress(Iterator[float]):
             with suppress(RuntimeError):  # The loop was closed without ending this task.
                 loop.call_soon_threadsafe(has_progress.set)
 
-        with self._worker.report_progress(wake):
+        with self._report_progress(wake):
             for delay in self:
                 if current_cancellation().is_cancelled:
                     raise RefusedError(current_cancellation().refusal)
@@ -246,17 +253,28 @@ class MemoryProgress(Iterator[float]):
                 timer.cancel()
                 has_progress.clear()
 
+    @contextmanager
+    def _report_progress(self, listener: Callable[[], object]) -> Iterator[None]:
+        of_mentions = self._mentions.report_progress(listener) if self._mentions else nullcontext()
+        with self._worker.report_progress(listener), of_mentions:
+            yield
+
     def __next__(self) -> float:
-        memory_position = self._worker.find_memory_position(self._position, self._awaited)
-        if memory_position is not None:
-            self.memory_position = memory_position
-            raise StopIteration
-        now, status = self._clock.monotonic(), self._worker.status()
+        if self._written_at is None:  # Fixed once, or the links would have to keep up with everybody's later memories.
+            self._written_at = self._worker.find_memory_position(self._position, self._awaited)
+        linking = None
+        if self._written_at is not None:
+            linking = self._mentions.status() if self._mentions else None
+            if linking is None or linking.position >= max(self._position, self._written_at):
+                self.memory_position = max(self._written_at, self._mentions.linked_at if self._mentions else 0)
+                raise StopIteration
+        now, status = self._clock.monotonic(), linking or self._worker.status()
         seconds = now - self._started_at
         if status.target < self._position and seconds >= self._max_blocked_seconds:
             raise RefusedError(_position_missing(self._position, status.target))
         self._blocked_at = (self._blocked_at or now) if status.problem else None
-        message = f"memories exist for the events up to position {status.position:,} of {self._position:,}"
+        subject = "memories are linked to the nodes that they name" if linking else "memories exist for the events"
+        message = f"{subject} up to position {status.position:,} of {self._position:,}"
         is_over = seconds >= self._max_seconds
         if self._blocked_at and (is_over or now - self._blocked_at >= self._max_blocked_seconds):
             message = f"{message}; blocked: {status.problem}"

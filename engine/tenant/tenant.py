@@ -30,6 +30,7 @@ from engine.database.projections.contract import Projection, StoreDamagedError
 from engine.database.projections.stores import STORES, Stores
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.worker import ProjectionWorker
+from engine.database.read.node_names import NodeNames
 from engine.database.read.read_options import ANY_TIME, LATEST, ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.request_times import RequestTimes
@@ -66,6 +67,7 @@ from engine.runtime.worker import WorkerStatus
 from engine.tenant.readiness import Readiness
 from engine.tenant.removals import add_removals, add_withheld_echoes, may_remove_sentences
 from engine.tenant.tenant_source import OpenedLog
+from engine.text.labels.classifier import is_known_word
 from memql.catalog.catalog import Catalog
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable
@@ -113,6 +115,7 @@ class Tenant:
         self._screening_cache = ScreeningCache(
             lambda position: self.readiness.wait(ReadOptions(stores=["vectors"]), position, WORKER)
         )
+        self._node_names = NodeNames(self.columns, self.parser.is_in_dictionary if self.parser else is_known_word)
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
         self._column_writer = ColumnWriter(journal, self.columns, column_file, lambda: self.catalog, self.limits)
         self.checkpoint_writer = CheckpointWriter(directory, journal, opened_columns, self.committer.paused)
@@ -141,10 +144,12 @@ class Tenant:
         self._lifecycle = LifecycleWorkers(
             self, consolidate=environment.consolidate, readers=environment.attachment_readers
         )
+        self.mention_worker = self._lifecycle.mentions
         self.fact_worker, self._usage = self._lifecycle.facts, self._lifecycle.usage
         self.readiness = Readiness(
-            journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits
-        )
+            journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits,
+            self.mention_worker,
+        )  # fmt: skip
         for worker in self._workers.values():
             worker.wake()
         if log.is_follower:
@@ -466,8 +471,8 @@ class Tenant:
             self.property_text_index, self.catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
-            self.analysis_file, label_sentences, self.embedder, self.reader, self._lifecycle.missing_vector_count,
-            self.clock.now(),
+            self._node_names, self.analysis_file, label_sentences, self.embedder, self.reader,
+            self._lifecycle.missing_vector_count, self.clock.now(),
         )  # fmt: skip
 
     async def read(

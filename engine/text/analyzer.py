@@ -125,6 +125,14 @@ def separate_words(text: str) -> str:
     return words if words.isascii() else _UNSPACED_RUN.sub(_split_run, words)
 
 
+_IDENTIFIER_JOINT = re.compile(r"_+|(?<=[a-z\d])(?=[A-Z])")
+
+
+def split_identifier(name: str) -> str:
+    """Return a name of a program, such as `unitPrice` or `IN_CATEGORY`, as words."""
+    return _IDENTIFIER_JOINT.sub(" ", name)
+
+
 def _split_run(run: re.Match[str]) -> str:
     """Return the characters of a text without spaces, and each pair of adjacent ones."""
     characters = _CHARACTER.findall(run[0])

@@ -41,6 +41,9 @@ MODEL_LABELS = "model_labels"
 FICTION, FICTION_STATE = "fiction", "marked_as_fiction"
 """The property of a stream from which nothing is derived, and the state value of each that has ever had it."""
 
+MENTION_STATE = ("mentions_digest", "mentions_of_memories", "mentions_of_nodes")
+"""The state values with the progress of engine/memory/lifecycle/workers/mention_worker.py."""
+
 _NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY, MODEL_LABELS)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
@@ -524,6 +527,7 @@ ADDED_STATE = MappingProxyType(
         "revised_position": "integer",
         "ignored_sentences": "integer",
         FICTION_STATE: "integer",
+        **dict.fromkeys(MENTION_STATE, "integer"),
     }
 )
 """State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""

@@ -3,7 +3,7 @@
 Types are a view of labels: they apply to plain nodes and to the tenant's own kinds, never to the built-in ones.
 """
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal, TypeAlias
@@ -70,6 +70,49 @@ class PropertyConstraint:
 
 
 @dataclass(frozen=True, slots=True)
+class NameProperty:
+    """A property by whose strings texts name the nodes with a label. `has_ordinary_words`: a name counts even where it
+    is written like an ordinary word."""
+
+    label: str
+    name: str
+    has_ordinary_words: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class ShownProperty:
+    """A property that contexts show, under the name of its field."""
+
+    field: str
+    name: str
+
+
+@dataclass(frozen=True, slots=True)
+class ShownRelation:
+    """Relations that contexts follow to the nodes with a label, and the properties of theirs that they show."""
+
+    field: str
+    type: str
+    direction: Literal["out", "in"]
+    label: str
+    is_list: bool = False
+    properties: tuple[ShownProperty, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class NodeDisplay:
+    """What contexts show of the nodes with a label. `title` is the name of their type, and `caption` the property that
+    stands for one. Unless `is_described`, they are only neighbours of others, and have no more than that."""
+
+    label: str
+    title: str
+    caption: str = ""
+    is_described: bool = False
+    properties: tuple[ShownProperty, ...] = ()
+    relations: tuple[ShownRelation, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
 class NodeConstraint:
     """The properties of the nodes with a label, and the domain of new ones."""
 
@@ -95,10 +138,20 @@ class RelationConstraint:
 
 @dataclass(frozen=True)
 class TypeConstraints:
-    """The constraints of all types of a tenant."""
+    """The constraints of all types of a tenant, and how their nodes take part in the memory."""
 
     nodes: tuple[NodeConstraint, ...] = ()
     relations: tuple[RelationConstraint, ...] = ()
+    name_properties: tuple[NameProperty, ...] = ()
+    displays: tuple[NodeDisplay, ...] = ()
+
+    @cached_property
+    def displays_by_label(self) -> Mapping[str, NodeDisplay]:
+        return {each.label: each for each in self.displays}
+
+    def has_names(self, labels: Collection[str]) -> bool:
+        """Return whether memories are linked to a node with this kind and these labels by its names."""
+        return any(each.label in labels for each in self.name_properties)
 
     @cached_property
     def by_label(self) -> Mapping[str, NodeConstraint]:

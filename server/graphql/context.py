@@ -254,7 +254,9 @@ class Context:
             return tenant or options
         try:
             awaited = self._find_awaited_events(tenant, only_own=only_own or self.awaits_own_events)
-            progress = tenant.readiness.memory_progress(options.at_least or tenant.position, options.wait_ms, awaited)
+            progress = tenant.readiness.memory_progress(
+                options.at_least or tenant.position, options.wait_ms, awaited, skips_mentions=options.skips_mentions
+            )
             with self.deadline.paused() if self.deadline else nullcontext():
                 await progress.wait()
         except RefusedError as error:
@@ -284,10 +286,8 @@ class Context:
         if isinstance(tenant, Refusal) or not position:
             return options, []
         wait_ms = tenant.readiness.recent_memory_wait_ms(self.principal)
-        result = await self.wait_for_memories(
-            replace(options, at_least=max(options.at_least, position), wait_for_memories=True, wait_ms=wait_ms),
-            only_own=True,
-        )
+        waiting = replace(options, at_least=max(options.at_least, position), wait_for_memories=True, wait_ms=wait_ms)
+        result = await self.wait_for_memories(replace(waiting, skips_mentions=True), only_own=True)
         tenant.readiness.note_recent_memories(self.principal, are_missing=isinstance(result, Refusal))
         if isinstance(result, ReadOptions):
             return result, []
@@ -301,6 +301,12 @@ class Context:
         """Whether a failure of the language model delays the caller's own events, in the tenant that was read."""
         worker = self._tenant.fact_worker if self._tenant else None
         return worker is not None and any(map(worker.is_delayed, (self.principal.id, *self.principal.owners)))
+
+    @property
+    def waits_for_mentions(self) -> bool:
+        """Whether earlier memories are still being linked to typed nodes, in the tenant that was read."""
+        worker = self._tenant.mention_worker if self._tenant and not self._reads_copy else None
+        return worker is not None and worker.has_backlog
 
     async def run_on_tenant(self, work: Callable[[Tenant], T | Refusal], *, for_write: bool = False) -> T | Refusal:
         """Run `work` on the tenant in a thread of its own. Return its result, or the refusal that it raises."""

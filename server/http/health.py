@@ -127,7 +127,8 @@ def _tenant_report(tenant: Tenant) -> dict[str, Any]:
     if tenant.fact_worker:
         waiting = tenant.fact_worker.count_waiting()
         progress["facts"] |= {"waiting_events": waiting.count, "waiting_seconds": waiting.seconds}
-    workers = {name: progress.pop(name, None) for name in ("consolidation", "embedding", "rereading", "facts")}
+    names = "consolidation", "embedding", "rereading", "mentions", "facts"
+    workers = {name: progress.pop(name, None) for name in names}
     workers = {name: report for name, report in workers.items() if report or name == "consolidation"}
     return {"position": tenant.position, "stores": progress, **workers}
 

@@ -5,10 +5,14 @@ from dataclasses import dataclass
 from typing import Literal
 
 from memql.catalog.type_constraints import (
+    NameProperty,
     NodeConstraint,
+    NodeDisplay,
     PropertyConstraint,
     RelationConstraint,
     ScalarName,
+    ShownProperty,
+    ShownRelation,
     TypeConstraints,
     ValueConstraint,
 )
@@ -63,12 +67,15 @@ class Field(Definition):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class PropertyField(Field):
-    """A stored property, or an argument of a computed field. `is_generated`: a new node gets a UUID in it."""
+    """A stored property, or an argument of a computed field. `is_generated`: a new node gets a UUID in it.
+    `is_name`: texts name the node by it; with `has_ordinary_words` even where they write it like an ordinary word."""
 
     property: str
     default: Value = None
     is_unique: bool = False
     is_generated: bool = False
+    is_name: bool = False
+    has_ordinary_words: bool = False
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -98,13 +105,15 @@ class PropertiesType(Definition):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class NodeType(PropertiesType):
-    """The nodes with a label. `plural` is the name of their list, and `domain` that of new ones."""
+    """The nodes with a label. `plural` is the name of their list, and `domain` that of new ones. `context` has
+    the names of the fields that contexts show; it is None if they don't describe these nodes."""
 
     label: str
     plural: str
     domain: Literal["user", "agent", "organization"]
     relations: tuple[RelationField, ...]
     computed: tuple[ComputedField, ...]
+    context: tuple[str, ...] | None = None
 
     @property
     def fields(self) -> list[Field]:
@@ -114,6 +123,17 @@ class NodeType(PropertiesType):
     @property
     def keys(self) -> list[PropertyField]:
         return [each for each in self.properties if each.is_unique]
+
+    @property
+    def names(self) -> list[PropertyField]:
+        return [each for each in self.properties if each.is_name]
+
+    @property
+    def caption(self) -> PropertyField | None:
+        """The field that stands for a node in a context: a name, or else a key that people have chosen."""
+        usual = (each for each in self.properties if each.name in ("name", "title"))
+        fields = (*self.names, *usual, *(each for each in self.keys if not each.is_generated))
+        return next((each for each in fields if not each.type.is_list), None)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -148,6 +168,23 @@ class TypeDefinitions:
         return TypeConstraints(
             tuple(NodeConstraint(each.label, each.domain, self._constrain_properties(each)) for each in nodes),
             tuple(constraint for each in nodes for constraint in self._constrain_relations(each)),
+            tuple(NameProperty(each.label, it.property, it.has_ordinary_words) for each in nodes for it in each.names),
+            tuple(map(self._display, nodes)) if any(each.context is not None for each in nodes) else (),
+        )
+
+    def _display(self, node: NodeType) -> NodeDisplay:
+        shown, caption = node.context or (), node.caption
+        relations = tuple(
+            ShownRelation(
+                each.name, each.relation_type, each.direction, self.nodes[each.type.name].label, each.type.is_list,
+                _show(filter(is_shown_by_default, own.properties if (own := self.find_properties(each)) else ())),
+            )
+            for each in node.relations
+            if each.name in shown
+        )  # fmt: skip
+        properties = _show(each for each in node.properties if each.name in shown and each is not caption)
+        return NodeDisplay(
+            node.label, node.name, caption.property if caption else "", node.context is not None, properties, relations
         )
 
     def _constrain_properties(self, type_: PropertiesType | None) -> tuple[PropertyConstraint, ...]:
@@ -165,3 +202,13 @@ class TypeDefinitions:
                 self._constrain_properties(self.find_properties(field)),
                 None if field.type.is_list else "source" if is_out else "target",
             )  # fmt: skip
+
+
+def is_shown_by_default(field: Field) -> bool:
+    """Return whether `@context` without `fields` shows a field. Generated IDs and JSON are for programs."""
+    is_for_programs = field.type.name == "JSON" or (isinstance(field, PropertyField) and field.is_generated)
+    return not (isinstance(field, ComputedField) or is_for_programs or field.deprecation)
+
+
+def _show(fields: Iterable[PropertyField]) -> tuple[ShownProperty, ...]:
+    return tuple(ShownProperty(each.name, each.property) for each in fields)

@@ -1,9 +1,10 @@
 """Read type definitions from GraphQL's schema language, with the directives that `@neo4j/graphql` has for them.
+`@name` and `@context` are our own.
 
 A directive or an argument that has no effect here is refused: its author may rely on it.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, TypeVar
 
@@ -50,6 +51,7 @@ from server.typedefs.definitions import (
     PropertyField,
     RelationField,
     TypeDefinitions,
+    is_shown_by_default,
 )
 from server.typedefs.naming import lower_first, pluralize
 
@@ -59,6 +61,7 @@ INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE = "INVALID_TYPEDEFS", "UNSUPPORTED_DIREC
 _SCHEMA = build_schema("""
     directive @node(labels: [String!], domain: Domain! = USER) on OBJECT
     directive @plural(value: String!) on OBJECT
+    directive @context(fields: [String!]) on OBJECT
     directive @relationshipProperties on OBJECT
     directive @relationship(type: String!, direction: Direction!, properties: String) on FIELD_DEFINITION
     directive @cypher(statement: String!, columnName: String!) on FIELD_DEFINITION
@@ -66,6 +69,7 @@ _SCHEMA = build_schema("""
     directive @default(value: Value!) on FIELD_DEFINITION
     directive @id on FIELD_DEFINITION
     directive @unique on FIELD_DEFINITION
+    directive @name(ordinaryWords: Boolean! = false) on FIELD_DEFINITION
     enum Domain { USER AGENT ORGANIZATION }
     enum Direction { IN OUT }
     scalar Value
@@ -79,7 +83,7 @@ _ACCESS_DIRECTIVES = frozenset({
     "auth", "authentication", "authorization", "subscriptionsAuthorization", "jwt", "jwtClaim", "private", "exclude",
     "selectable", "settable", "readonly", "writeonly", "query", "mutation", "subscription",
 })  # fmt: skip
-_PROPERTY_DIRECTIVES = ("alias", "default", "id", "unique")
+_PROPERTY_DIRECTIVES = ("alias", "default", "id", "unique", "name")
 _MAX_MESSAGE_CHARACTERS = 300
 
 
@@ -181,7 +185,7 @@ class _Parser:
         return PropertiesType(*self._read_head(node), self._check_properties(node, self._index(fields).values()))
 
     def _read_node(self, node: ObjectTypeDefinitionNode) -> NodeType:
-        name, directives = node.name.value, self._read_directives(node, ("node", "plural"))
+        name, directives = node.name.value, self._read_directives(node, ("node", "plural", "context"))
         if name in ("Query", "Mutation") and "node" not in directives:
             hint = "the root types are generated; put `@cypher` fields into a type of nodes"
             self._add_problem(f"`{name}` can't be defined", self._span(node), hint)
@@ -199,7 +203,18 @@ class _Parser:
             labels[0], lower_first(plural), options.get("domain", "USER").lower(),
             tuple(each for each in fields if isinstance(each, RelationField)),
             tuple(each for each in fields if isinstance(each, ComputedField)),
+            self._read_context(node, directives["context"].get("fields"), fields) if "context" in directives else None,
         )  # fmt: skip
+
+    def _read_context(self, node: Node, names: Sequence[str] | None, fields: Collection[Field]) -> tuple[str, ...]:
+        """Return the names of the fields that contexts show."""
+        if names is None:
+            return tuple(each.name for each in fields if is_shown_by_default(each))
+        stored = [each.name for each in fields if not isinstance(each, ComputedField)]
+        for name in (each for each in names if each not in stored):
+            hint = suggest_name(name, stored) or "name properties and relations of this type, and no computed field"
+            self._add_problem(f"`@context` can't show `{name[:80]}`", self._span(node), hint)
+        return tuple(names)
 
     def _check_properties(
         self, node: ObjectTypeDefinitionNode, fields: Iterable[PropertyField]
@@ -258,6 +273,8 @@ class _Parser:
             self._add_problem("`@id` generates a UUID", self._span(node), "use it on an `ID` without a default")
         if is_unique and (type_.is_list or type_.name == "JSON"):
             self._add_problem("a key is a single scalar", self._span(node), "remove `@unique` or `@id`")
+        if "name" in directives and type_.name not in ("String", "ID"):
+            self._add_problem("a name is a string, or a list of strings", self._span(node), "remove `@name`")
         default = directives.get("default", {}).get("value")
         if isinstance(node, InputValueDefinitionNode):
             default = value_from_ast_untyped(node.default_value) if node.default_value else None
@@ -265,7 +282,7 @@ class _Parser:
             self._refuse_arguments(node)
         return PropertyField(
             *self._read_head(node), _deprecation(directives), type_, name, self._read_default(node, type_, default),
-            is_unique, is_generated,
+            is_unique, is_generated, "name" in directives, directives.get("name", {}).get("ordinaryWords", False),
         )  # fmt: skip
 
     def _read_default(self, node: Node, type_: FieldType, value: Any) -> Any:

@@ -20,6 +20,7 @@ class ReadOptions:
       one and for the last write of its principal; with `omits_events`, for the last one that did more than record
       events.
     - `wait_for_memories` waits for the memories of all events up to there, or of all events so far.
+    - `skips_mentions` leaves out of that wait the links to typed nodes, which an import of nodes may delay.
     - `awaited_owners`, if there are any, limit that to their events.
     - `wait_ms` bounds the wait; None means the limits `wait_ms` and `memory_wait_ms`.
     """
@@ -35,6 +36,7 @@ class ReadOptions:
     wait_for_memories: bool = False
     wait_ms: int | None = None
     awaited_owners: frozenset[str] = frozenset()
+    skips_mentions: bool = False
 
 
 LATEST = ReadOptions()

@@ -22,6 +22,7 @@ from engine.database.projections.columns.visibility import Mask, Numbers, Scope,
 from engine.database.projections.stores import Stores
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.texts.word_query import WordQuery
+from engine.database.read.node_names import NodeNames
 from engine.database.read.screening_cache import ScreeningCache
 from engine.database.read.version_cache import VersionCache
 from engine.embedding.contract import Embedder
@@ -69,6 +70,7 @@ class ReadView:
     item_cache: VersionCache[ItemState]
     relation_cache: VersionCache[RelationState]
     screening_cache: ScreeningCache
+    node_names: NodeNames
     analysis_file: AnalysisFile
     label_sentences: "Callable[[ReadView, ItemState], Sequence[tuple[str, Mapping[str, float]]]]"
     """Returns the sentences of an item with their labels. The memory provides it, for a function of MemQL."""

@@ -5,13 +5,14 @@ and what they retired gets a new version. The command is refused if anything els
 The sections of a document end as they do with a new version: what was derived from them follows.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 from typing import TypeAlias
 
 import numpy as np
 import orjson
 
+from engine.database.read.node_names import list_own_kinds
 from engine.database.write.decide import facts, tasks
 from engine.database.write.decide.cycles import check_cycle
 from engine.database.write.decide.decision import Decision, DecisionView, create_version, neighbours
@@ -79,7 +80,7 @@ class _Change:
 def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal: Principal) -> Decision:
     """Decide a command on the committed data. Raise `RefusedError` if it is refused."""
     check_reason(view, command.reason)
-    records = _select_records(data, command, principal, view.limits)
+    records = _select_records(view, data, command, principal)
     if len(records) == 1 and principal.admin and _find_types(records[0]):
         return _undo_types(data, records[0].position)
     changes = _read_changes(data, records)
@@ -249,6 +250,9 @@ def _later_uses(
         is_automatic = relation.born not in written_by_others or relation.kind in (ANSWERED_FROM, CITED_WITH)
         if is_automatic and _is_section(created_items[root].current):
             continue
+        is_to_node = view.catalog.is_own_kind(view.item_by_root(relation.target).kind)
+        if is_automatic and relation.kind == "MENTIONS" and is_to_node:
+            continue
         name = f"`{other.id}`" if principal.can_see(other.owner, other.domain) else "an item that you may not see"
         message = f"`{created_items[root].current.id}` has been related to {name} since, by {relation.kind}"
         yield Problem("IN_USE", message, "position", f"undo position {relation.born} first, or forget the relation")
@@ -322,7 +326,7 @@ def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, 
 # The records to undo
 
 
-def _select_records(data: StoredItems, command: Undo, principal: Principal, limits: Limits) -> Sequence[Record]:
+def _select_records(view: DecisionView, data: StoredItems, command: Undo, principal: Principal) -> Sequence[Record]:
     """Return the records to undo, in their order: one, several of the same principal, those of a plea to forget, or a
     run of consolidation. Raise `RefusedError` if there are none, or too many."""
     if (command.position is None) == (command.run is None) or (command.run and command.through is not None):
@@ -330,7 +334,7 @@ def _select_records(data: StoredItems, command: Undo, principal: Principal, limi
         raise RefusedError(invalid("BAD_SELECTION", "this doesn't say which records to undo", "position", hint))
     if command.run is not None:
         first, last = _find_run(data, command.run, principal)
-        return _read_records_of(data, CONSOLIDATION_ID, first, last, limits)
+        return _read_records_of(data, CONSOLIDATION_ID, first, last, view.limits, _list_node_mentions(view, data))
     position = command.position or 0
     record = data.record(position) if 0 < position <= data.columns.position else None
     if record is None or record.position != position:
@@ -340,7 +344,7 @@ def _select_records(data: StoredItems, command: Undo, principal: Principal, limi
     if command.through < position:
         message = f"`through` is {command.through}, and `position` is {position}"
         raise RefusedError(invalid("BAD_SELECTION", message, "through", "give the first position in `position`"))
-    return _read_records_of(data, record.actor, position, command.through, limits)
+    return _read_records_of(data, record.actor, position, command.through, view.limits)
 
 
 def _unknown_record(position: int) -> Refusal:
@@ -366,13 +370,24 @@ def _find_run(data: StoredItems, id_: str, principal: Principal) -> tuple[int, i
     return data.position_of(run.root) + 1, next_start - 1
 
 
-def _read_records_of(data: StoredItems, actor: str, first: int, last: int, limits: Limits) -> list[Record]:
+def _list_node_mentions(view: DecisionView, data: StoredItems) -> set[int]:
+    """Return the positions at which mentions of the tenant's own nodes were added or retired. They belong to no run:
+    they follow the names of nodes, and most are those of other runs' memories."""
+    column = data.relation_column
+    rows = np.flatnonzero(column("kind") == data.columns.codes.get("MENTIONS", -1))
+    rows = rows[data.columns.are_of_kinds(column("target")[rows], list_own_kinds(view.catalog))]
+    return {*column("born")[rows].tolist(), *column("died")[rows].tolist()}
+
+
+def _read_records_of(
+    data: StoredItems, actor: str, first: int, last: int, limits: Limits, excluded: Set[int] = frozenset()
+) -> list[Record]:
     """Return the records that `actor` wrote from the position `first` to `last`, without those that change no items."""
     conditions = " AND instr(header, ?) = 0" * len(_WITHOUT_CHANGES)
     query = f"SELECT position FROM records WHERE position BETWEEN ? AND ? AND instr(header, ?) > 0{conditions}"
     excluded_commands = [f'"command":"{command.__name__}"'.encode() for command in _WITHOUT_CHANGES]
     parameters = (first, last, b'"actor":' + orjson.dumps(actor), *excluded_commands)
-    positions = sorted(position for (position,) in data.index.db.execute(query, parameters))
+    positions = sorted({position for (position,) in data.index.db.execute(query, parameters)} - excluded)
     if len(positions) > limits.undone_records:
         message = f"{len(positions):,} records are more than `undone_records` allows ({limits.undone_records:,})"
         hint = f"undo the last ones first, from position {positions[-limits.undone_records]} through {positions[-1]}"

@@ -72,7 +72,8 @@ def find_withheld_echoes(view: ReadView, roots: Iterable[int]) -> set[int] | Non
 
 
 def _find_screening(view: ReadView) -> Screening:
-    return view.screening_cache.find((view.catalog.settings.withheld_labels, MessageReader(view).vector_state))
+    labels, displays = view.catalog.settings.withheld_labels, view.catalog.types.displays
+    return view.screening_cache.find((labels, MessageReader(view).vector_state, displays))
 
 
 class WithheldVersions:
@@ -188,6 +189,8 @@ class WithheldVersions:
         rows = self._find_links(mentioned, "target", "MENTIONS")
         sources, targets = column("source")[rows], column("target")[rows]
         for entity in view.items(np.setdiff1d(mentioned, targets[~np.isin(sources, list(spans))])):
+            if view.catalog.types.has_names((entity.kind, *entity.labels)):  # It isn't known from these words.
+                continue
             memories = [(it.properties, spans[it.root]) for it in view.items(sources[targets == entity.root])]
             texts = " ".join(str(each.get("text")) for each, _ in memories)
             rest = " ".join(f"{it.get('author')} {blank_spans(str(it.get('text')), own)}" for it, own in memories)

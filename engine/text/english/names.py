@@ -38,3 +38,16 @@ PLACE_ADJECTIVE, PLACE_ENDINGS = (
     ("", "a", "e", "i", "o", "y", "ia", "en", "ey"),
 )
 """How the adjective of a place is made of its name: "Italian" of "Italy"."""
+CONJUNCTION = "and"
+"""The word for which a name may have "&"."""
+POSSESSIVE_ENDING = r"'s\b"
+NUMBER_ENDINGS = ("", "s", "e", "es", "y", "ys", "ie", "ies")
+PLURAL_ENDING = compile_lazily(r"(?<=\w\w)(?:ies?|ys?|(?<=[sxzho])es?|(?<!s)s)\Z")
+"""What differs between a singular and its plural: "berr|y" and "berr|ies", "box" and "box|es"."""
+
+
+def list_plurals(word: str) -> list[str]:
+    """Return the forms that the plural of a word may have."""
+    if word.endswith(("s", "x", "z", "ch", "sh")):
+        return [f"{word}es"]
+    return [f"{word}s", *([f"{word[:-1]}ies"] if word.endswith("y") else [f"{word}es"] if word.endswith("o") else [])]

@@ -94,6 +94,11 @@ def load_word_classifier() -> Classifier:
     return load_classifier(WORDS_ALONE)
 
 
+def is_known_word(word: str) -> bool:
+    """Return whether a word in lower case is frequent in the corpus. Without the parser, that is the dictionary."""
+    return load_word_classifier().has_word(word)
+
+
 @cache
 def _list_weights() -> frozenset[str]:
     return frozenset(path.stem for path in WEIGHTS_FOLDER.glob("*.npz"))

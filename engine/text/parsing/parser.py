@@ -75,6 +75,13 @@ class Parser:
                     self.problem = unavailable("PARSER_UNAVAILABLE", message, _INSTALL_HINT)
             return self.problem
 
+    def is_in_dictionary(self, word: str) -> bool:
+        """Return whether a word in lower case is a noun, a verb or an adjective. If the model can't be loaded, any word
+        may be one."""
+        if not self._dictionary and not self.problem:
+            self.load()
+        return word in self._dictionary or not self._dictionary
+
     def parse(self, texts: Sequence[str]) -> list[ParsedText] | Refusal:
         """Return the sentences of each text, or a refusal if the model can't be loaded."""
         return finish(self._parse_in_turns([(text, [(0, len(text))]) for text in texts]))

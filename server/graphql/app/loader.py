@@ -13,6 +13,7 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
 from server.graphql.app.aggregates import AggregateLoader
+from server.graphql.app.memories import MEMORIES, MemoryConnection, MemoryEdge, build_memory
 from server.graphql.app.objects import ApiClasses, name_own_field
 from server.graphql.app.rows import ListType, RowReader, Rows
 from server.graphql.app.scalars import to_output
@@ -20,15 +21,19 @@ from server.graphql.connections import pages
 from server.graphql.connections.pages import PageRows
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.execution.selection import RequestedField, nested_fields
+from server.graphql.types.scalars import Position
 from server.typedefs.definitions import ComputedField, NodeType, RelationField
 
 
 class NodeLoader(RowReader):
-    """A response, within the rows that the builder has left. `view` replaces the builder's, for an earlier time."""
+    """A response, within the rows that the builder has left. `view` replaces the builder's, for an earlier time.
+    `notices` are those of the lists of memories."""
 
-    def __init__(self, api: ApiClasses, builder: ResponseBuilder, view: ReadView | None = None) -> None:
+    def __init__(
+        self, api: ApiClasses, builder: ResponseBuilder, view: ReadView | None = None, notices: Sequence[str] = ()
+    ) -> None:
         super().__init__(api, view or builder.view, builder.limits)
-        self._builder = builder
+        self._builder, self._notices = builder, notices
 
     def load_nodes(self, node: NodeType, states: Sequence[ItemState], fields: Sequence[RequestedField]) -> list[Any]:
         """Return the objects of these distinct nodes, in their order, with the requested fields."""
@@ -44,6 +49,8 @@ class NodeLoader(RowReader):
                     values = self._load_computed(node, computed, states, field)
                 case _ if field.name == name_own_field(node, "history"):
                     values = self._load_history(node, states, field)
+                case _ if field.name == name_own_field(node, MEMORIES):
+                    values = self._load_memories(states, field)
                 case _:
                     continue
             for each, value in zip(objects, values, strict=True):
@@ -131,6 +138,29 @@ class NodeLoader(RowReader):
             class_(cursor=cursor, node=node, properties=properties(state=relation))
             for cursor, node, relation in zip(cursors, nodes, self.graph.relations(rows.relations), strict=True)
         ]
+
+    def _load_memories(self, states: Sequence[ItemState], field: RequestedField) -> list[Any]:
+        view, checksum, roots = self.view, pages.query_checksum(MEMORIES), np.array([each.root for each in states])
+        steps, by_root = view.expand(roots, "in", ["MENTIONS"]), np.argsort(roots)
+        steps = steps.take(view.scope.columns.are_of_kinds(steps.ends, ["Memory"]))
+        lists = by_root[np.searchsorted(roots[by_root], steps.origins)]
+        rows = Rows(*np.unique(np.stack([lists, view.scope.visible_versions(steps.ends)]), axis=1))
+        times, memories = (view.scope.columns.column(name)[rows.versions] for name in ("valid_from", "root"))
+        rows = rows.take(np.lexsort((-memories, -times, rows.lists)))
+        has_rows = any(each.name in ("nodes", "edges") for each in field.inner)
+        page_list, shown = self._select_pages(rows, len(states), field.arguments, checksum, has_rows=has_rows)
+        items = view.items(shown.versions)
+        streams = {each.root: each for each in view.last_known_items({each.stream for each in items})}
+        nodes = [build_memory(each, streams.get(each.stream)) for each in items]
+        return [
+            MemoryConnection(
+                nodes=nodes[start:end], page_info=pages.page_info(cursors, page), total_count=page.total,
+                edges=[MemoryEdge(cursor=it, node=node) for it, node in zip(cursors, nodes[start:end], strict=False)],
+                position=Position(view.position), notices=list(self._notices),
+            )
+            for page, (start, end) in zip(page_list, _find_bounds(shown, len(states)), strict=True)
+            for cursors in (pages.format_cursors(view.position, page, checksum),)
+        ]  # fmt: skip
 
     # Computed fields and history
 

@@ -26,6 +26,7 @@ from server.graphql.app.classes import (
     parameter,
 )
 from server.graphql.app.inputs import ID, InputClasses, describe_with_default, generated, is_needed, list_single_values
+from server.graphql.app.memories import MEMORIES, MemoryConnection
 from server.graphql.app.scalars import PYTHON_TYPES, to_output
 from server.graphql.execution.field_access import read_as
 from server.graphql.policy.cost import ASSUMED_LIST_SIZE, ASSUMED_PAGE_SIZE, Cost
@@ -115,6 +116,10 @@ class ApiClasses(InputClasses):
             _state_field("_owner", str, "The principal to whom the node belongs.", "owner"),
             _state_field("_domain", Domain, "Who the node is for.", "domain"),
         ]
+        if type_.names:
+            memories = "The messages, notes and sections that name the node, as far as you may see them; newest first."
+            name = name_own_field(type_, MEMORIES)
+            members.append(loaded_field(name, MemoryConnection, memories, PAGE_COST, _PAGE_ARGUMENTS))
         define_object(class_, type_.description, number_members(members), "state", "loaded_fields")
 
     def _node_field(self, node: NodeType, field: Field) -> Any:

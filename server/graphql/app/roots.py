@@ -1,7 +1,8 @@
 """The fields of Query, Mutation and Subscription for each type, and the schema that has them."""
 
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Mapping, Sequence, Set
 from dataclasses import fields as dataclass_fields
+from dataclasses import replace
 from enum import Enum
 from functools import partial
 from typing import Any
@@ -32,11 +33,13 @@ from server.graphql.app.classes import (
 )
 from server.graphql.app.inputs import read_key_arguments
 from server.graphql.app.loader import NodeLoader
-from server.graphql.app.objects import PAGE_COST, ApiClasses
+from server.graphql.app.memories import MEMORIES
+from server.graphql.app.objects import PAGE_COST, ApiClasses, name_own_field
 from server.graphql.app.scalars import SCALARS
 from server.graphql.app.writes import WriteDraft, write_draft
 from server.graphql.connections.cursors import PageCursor
-from server.graphql.context import ResolverInfo
+from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.context import Context, ResolverInfo
 from server.graphql.executable_schema import Schema
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
 from server.graphql.policy.cost import Cost
@@ -103,11 +106,27 @@ def _list_filter_names(where: Any) -> Iterator[str]:
             pending += given.values()
 
 
+def _selects(fields: Sequence[RequestedField], names: Set[str]) -> bool:
+    return bool(names) and any(each.name in names or _selects(each.inner, names) for each in fields)
+
+
+async def _wait_for_mentions(context: Context, options: ReadOptions) -> tuple[ReadOptions, list[str]]:
+    """Wait for a moment for the memories that the caller may see, and for their links. Return the options for reading
+    them, and a notice if some are missing."""
+    tenant = await context.get_tenant()
+    if isinstance(tenant, Refusal):
+        return options, []
+    waiting = replace(options, wait_for_memories=True, wait_ms=tenant.limits.recent_memory_wait_ms)
+    result = await context.wait_for_memories(waiting)
+    return (options, [result.problems[0].message]) if isinstance(result, Refusal) else (result, [])
+
+
 class _RootFields:
     """The root fields of one type. `stores` are those that computed fields need, by their names."""
 
     def __init__(self, api: ApiClasses, node: NodeType, stores: dict[str, set[Store]]) -> None:
         self._api, self._node, self._stores = api, node, stores
+        self._memory_fields = {name_own_field(each, MEMORIES) for each in api.types.nodes.values() if each.names}
 
     def _find_stores(self, fields: Sequence[RequestedField], arguments: Mapping[str, Any]) -> set[Store]:
         """Return the stores that a selection may need. Any computed field may be among the keys of an order."""
@@ -159,9 +178,14 @@ class _RootFields:
         stores |= {"texts", "vectors"} if arguments.get("search") is not None else set()
         as_of, valid_at, at_least = (arguments.get(name) for name in ("as_of", "valid_at", "at_least"))
         options = read_options(context, as_of, valid_at, at_least, False, cursor)
-        return await context.read(
-            lambda builder: unwrap(run_or_refuse(lambda: load(NodeLoader(self._api, builder), fields))), options, stores
-        )
+        notices: list[str] = []
+        if as_of is None and cursor is None and _selects(fields, self._memory_fields):
+            options, notices = await _wait_for_mentions(context, options)
+
+        def read(builder: ResponseBuilder) -> Any:
+            return unwrap(run_or_refuse(lambda: load(NodeLoader(self._api, builder, notices=notices), fields)))
+
+        return await context.read(read, options, stores)
 
     # Mutations
 

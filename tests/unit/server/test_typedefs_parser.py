@@ -31,6 +31,8 @@ RELATED = "type A {{ a: Int }}\ntype B {{ a: [A!]! @relationship({}) }}"
         ('type A { a: Int\nb: Int @alias(property: "a") }', "`a` has this property already"),
         ("type A {\nowner: String }", "decides who sees a node"),
         ("type A {\n_id: ID }", "begin it with a letter"),
+        ("type A {\na: Int @name }", "a name is a string"),
+        ('\ntype A @context(fields: ["prize"]) { price: Int }', "did you mean `price`?"),
         ("type A {\na: Int @id }", "`@id` generates a UUID"),
         ("type A {\na: [Int] @unique }", "a key is a single scalar"),
         ('type A {\na: Int @default(value: "1") }', "the default is no `Int`"),

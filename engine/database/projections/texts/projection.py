@@ -15,7 +15,7 @@ document, and any of the words may match.
 """
 
 import shutil
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -32,18 +32,21 @@ from engine.database.projections.texts.documents import (
     SCHEMA,
     SHARED,
     WRITER_HEAP_BYTES,
+    DenseIds,
     DocumentNumbers,
     Passage,
     audience_of,
     create_document,
     find_documents,
     open_index,
+    read_field,
     read_numbers,
     read_pages,
     select_values,
 )
 from engine.database.projections.texts.granted_texts import GrantedTexts, find_granted_texts
 from engine.database.projections.texts.segment_rewrite import REWRITE_FOLDER, Segment, SegmentRewrite, read_segments
+from engine.database.projections.texts.selection import intersect, select_term, unite
 from engine.database.projections.texts.statistics import (
     CHECKPOINT_FILE,
     AudienceSizes,
@@ -53,6 +56,7 @@ from engine.database.projections.texts.statistics import (
     TextTraits,
     count_documents,
 )
+from engine.database.projections.texts.terms import tokenize
 from engine.database.projections.texts.word_query import WordQuery
 from engine.limits import Limits
 from engine.model.events import Event, ItemErased, ItemRecorded, KindDeclared, VersionsErased, apply_declaration
@@ -68,6 +72,7 @@ UNREAD_DELAY_FACTOR = 40
 """Private documents that no read needs stay pending for this many times `limits.text_commit_ms`."""
 MAX_UNREAD_DOCUMENTS = 200
 """Pending documents beyond which they don't, since the next read of any of their owners waits for all of them."""
+_USUAL_MATCHES = 100
 PURGE_STEP_SECONDS = 0.02
 """Time for which a step of a purge waits for the rewrite of a segment, and new texts wait for the step."""
 
@@ -376,6 +381,16 @@ class TextIndex(Projection):
             if granted and self._is_consistent and snapshot is self._snapshot:
                 self._granted_texts[shared] = granted
         return WordQuery(snapshot, text, owners, granted)
+
+    def find_all(self, words: Iterable[Set[str]], owner: str | None) -> DenseIds:
+        """Return the versions with a passage that has all words, each in one of its forms. With an `owner`, these are
+        only their private ones and those of the organization."""
+        searcher = self._snapshot.searcher
+        query = None if owner is None else select_values("audience", [SHARED, audience_of(owner)])
+        for forms in words:
+            query = intersect(query, unite(map(select_term, {term for form in forms for term in tokenize(form)})))
+        hits = find_documents(searcher, query, _USUAL_MATCHES) if query else []
+        return read_field(searcher, "dense", [address for _, address in hits])
 
     def dump(self) -> list[tuple[int, int, str]]:
         """Return dense id, root and terms of every document, sorted. Tests compare a store with its rebuilt copy by

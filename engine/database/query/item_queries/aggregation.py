@@ -196,6 +196,8 @@ class _GroupBuilder:
     def _add_mention_column(self, batch: Batch, variable: Variable, dense_ids: Numbers) -> Batch:
         roots = self._view.scope.columns.column("root")[dense_ids]
         steps = self._view.expand(np.unique(roots), "out", ["MENTIONS"])
+        if self._view.catalog.types.name_properties:  # Memories mention typed nodes too, which are no entities.
+            steps = steps.take(self._view.scope.columns.are_of_kinds(steps.ends, ["Entity"]))
         # Several relations to the same entity count as one mention.
         pairs = np.unique(np.stack([steps.origins, steps.ends]), axis=1)
         order = np.argsort(roots, kind="stable")

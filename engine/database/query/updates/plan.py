@@ -15,6 +15,7 @@ from engine.database.query.updates.commands import add_commands
 from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.merge import Bindings
 from engine.database.query.updates.values import ACCESS_HINT
+from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM
 from memql.compiler import CompiledQuery
 from memql.ir import updates
 from memql.planner import operators, traversal
@@ -145,6 +146,7 @@ def _detach_deleted_nodes(graph: DraftGraph, findings: Findings) -> None:
     detached_roots = {node.state.root for node in deleted if node.id in findings.detached_ids}
     findings.absences.relations.update(("", frozenset({root})) for root in nodes.keys() - graph.new_nodes.keys())
     relations, principal = graph.relations_at(list(nodes.values())) if nodes else [], graph.stored.scope.principal
+    relations = [each for each in relations if not _is_from_memory(graph, nodes, each)]
     _check_degrees(graph, nodes, relations)
     for relation, source in zip(relations, graph.nodes_by_root([each.state.source for each in relations]), strict=True):
         node = nodes.get(relation.state.source) or nodes[relation.state.target]
@@ -153,6 +155,19 @@ def _detach_deleted_nodes(graph: DraftGraph, findings: Findings) -> None:
             raise query_error("Q213", f"`{node.id}` still has relations", span, "delete them too, or use DETACH DELETE")
         if source and principal.can_change(source.state.owner, source.state.domain):
             graph.delete(relation, span)
+
+
+def _is_from_memory(graph: DraftGraph, nodes: Mapping[int, Node], relation: Relation) -> bool:
+    """Return whether a memory mentions a typed node by this relation, or an answer was given that. Anybody's chat adds
+    such relations, so they don't keep the node from being deleted, and stay out of sight."""
+    view, state = graph.stored, relation.state
+    if state.source >= view.scope.count or not (node := nodes.get(state.target)):
+        return False
+    columns, types, labels = view.scope.columns, view.catalog.types, (node.kind, *node.labels)
+    source_kind = columns.names[int(columns.column("kind")[state.source])]
+    if (source_kind, state.kind) == ("Memory", "MENTIONS"):
+        return types.has_names(labels)
+    return (source_kind, state.kind) == (ANSWER_KIND, ANSWERED_FROM) and not types.by_label.keys().isdisjoint(labels)
 
 
 def _check_degrees(graph: DraftGraph, nodes: Mapping[int, Node], relations: Sequence[Relation]) -> None:

@@ -87,7 +87,8 @@ def link_section_mentions(context: StepContext, batch: Batch) -> None:
     with context.read_view() as view:
         for plan in plans:
             for memory in view.last_known_items([view.index.memory_root(plan.event)]):
-                if not len(view.expand([memory.root], "out", ["MENTIONS"]).ends):
+                mentioned = view.expand([memory.root], "out", ["MENTIONS"]).ends  # Typed nodes may be among them.
+                if not view.scope.columns.are_of_kinds(mentioned, ["Entity"]).any():
                     entities = {each.identity: each for each in plan.names.values()}.values()
                     targets = (
                         each.reference.model_copy(update={} if each.id else {"owner": each.named_by})

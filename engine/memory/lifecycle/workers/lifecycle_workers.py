@@ -11,6 +11,7 @@ from engine.memory.lifecycle.retention.usage import UsageWorker
 from engine.memory.lifecycle.retention.worker import RetentionWorker
 from engine.memory.lifecycle.workers.attachment_worker import AttachmentWorker
 from engine.memory.lifecycle.workers.fact_worker import FactWorker
+from engine.memory.lifecycle.workers.mention_worker import MentionWorker
 from engine.memory.lifecycle.workers.rereading_worker import RereadingWorker
 from engine.memory.lifecycle.workers.vector_worker import VectorWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker
@@ -21,7 +22,7 @@ from engine.runtime.worker import WorkerStatus
 
 _LifecycleWorker: TypeAlias = (
     ConsolidationWorker | FactWorker | InsightWorker | VectorWorker | RetentionWorker | UsageWorker | AttachmentWorker
-    | RereadingWorker
+    | RereadingWorker | MentionWorker
 )  # fmt: skip
 
 
@@ -36,7 +37,10 @@ class LifecycleWorkers:
         self.usage = UsageWorker(tenant) if consolidate else None
         self._attachments = [AttachmentWorker(tenant, reader) for reader in readers if consolidate]
         self.facts = FactWorker(tenant) if consolidate and tenant.extractor.is_slow else None
-        workers: list[_LifecycleWorker | None] = [self.consolidation, self._vectors, self._rereading, self.usage]
+        self.mentions = MentionWorker(tenant) if consolidate else None
+        workers: list[_LifecycleWorker | None] = [
+            self.mentions, self.consolidation, self._vectors, self._rereading, self.usage,
+        ]  # fmt: skip
         if consolidate:
             workers += [*self._attachments, InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant), self.facts]
         self._workers = [worker for worker in workers if worker]
@@ -50,6 +54,8 @@ class LifecycleWorkers:
         """Continue with what was left when the tenant was closed, or by another process."""
         if self.consolidation:
             self.consolidation.find_interrupted_work()
+        if self.mentions:
+            self.mentions.resume()
         for worker in self._workers:
             worker.is_paused = False
             worker.wake()
@@ -77,6 +83,8 @@ class LifecycleWorkers:
             yield rereading
         if self.consolidation:
             yield self.consolidation.status()
+        if self.mentions and (mentions := self.mentions.status()):
+            yield mentions
         if self.facts:
             yield self.facts.status()
         yield from (worker.status() for worker in self._attachments)

@@ -203,6 +203,7 @@ async def prepare_read(
     waits = input_.wait_for_memories is True
     notices: list[str] = []
     options = read_options(context, input_.as_of, input_.valid_at, input_.at_least, waits, cursor)
+    options = replace(options, skips_mentions=True)  # An import of nodes must not hold up a chat.
     if input_.wait_for_memories is None and input_.as_of is None and cursor is None:
         options, notices = await context.wait_for_recent_memories(options)
         refers_to_events |= not (input_.kinds is None and input_.where is None and input_.near is None)

@@ -1,0 +1,1 @@
+"""The links from memories to the typed nodes that they name."""
