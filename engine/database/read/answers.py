@@ -1,24 +1,33 @@
 """Follow answers to the items that they were given, and changed items to the answers that relied on them.
 
 An answer relies on what it cites, or on all that it was given if it cites nothing: its relation has the weight 1 then.
-It is outdated if one of these items has changed since the version that it was given.
+It is outdated if one of these items has changed since the version that it was given, or a relation that the line
+of a typed node has shown.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Literal, TypeAlias
+from typing import Literal, NamedTuple, TypeAlias
 
 import numpy as np
 
 from engine.database.projections.columns.adjacency import RelationSteps
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.lineage import find_version_read
+from engine.database.read.node_names import list_own_kinds
+from engine.database.read.node_sources import (
+    LABEL_PREFIX,
+    find_displays,
+    has_lost_relation,
+    list_ended_rows,
+    read_shown,
+)
 from engine.database.read.read_view import ReadView
 from engine.model.documents import is_section, read_body
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState, RelationState, create_item_state
 from engine.model.tracked_items import read_sort
-from memql.catalog.catalog import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM, PINNED
+from memql.catalog.catalog import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM, PINNED, Catalog
 
 SourceChange: TypeAlias = Literal["corrected", "superseded", "forgotten"]
 
@@ -31,11 +40,12 @@ _BOOKKEEPING = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class AnswerSource:
-    """An item that an answer was given: in that version, and in its last one."""
+    """An item that an answer was given: in that version, and in its last one, with how that takes it back."""
 
     relation: RelationState
     given: ItemState
     current: ItemState
+    change: SourceChange | None
 
     @property
     def is_relied_on(self) -> bool:
@@ -45,9 +55,15 @@ class AnswerSource:
     def is_cited(self) -> bool:
         return bool(self.relation.properties.get("cited"))
 
-    @property
-    def change(self) -> SourceChange | None:
-        return find_change(self.given, self.current)
+
+class _NextRecord(NamedTuple):
+    """The events of a record that the view doesn't have, and the items that they change, by root."""
+
+    items: Mapping[int, ItemState]
+    events: Sequence[Event]
+
+
+_NO_RECORD = _NextRecord({}, ())
 
 
 def find_change(before: ItemState, after: ItemState) -> SourceChange | None:
@@ -81,13 +97,53 @@ def read_sources(view: ReadView, answers: Sequence[int]) -> dict[int, list[Answe
     return sources
 
 
-def _load_sources(view: ReadView, rows: Numbers) -> list[AnswerSource]:
+def _load_sources(view: ReadView, rows: Numbers, record: _NextRecord = _NO_RECORD) -> list[AnswerSource]:
+    """Return the sources as they are after `record`. The rows are ascending, and with a typed node they have all others
+    of its line."""
     relations = view.relations(rows.tolist())
     items = {item.root: item for item in view.last_known_items({relation.target for relation in relations})}
-    return [
-        AnswerSource(relation, find_version_read(view, items[relation.target], relation), items[relation.target])
-        for relation in relations
-    ]
+    sources = []
+    first_nodes: dict[tuple[int, str], ItemState] = {}
+    for relation in relations:
+        given, label = find_version_read(view, items[relation.target], relation), str(relation.properties.get("label"))
+        current = record.items.get(relation.target, items[relation.target])
+        if label.startswith(LABEL_PREFIX) and find_displays(view.catalog, given):
+            change = _find_node_change(view.catalog, given, current)
+            node = first_nodes.setdefault((relation.source, label), given)
+            if not change and node.root != given.root:
+                is_lost = has_lost_relation(view, node, given.root, relation.born, record.events)
+                change = "superseded" if is_lost else None
+        else:
+            change = find_change(given, current)
+        sources.append(AnswerSource(relation, given, current, change))
+    return sources
+
+
+def _find_node_change(catalog: Catalog, before: ItemState, after: ItemState) -> SourceChange | None:
+    """Like `find_change`, for a node of which a context has shown only some properties."""
+    if after.retired:
+        return "forgotten"
+    if read_shown(catalog, before) != read_shown(catalog, after):
+        return "corrected"
+    return "superseded" if after.valid_to < before.valid_to else None
+
+
+def _load_dependents(view: ReadView, roots: Numbers, record: _NextRecord = _NO_RECORD) -> list[AnswerSource]:
+    """Return the sources on which answers have relied, and which are these items."""
+    uses = find_uses(view, roots)
+    rows = uses.rows
+    if view.catalog.types.displays:
+        of_nodes = view.scope.columns.are_of_kinds(uses.origins, list_own_kinds(view.catalog))
+        rows = np.union1d(rows, view.expand(np.unique(uses.ends[of_nodes]), "out", [ANSWERED_FROM]).rows)
+    wanted = set(uses.rows.tolist())
+    return [each for each in _load_sources(view, np.sort(rows), record) if each.relation.row in wanted]
+
+
+def _list_ends(view: ReadView, rows: Numbers) -> Numbers:
+    """Return the roots at the ends of those of these relations that contexts show."""
+    adjacency, displays = view.adjacency, view.catalog.types.displays
+    rows = rows[adjacency.are_of_kinds(rows, {field.type for each in displays for field in each.relations})]
+    return np.union1d(adjacency.column("source")[rows], adjacency.column("target")[rows])
 
 
 def find_uses(
@@ -113,23 +169,36 @@ def find_outdated_answers(view: ReadView) -> Numbers:
     scope = view.scope
     has_ended = scope.select(scope.accessible_mask, lambda rows: scope.columns.column("died")[rows] <= view.position)
     changed_roots = np.unique(scope.columns.column("root")[np.flatnonzero(has_ended)])
-    sources = _load_sources(view, find_uses(view, changed_roots).rows)
+    if view.catalog.types.displays:
+        ends = _list_ends(view, np.flatnonzero(view.adjacency.column("died") <= view.position))
+        changed_roots = np.union1d(changed_roots, ends)
+    sources = _load_dependents(view, changed_roots)
     return np.unique(np.array([source.relation.source for source in sources if source.change], np.int64))
 
 
-def find_consequences(view: ReadView, events: Iterable[Event]) -> dict[int, list[int]]:
+def find_consequences(view: ReadView, events: Sequence[Event]) -> dict[int, list[int]]:
     """Return the visible answers that the events of a record outdate, each with the roots of the changed items on which
     it relied. `view` is the state before the record."""
     changes = [event for event in events if isinstance(event, ItemRecorded | ItemRetired)]
+    changes = [event for event in changes if isinstance(event, ItemRetired) or event.previous]
     before = {item.root: item for item in view.last_known_items({event.root for event in changes})}
     after: dict[int, ItemState] = {}
     for event in changes:
         if event.root in before:
             retired = replace(before[event.root], died=view.position + 1)
             after[event.root] = create_item_state(event, 0, 0) if isinstance(event, ItemRecorded) else retired
-    changed_roots = [root for root, item in after.items() if find_change(before[root], item)]
+    changed = [
+        root
+        for root, item in after.items()
+        if find_change(before[root], item) or read_shown(view.catalog, before[root]) != read_shown(view.catalog, item)
+    ]
+    rows = list_ended_rows(events)
+    ends = np.setdiff1d(_list_ends(view, rows[rows < view.adjacency.count]), changed)
+    ends = ends[ends < view.scope.count]
+    earlier = {each.relation.row for each in _load_dependents(view, ends) if each.change}
     consequences: dict[int, list[int]] = {}
-    for source in _load_sources(view, np.sort(find_uses(view, changed_roots).rows)):
-        if find_change(source.given, after[source.current.root]):
-            consequences.setdefault(source.relation.source, []).append(source.current.root)
+    for source in _load_dependents(view, np.array([*changed, *ends], np.int64), _NextRecord(after, events)):
+        if source.change and source.relation.row not in earlier:
+            roots = consequences.setdefault(source.relation.source, [])
+            roots += [] if source.current.root in roots else [source.current.root]
     return consequences

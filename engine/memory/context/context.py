@@ -5,6 +5,7 @@ hits of the search
   → need               how many of them the request may get            memory_need
   → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/
+  → nodes              the typed nodes that request or matches name    state/named_nodes, state/node_lines
   → noted items        the facts and plans of a language model         noted_items
   → portrait           work, home, household and present tastes        portrait, session_start
   → later statements   what the owner said later about the same        later_statements, changes
@@ -21,7 +22,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Ranking
 from engine.database.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
 from engine.memory.context.corpus import Corpus
-from engine.memory.context.draft import Cause, Reason
+from engine.memory.context.draft import MATCH, Cause, Reason
 from engine.memory.context.messages import name_labels
 from engine.memory.context.omissions import Omission
 from engine.memory.context.request import Request
@@ -66,6 +67,7 @@ class WrittenContext:
     omissions: Mapping[int, Omission]
     quotes_match: bool
     omitted_pins: Sequence[ItemState]
+    lacks_nodes: bool
 
     @property
     def all_lines(self) -> list[Line]:
@@ -99,7 +101,13 @@ def _describe(sources: Sources, remarks: str) -> WrittenContext:
         for number, each in enumerate(draft.statements, 1)
     ]
     state_lines = [
-        Line(f"S{number}", each.items[0], each.text, Cause(Reason.MATCH), computed=each)
+        Line(
+            f"S{number}",
+            each.items[0],
+            each.text,
+            Cause(Reason.NEEDED, each.origin) if each.origin else MATCH,
+            computed=each,
+        )
         for number, each in enumerate(draft.state, 1)
     ]
     signals = {each.sentence: each.signals for each in candidates}
@@ -132,5 +140,5 @@ def _describe(sources: Sources, remarks: str) -> WrittenContext:
     omitted_pins = [line.item for line in sources.pinned if not selection.has_pinned(line)]
     return WrittenContext(
         text, draft.profile, draft.profile_text, profile_lines, draft.state_text, state_lines, lines, noted_items,
-        omissions, quotes_match, omitted_pins,
+        omissions, quotes_match, omitted_pins, sources.lacks_nodes,
     )  # fmt: skip

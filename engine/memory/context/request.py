@@ -46,6 +46,8 @@ class Request:
     scope: RequestedScope = field(default_factory=dict)
     unscoped_mask: Mask | None = None
     """With a `scope`, the items that pass the rest of the filter."""
+    wants_nodes: bool = True
+    """Whether typed nodes are described. Like the profile, they are outside of any filter."""
     read_alone: Callable[[str], Annotation | None] = lambda text: None
     """Returns what the reader makes of a text without its conversation."""
 

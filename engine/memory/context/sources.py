@@ -24,6 +24,7 @@ from engine.memory.context.request import Request
 from engine.memory.context.selection import Selection
 from engine.memory.context.session_start import add_decisions, add_last_session
 from engine.memory.context.state import answers
+from engine.memory.context.state.named_nodes import NamedNodes
 from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state.thread_lines import add_thread
 from engine.memory.context.statements.own_statements import OwnStatements
@@ -78,6 +79,13 @@ class Sources:
             : request.max_tokens // _TOKENS_PER_LINE
         ]
         self.draft.prepare([each.message for each in (*likely, *(line.sentences[0] for line in self.pinned))])
+        types, self._nodes = view.catalog.types, None
+        self.lacks_nodes = False
+        """Whether no node is described only because their names are still being read."""
+        if types.displays and types.name_properties and request.wants_nodes and not request.is_overview:
+            table = view.node_names.update(view.catalog, view.index, view.scope.count)
+            self._nodes = table and NamedNodes(corpus, table, request, self.candidates, self.draft)
+            self.lacks_nodes = table is None
 
     def add_first_pins(self) -> None:
         self._add_pins(Priority.FIRST)
@@ -135,6 +143,14 @@ class Sources:
     def add_goals(self) -> None:
         if not self._request.is_overview:
             self._is_answered |= answers.add_goals(self.draft, self._items, self._request)
+
+    def add_requested_nodes(self) -> None:
+        if self._nodes:
+            self._nodes.add_requested()
+
+    def add_mentioned_nodes(self) -> None:
+        if self._nodes:
+            self._nodes.add_mentioned(self.selection)
 
     def add_tastes(self) -> None:
         self._is_answered |= self._portrait.add_tastes(self.selection)
@@ -210,10 +226,13 @@ SOURCES = (
     Source(Sources.add_session_start, 1),
     Source(Sources.add_thread, 1),
     Source(Sources.add_goals, 0.8),
+    Source(Sources.add_requested_nodes, 0.6),
+    Source(Sources.add_mentioned_nodes, 1),
     Source(Sources.add_clear_matches, 1),
     Source(Sources.add_other_pins, 1),
     Source(Sources.add_tastes, 0.92),
     Source(Sources.add_matches, 1),
+    Source(Sources.add_requested_nodes, 1),
     Source(Sources.add_praise, 0.92),
     Source(Sources.add_other_facts, 1),
     Source(Sources.complete_replies, 1),

@@ -16,12 +16,16 @@ from engine.model.state import ItemState
 @dataclass(frozen=True, slots=True)
 class StateLine:
     """`rows` are its first line and its details. It is computed from `items`, and `query` does the same in MemQL.
-    Adjacent lines with the same `heading` have it once."""
+    Adjacent lines with the same `heading` have it once. If it `is_of_node`, the items are a typed node and then its
+    neighbours."""
 
     rows: Sequence[str]
     items: Sequence[ItemState]
     query: str
     heading: str = ""
+    is_of_node: bool = False
+    origin: int = 0
+    """The root of the item whose line names the node, unless the request does."""
 
     @property
     def text(self) -> str:

@@ -12,6 +12,7 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.texts.terms import normalize_words
+from engine.database.read.node_sources import read_shown
 from engine.database.read.read_view import ReadView
 from engine.database.read.screening_cache import Screening, Verdict
 from engine.memory.context.messages import NEGATIONS, Message, MessageReader, Sentence, find_terms
@@ -127,7 +128,9 @@ class Screener:
 
     def _is_labelled_otherwise(self, item: ItemState, text: str, repeats: Callable[[str], bool]) -> bool:
         """Return whether an item has a label apart from its main text."""
-        others = (it for it in map(item.properties.get, _OTHER_TEXTS) if isinstance(it, str) and it not in text)
+        values = [*map(item.properties.get, _OTHER_TEXTS), *read_shown(self._view.catalog, item).values()]
+        members = (each for value in values for each in (value if isinstance(value, list) else (value,)))
+        others = (it for it in members if isinstance(it, str) and it not in text)
         sentences = [sentence for other in others for sentence in split_sentences(other)]
         self._characters += sum(map(len, sentences))
         return is_labelled_item(read_sort(item) or item.kind.lower(), item.properties, self._labels) or any(

@@ -9,7 +9,7 @@ import strawberry
 from engine.database.read.answers import find_consequences
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.model.events import ItemRecorded, ItemRetired
+from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.record_format import Record
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import ANSWERED_FROM
@@ -37,10 +37,15 @@ class OutdatedAnswerFeed:
             for event in record.events
             if isinstance(event, ItemRetired) or (isinstance(event, ItemRecorded) and event.previous)
         ]
-        if not changes or ANSWERED_FROM not in tenant.columns.codes:
+        relation_changes = [
+            event
+            for event in (record.events if tenant.catalog.types.displays else ())
+            if isinstance(event, RelationRetired) or (isinstance(event, RelationRecorded) and event.previous)
+        ]
+        if not (changes or relation_changes) or ANSWERED_FROM not in tenant.columns.codes:
             return ()
         options = ReadOptions(as_of=record.position - 1, valid_at=None)
-        consequences = tenant.read_sync(lambda view: find_consequences(view, changes), stream.principal, options)
+        consequences = tenant.read_sync(lambda view: find_consequences(view, record.events), stream.principal, options)
         if not consequences or isinstance(consequences, Refusal):
             return consequences if isinstance(consequences, Refusal) else ()
         changes_by_root = {event.root: event for event in changes}
@@ -51,16 +56,20 @@ class OutdatedAnswerFeed:
             answers: list[Any] = load_message_items(stream, view, states, nested_fields(self.fields, "answer"))
             messages = []
             for index, (state, answer) in enumerate(zip(states, answers, strict=True)):
-                causes = [changes_by_root[root] for root in consequences[state.root]]
+                roots = consequences[state.root]
+                causes = [changes_by_root[root] for root in roots if root in changes_by_root]
+                # A neighbour that has lost its relation is as it was.
+                neighbours = view.last_known_items(root for root in roots if root not in changes_by_root)
                 message = AnswerOutdated(
                     cursor=format_cursor(ChangeCursor(record.position, index)),
                     answer=answer,
-                    changed_ids=[strawberry.ID(cause.id) for cause in causes],
+                    changed_ids=[strawberry.ID(cause.id) for cause in causes]
+                    + [strawberry.ID(it.id) for it in neighbours],
                     position=Position(record.position),
                     recorded_at=Timestamp(record.recorded_at),
                     actor=record.actor,
                     command=public_command_name(record.command),
-                    reason=causes[0].reason or None,
+                    reason=(causes or relation_changes)[0].reason or None,
                 )
                 messages.append((index, message))
             return messages

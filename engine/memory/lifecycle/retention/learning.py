@@ -14,6 +14,7 @@ import numpy as np
 from engine.database.projections.columns.grants import Grants
 from engine.database.read import activation
 from engine.database.read.answers import read_sources
+from engine.database.read.node_sources import find_displays
 from engine.database.read.read_view import ReadView
 from engine.model.commands import FoldState, Principal, RecordUse, Relate, ReviseRelation, StateInput
 from engine.model.state import ItemState
@@ -104,8 +105,10 @@ class _Batch:
             for feedback, sign in ((old_feedback, -1), (answer.properties.get("feedback"), 1)):
                 if isinstance(feedback, str) and feedback in _FEEDBACK_GAINS:
                     self._add(root, f"{feedback}_count", sign, _FEEDBACK_GAINS[feedback])
-        if not learned_version and len(cited) <= _MAX_PAIRED_ITEMS and not view.catalog.is_declared(CITED_WITH):
-            self._pairs.update(combinations(sorted(cited), 2))
+        # Typed nodes are cited together because they are related already, and their graph is the application's.
+        paired = sorted(root for root, item in cited.items() if not find_displays(view.catalog, item))
+        if not learned_version and len(paired) <= _MAX_PAIRED_ITEMS and not view.catalog.is_declared(CITED_WITH):
+            self._pairs.update(combinations(paired, 2))
 
     def _add(self, root: int, counter: str, count: int, gain: float) -> None:
         self._counts[root][counter] += count

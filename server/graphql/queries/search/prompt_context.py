@@ -62,11 +62,13 @@ from server.graphql.types.scalars import LocalTimestamp, Position, Timestamp
 
 DEFAULT_TOKENS = 2_000
 _MODEL_NOTICE = "some of your messages wait for the language model, which is unavailable: facts may be missing"
+_MENTIONS_NOTICE = "earlier memories are still being linked to the nodes that they name: some nodes may be missing"
 _PENDING_REMARK = "The latest messages are still being processed, and may be missing here."
 _OMITTED_PINS_NOTICE = (
     "pinned lines left out: {}; unpin some, or raise `maxTokens` or `limits.pinned_lines`. The first: {}"
 )
 _NAMED_PINS = 5
+_UNREAD_NAMES_NOTICE = "no node is described, since the names of your typed nodes are still being read"
 NO_PROFILE_NOTICE = "there is no profile, since no entity is known to stand for you; name the entity that does"
 
 
@@ -157,7 +159,7 @@ async def create_prompt_context(
         query = search.ranking.passage_query
         request = Request(
             completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview,
-            options.now, zone, read_alone=partial(read_request, view),
+            options.now, zone, read_alone=partial(read_request, view), wants_nodes=options.profile or not input_.where,
         )  # fmt: skip
         request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
         profile = (
@@ -181,6 +183,7 @@ async def create_prompt_context(
             read_again = partial(read, excluded=arbitration.needless)
             result, _ = await context.read(read_again, read_options, needs=("texts", "vectors"))
     result.notices += [*notices, _MODEL_NOTICE] if context.waits_for_model else notices
+    result.notices += [_MENTIONS_NOTICE] if context.waits_for_mentions else []
     if input_.as_of is None and not options.is_preview:
         await context.count_use(edge.node.state for edge in result.hits)
         has_match = written.quotes_match or any(line.reason is ContextLineReason.MATCH for line in result.lines)
@@ -251,6 +254,7 @@ def _build_context(
         early_read_notice(builder.view),
         future_events_notice(builder.view),
         UNSCREENED_NOTICE if builder.view.has_unscreened else "",
+        _UNREAD_NAMES_NOTICE if written.lacks_nodes else "",
         IRRELEVANT_NOTICE if is_irrelevant else "",
         _OMITTED_PINS_NOTICE.format(len(pins), ", ".join(each.id for each in pins[:_NAMED_PINS])) if pins else "",
     )
@@ -280,10 +284,13 @@ def _list_items(written: WrittenContext, max_computed: int) -> list[ContextItem]
     computed = {
         item.root: (item, line.label)
         for line in written.state_lines
-        for item in (line.computed.items if line.computed else ())
+        for item in (line.computed.items if line.computed and not line.computed.is_of_node else ())
         if item.root not in quoted
     }
-    labelled += list(computed.values())[:max_computed]
+    # A node has the label of each line that shows it: see engine/database/read/node_sources.py.
+    of_nodes = (line for line in written.state_lines if line.computed and line.computed.is_of_node)
+    nodes = [(item, line.label) for line in of_nodes if line.computed for item in line.computed.items]
+    labelled += [*nodes, *computed.values()][:max_computed]
     others = [*([written.profile.entity] if written.profile and written.profile_lines else []), *written.noted_items]
     roots = {state.root for state, _ in labelled}
     unlabelled = {state.root: (state, None) for state in others if state.root not in roots}

@@ -1,0 +1,189 @@
+"""The line of a typed node: its properties and neighbours, with those first that bear on the request.
+
+Records, not the user's words
+[S1] Product “Chai”: price 18, stock 39
+    supplier: “Exotic Liquids” (country “UK”)
+    orders: “10285” (quantity 45), “10294” (quantity 18) and 36 more
+"""
+
+from collections.abc import Iterator, Sequence, Set
+from dataclasses import dataclass, replace
+from functools import lru_cache
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from engine.database.projections.columns.adjacency import RelationSteps
+from engine.database.projections.texts.word_query import look_up_scores
+from engine.database.query.item_queries.typed_nodes import TypedNodes
+from engine.database.query.lazy_values import LazyGraph, as_node
+from engine.database.read.node_names import list_own_kinds
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.messages import find_terms
+from engine.memory.context.state_lines import StateLine
+from engine.memory.context.text import NOT_THE_USERS, join_lines
+from engine.model.state import ItemState
+from engine.text.analyzer import split_identifier
+from engine.text.speaker_labels import quote_name
+from memql.catalog.type_constraints import NodeDisplay, ShownProperty, ShownRelation
+from memql.syntax import quoting
+from memql.types.graph_values import entity_property
+from memql.types.values import to_plain_json
+
+_HEADING = f"Records{NOT_THE_USERS}"
+_MAX_PROPERTIES, _MAX_RELATIONS, _MAX_NEIGHBOURS, _MAX_MEMBERS = 8, 6, 3, 5
+_MAX_ASKED_NEIGHBOURS, _MAX_NEIGHBOUR_PROPERTIES = 10, 3
+_MAX_CHARACTERS, _MAX_ASKED_CHARACTERS = 80, 300
+_CLEANED_CHARACTERS = 8_000
+"""A text is cut only after it is cleaned, since half of a secret wouldn't be recognized."""
+_STEM_LETTERS = 5
+"""Terms that begin with as many equal letters count as one: "supplies" asks for the `supplier`."""
+
+
+def find_stems(text: str) -> frozenset[str]:
+    return frozenset(term[:_STEM_LETTERS] for term in find_terms(split_identifier(text)))
+
+
+class Neighbour(NamedTuple):
+    item: ItemState
+    display: NodeDisplay
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class _Row:
+    """Some of the `count` neighbours in a field."""
+
+    field: str
+    neighbours: Sequence[Neighbour]
+    count: int
+    is_asked: bool
+
+    @property
+    def text(self) -> str:
+        rest = self.count - len(self.neighbours)
+        return f"{self.field}: {', '.join(it.text for it in self.neighbours)}{f' and {rest:,} more' if rest else ''}"
+
+
+class NodeWriter:
+    """Writes lines for a request with these `stems`. The nodes with the roots in `named` go first among neighbours."""
+
+    def __init__(self, corpus: Corpus, stems: Set[str], named: Set[int]) -> None:
+        self._corpus, self._view, self._stems, self._named = corpus, corpus.view, stems, named
+        self._displays = corpus.view.catalog.types.displays_by_label
+
+    def asks_about(self, display: NodeDisplay) -> bool:
+        """Return whether the request has the name of a type, or of one of its fields."""
+        fields: tuple[ShownProperty | ShownRelation, ...] = (*display.properties, *display.relations)
+        return self._has_words(display.title) or any(map(self._is_asked, fields))
+
+    def write(self, node: ItemState, display: NodeDisplay) -> tuple[list[StateLine], list[Neighbour]]:
+        """Return the line of a node in ever shorter forms, and the neighbours whose own relations are asked for."""
+        rows = sorted(self._find_rows(node, display), key=lambda row: (not row.is_asked, row.count))[:_MAX_RELATIONS]
+        asked = [row for row in rows if row.is_asked]
+        properties = self._format_properties(node, display.properties, _MAX_PROPERTIES)
+        asked_properties = self._format_properties(node, [*filter(self._is_asked, display.properties)], _MAX_PROPERTIES)
+        forms = [(properties, rows[:count]) for count in range(len(rows), len(asked) - 1, -1)]
+        forms += [(asked_properties, asked)]
+        forms += [(asked_properties, [replace(row, neighbours=row.neighbours[:1]) for row in asked])]
+        lines = [self._create_line(node, display, *form) for form in forms if any(form)]
+        further = [
+            each
+            for row in rows
+            for each in (row.neighbours if row.count == 1 else ())
+            for field in each.display.relations
+            # The way back has the same type of relation, so only the name of its field asks for it.
+            if (self._has_words(field.field) if field.label == display.label else self._is_asked(field))
+        ]
+        return lines, further
+
+    def _create_line(self, node: ItemState, display: NodeDisplay, properties: str, rows: Sequence[_Row]) -> StateLine:
+        head = f"{display.title} {self._format_caption(node, display)}".rstrip() + (properties and f": {properties}")
+        items = {each.root: each for each in (node, *(it.item for row in rows for it in row.neighbours))}
+        types = "|".join(dict.fromkeys(quoting.quote_name(each.type) for each in display.relations))
+        query = f"MATCH (n:{quoting.quote_name(display.label)}) WHERE id(n) = {quoting.quote_string(node.id)} "
+        query += f"OPTIONAL MATCH (n)-[r:{types}]-(other) RETURN n, r, other" if types else "RETURN n"
+        return StateLine([head, *(row.text for row in rows)], [*items.values()], query, _HEADING, is_of_node=True)
+
+    def _find_rows(self, node: ItemState, display: NodeDisplay) -> Iterator[_Row]:
+        for field in display.relations:
+            steps, is_asked = self._follow(node, field), self._is_asked(field)
+            if count := len(steps.rows):
+                shown = self._select(steps, _MAX_ASKED_NEIGHBOURS if is_asked else _MAX_NEIGHBOURS)
+                yield _Row(field.field, list(self._read_neighbours(field, shown, count == 1)), count, is_asked)
+
+    def _follow(self, node: ItemState, field: ShownRelation) -> RelationSteps:
+        view = self._view
+        steps = view.expand([node.root], field.direction, [field.type])
+        steps = steps.take(view.scope.columns.are_of_kinds(steps.ends, list_own_kinds(view.catalog)))
+        allowed = view.catalog.types.by_relation_type[field.type]
+        # Writes are checked, so the labels need to be read only if the types allow several at the other end.
+        if len({it.target if field.direction == "out" else it.source for it in allowed}) > 1 and len(steps.ends):
+            nodes = TypedNodes(LazyGraph(replace(view, catalog=view.own_catalog), view.now), field.label)
+            steps = steps.take(nodes.contains(view.scope.visible_versions(steps.ends)))
+        return steps
+
+    def _select(self, steps: RelationSteps, count: int) -> RelationSteps:
+        """Return the steps to the nodes that are named, then to those with words of the request, then the newest."""
+        if len(steps.rows) == 1:
+            return steps
+        scope = self._view.scope
+        versions, mask = scope.visible_versions(steps.ends), np.zeros(scope.count, np.bool_)
+        mask[versions] = True
+        scores = look_up_scores(self._corpus.words.search(mask=mask, limit=count), versions)
+        return steps.take(np.lexsort((-steps.rows, -scores, ~np.isin(steps.ends, list(self._named))))[:count])
+
+    def _read_neighbours(self, field: ShownRelation, steps: RelationSteps, is_single: bool) -> Iterator[Neighbour]:
+        view, display = self._view, self._displays[field.label]
+        # One of many has only the properties that are asked for, unless nothing else stands for it.
+        is_brief = not is_single and bool(display.caption)
+        fields = [each for each in display.properties if not is_brief or self._is_asked(each)]
+        items = view.items(view.scope.visible_versions(steps.ends))
+        for item, relation in zip(items, view.relations(steps.rows), strict=True):
+            # The texts of relations aren't screened for withheld labels.
+            values = [(each, relation.properties.get(each.name)) for each in field.properties]
+            values = [(each, value) for each, value in values if not (view.redact and isinstance(value, str | list))]
+            details = self._format_values(values, _MAX_NEIGHBOUR_PROPERTIES)
+            details = ", ".join(
+                filter(None, (details, self._format_properties(item, fields, _MAX_NEIGHBOUR_PROPERTIES)))
+            )
+            name = self._format_caption(item, display) if display.caption else ""
+            name = name or f"{display.title} {self._format_caption(item, display)}".rstrip()
+            yield Neighbour(item, display, name + (details and f" ({details})"))
+
+    def _format_caption(self, node: ItemState, display: NodeDisplay) -> str:
+        value = entity_property(as_node(node), display.caption) if display.caption else None
+        mark = f" (shared by {quote_name(node.owner)})" if self._view.is_granted(node) else ""
+        return (("" if value is None else _format_value(value, _MAX_CHARACTERS)) + mark).lstrip()
+
+    def _format_properties(self, node: ItemState, fields: Sequence[ShownProperty], count: int) -> str:
+        return self._format_values([(each, entity_property(as_node(node), each.name)) for each in fields], count)
+
+    def _format_values(self, values: Sequence[tuple[ShownProperty, object]], count: int) -> str:
+        present = [(field, value, self._is_asked(field)) for field, value in values if value not in (None, "", [])]
+        return ", ".join(
+            f"{field.field} {_format_value(value, _MAX_ASKED_CHARACTERS if is_asked else _MAX_CHARACTERS)}"
+            for field, value, is_asked in sorted(present, key=lambda each: not each[2])[:count]
+        )
+
+    def _is_asked(self, field: ShownProperty | ShownRelation) -> bool:
+        if isinstance(field, ShownProperty):
+            return self._has_words(field.field)
+        return self._has_words(f"{field.field} {field.type} {self._displays[field.label].title}")
+
+    def _has_words(self, names: str) -> bool:
+        return not self._stems.isdisjoint(_find_field_stems(names))
+
+
+_find_field_stems = lru_cache(maxsize=4_096)(find_stems)
+
+
+def _format_value(value: Any, max_characters: int) -> str:
+    """Return a value for a prompt. A text is in quotation marks, so that it can't pass for further fields."""
+    if isinstance(value, list):
+        members = [_format_value(each, _MAX_CHARACTERS) for each in value[:_MAX_MEMBERS] if each is not None]
+        return " / ".join(members) + (f" and {len(value) - _MAX_MEMBERS:,} more" if len(value) > _MAX_MEMBERS else "")
+    if isinstance(value, bool | int | float):
+        return str(value).lower().removesuffix(".0")
+    text = join_lines(str(to_plain_json(value))[:_CLEANED_CHARACTERS])
+    return quote_name(text[:max_characters] + "…" * (len(text) > max_characters))
