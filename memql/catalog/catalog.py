@@ -44,6 +44,9 @@ FICTION, FICTION_STATE = "fiction", "marked_as_fiction"
 LINKED_STATE = "linked_position"
 """The state value of a document's stream: the position up to which its relations are up to date."""
 
+MENTION_STATE = ("mentions_digest", "mentions_of_memories", "mentions_of_nodes")
+"""The state values with the progress of engine/memory/lifecycle/workers/mention_worker.py."""
+
 _NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY, MODEL_LABELS)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
@@ -533,6 +536,7 @@ ADDED_STATE = MappingProxyType(
         "ignored_sentences": "integer",
         FICTION_STATE: "integer",
         LINKED_STATE: "integer",
+        **dict.fromkeys(MENTION_STATE, "integer"),
     }
 )
 """State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""

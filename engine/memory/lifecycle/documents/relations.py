@@ -30,6 +30,8 @@ def plan_relations(
         if root not in settled:
             yield Relate(source=source.id, kind=kind, target=id_, properties=targets[id_])
     current = (each for each in relations if is_complete and not each.retired)
+    if kind == "MENTIONS":  # Those of the user's own nodes are written by their own worker.
+        current = (it for it in current if view.scope.columns.are_of_kinds(np.array([it.target]), ["Entity"])[0])
     differing = [it for it in current if it.target not in wanted or it.properties != targets[wanted[it.target]]]
     for relation in select_derived(view, differing):
         if relation.target in wanted:
