@@ -36,6 +36,8 @@ def compute_even_layout(links: Links, known_positions: Positions) -> Positions:
         pushes = (hop_weights * (hops - distances) + near_weights * (_MIN_DISTANCE - distances)) / distances
         forces = (pushes * offsets).sum(axis=1) - _GRAVITY * (positions - positions.mean())
         positions = positions + is_new * forces / (1 + (hop_weights + near_weights).sum(axis=1))
+    if is_new.all():  # Screens are wide and so are names: lay the longest axis of the graph flat.
+        positions = positions * np.exp(-0.5j * np.angle(((positions - positions.mean()) ** 2).sum()))
     return positions
 
 
