@@ -23,6 +23,12 @@ test("a node's label avoids its neighbours, the edge of the picture, and other l
   ]);
 });
 
+test("a long label near the edge of the picture begins at its node", () => {
+  const node = { x: 20, y: 50, size: 5 };
+  const space = new FreeSpace({ width: 80, height: 100 }, [node]);
+  expect(space.take(placesAround(node, label, node))).toMatchObject({ x: 45, y: 37 });
+});
+
 test("only an important label covers nodes", () => {
   const space = new FreeSpace({ width: 200, height: 100 }, [{ x: 100, y: 50, size: 5 }]);
   const places = [{ x: 90, y: 50, ...label, angle: 0 }];

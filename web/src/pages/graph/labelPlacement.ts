@@ -61,7 +61,7 @@ export class FreeSpace {
 export function placesAround(node: Circle, { width, height }: Size, crowd: Point): Box[] {
   const [dx, dy] = [node.size + GAP + width / 2, node.size + GAP + height / 2];
   const towardsCrowd = ({ x, y }: Point) => x * (crowd.x - node.x) + y * (crowd.y - node.y);
-  return [
+  const sides = [
     { x: 1, y: 0 },
     { x: -1, y: 0 },
     { x: 0, y: -1 },
@@ -69,6 +69,12 @@ export function placesAround(node: Circle, { width, height }: Size, crowd: Point
   ]
     .sort((a, b) => towardsCrowd(a) - towardsCrowd(b))
     .map(({ x, y }) => ({ x: node.x + x * dx, y: node.y + y * dy, width, height, angle: 0 }));
+  // A long label of a node near the border has space only if it begins or ends at the node.
+  const shift = width / 2 - node.size;
+  const corners = [shift, -shift].flatMap((x) =>
+    [-dy, dy].map((y) => ({ x: node.x + x, y: node.y + y, width, height, angle: 0 })),
+  );
+  return [...sides, ...corners];
 }
 
 /** Return the places for the label of a relation: along it, and never upside down. None if it is too short. */

@@ -15,6 +15,8 @@ const NODE_FONT_SIZE = 12;
 const RELATION_FONT_SIZE = 11;
 /** Pixels around a text that no other one may use. */
 const PADDING = 2;
+/** The same before and after it: two labels in a row must not read as one. */
+const END_PADDING = 4.5;
 
 type ShownNode = Circle & { id: string; label: string; isSelected: boolean };
 
@@ -76,7 +78,7 @@ function middleOfNeighbours(sigma: Sigma, node: ShownNode): { x: number; y: numb
 /** Select the font, and return the space that a text needs in it. */
 function measure(context: CanvasRenderingContext2D, text: string, fontSize: number, font: string): Size {
   context.font = `${String(fontSize)}px ${font}`;
-  return { width: context.measureText(text).width + 2 * PADDING, height: fontSize + 2 * PADDING };
+  return { width: context.measureText(text).width + 2 * END_PADDING, height: fontSize + 2 * PADDING };
 }
 
 /** Draw a text with an outline, so that it can be read on top of relations. */
