@@ -50,7 +50,7 @@ class LayoutCache:
                 if len(common) >= max(min_count, _MIN_KNOWN_SHARE * len(graph.roots)):
                     known_positions[indexes] = layout.positions[old_indexes]
             place_nodes = compute_even_layout if request.facts_as_relations else compute_layout
-            positions = place_nodes(graph.links, known_positions)
+            positions = place_nodes(graph.all_links, known_positions)
         with self._lock:
             self._layouts[owners, request] = self._layouts[last_key] = _Layout(graph, positions)
         return positions

@@ -6,7 +6,7 @@ from functools import cache
 import numpy as np
 
 from engine.database.graph_view.layout import Links
-from engine.database.graph_view.subgraph import Subgraph
+from engine.database.graph_view.subgraph import GraphRequest, Subgraph, select_subgraph
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.lookup import find_entities
 from engine.database.read.read_view import ReadView
@@ -17,15 +17,19 @@ from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
 
 _WEIGHT = 0.5
 """That of a link to an item: less than that of a fact."""
+_RESERVED_SHARE = 0.4
+"""Share of the nodes that is kept for the items. Entities that are named together would leave no room for them."""
 
 
-def add_tracked_items(view: ReadView, graph: Subgraph, owner: str, max_nodes: int) -> Subgraph:
-    """Return the graph with as many of the newest items as fit. A derived one has a link from the entity of its
-    speaker, with the row of the relation to its first sentence."""
+def select_owner_graph(view: ReadView, request: GraphRequest, owner: str) -> Subgraph:
+    """Return the graph of an owner's facts, with as many of the newest items as fit. A derived one has a link from the
+    entity of its speaker, with the row of the relation to its first sentence."""
     work = view.items(list_own_versions(view.scope, owner, *WORK_KINDS).tolist())
     items = [item for item in work if item.properties.get("status") not in FINISHED_STATUSES]
     items += read_tracked_items(view, owner, ["Insight"]).get("thread", ())
-    shown = sorted(items, key=lambda item: -item.valid_from)[: max(0, max_nodes - len(graph.roots))]
+    reserved = min(len(items), int(_RESERVED_SHARE * request.max_nodes)) if request.co_mentions else 0
+    graph = select_subgraph(view, replace(request, max_nodes=request.max_nodes - reserved))
+    shown = sorted(items, key=lambda item: -item.valid_from)[: max(0, request.max_nodes - len(graph.roots))]
     speakers, ends, rows = _link_speakers(view, shown, owner, set(graph.roots.tolist())).T
     roots = np.union1d(graph.roots, np.array([item.root for item in shown], np.int64))
     old = np.searchsorted(roots, graph.roots)

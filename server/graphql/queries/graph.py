@@ -10,7 +10,7 @@ from strawberry.scalars import JSON
 
 from engine.database.graph_view.layout import Positions
 from engine.database.graph_view.subgraph import HIDDEN_KINDS, MIN_ENTITIES, GraphRequest, Subgraph, select_subgraph
-from engine.database.graph_view.tracked_items import add_tracked_items
+from engine.database.graph_view.tracked_items import select_owner_graph
 from engine.database.projections.columns.visibility import visible_owners
 from engine.database.query.queries import QueryRequest, collect_items, open_result
 from engine.database.read.lookup import find_items
@@ -105,7 +105,9 @@ class GraphNode:
     category: str | None = field(
         "Category of the item, such as `person` for an entity; the first label of a plain node; or null."
     )
-    degree: int = field("Number of its relations, also of those that the graph does not contain.")
+    degree: int = field(
+        "Number of its relations, also of those that the graph does not contain, and of its `coMentions`."
+    )
     theme: int | None = field("Index in `themes` of the theme to which the memory belongs now; null if to none.")
     x: float = field("Horizontal position. Connected nodes are near each other, in a unit that fits their number.")
     y: float = field("Vertical position.")
@@ -127,6 +129,13 @@ class GraphRelation:
     weight: float = field("Weight, from 0.05 to 1.")
 
 
+@strawberry.type(description="Two entities of a graph that a sentence or a short message names together.")
+class GraphCoMention:
+    source: int = field("Index in `nodes` of the earlier entity. A co-mention has no direction.")
+    target: int = field("Index in `nodes` of the other one.")
+    weight: float = field("Weight, from 0.05 to 1. It is low for a list of names, and for a name that is everywhere.")
+
+
 @strawberry.type(description="A theme of memories in a graph.")
 class GraphTheme:
     id: strawberry.ID = field("ID of the insight that describes it.")
@@ -141,9 +150,15 @@ class Graph:
     relations: list[GraphRelation] = strawberry.field(
         description="The strongest relations between these nodes.", directives=[_FREE]
     )
+    co_mentions: list[GraphCoMention] = strawberry.field(
+        description="With the argument `coMentions`, the strongest pairs of nodes that are named together and have no "
+        "relation, the strongest first; else empty. `coMentionSentences` returns their sentences.",
+        directives=[_FREE],
+    )
     themes: list[GraphTheme] = strawberry.field(description="The themes of the nodes.", directives=[_FREE])
     node_total: int = field("Number of nodes without the limit `maxNodes`.")
     relation_total: int = field("Number of relations between these nodes without the limit `maxRelations`.")
+    co_mention_total: int = field("Number of such pairs that were found, with those too weak for `coMentions`.")
     position: Position = field("Journal position at which the graph was read.")
 
 
@@ -180,6 +195,14 @@ FactsAsRelations = Annotated[
         f"to object. Other entities fill the graph up to {MIN_ENTITIES} nodes. `kinds` and `relationKinds` don't apply."
     ),
 ]
+WithCoMentions = Annotated[
+    bool,
+    strawberry.argument(
+        description="With `factsAsRelations`, whether entities that are named together count as connected too, and are "
+        "listed in `coMentions`. They get what the facts leave of `maxRelations`. With `owner`, only that owner's "
+        "memories count."
+    ),
+]
 Owner = Annotated[
     str | None,
     strawberry.argument(
@@ -199,7 +222,7 @@ async def read_graph(
     info: ResolverInfo, around: Around = None, query: Query = None, params: QueryParams = None, hops: Hops = 1,
     kinds: ItemKinds = None, relation_kinds: RelationKinds = None, min_weight: MinWeight = 0.0,
     max_nodes: MaxNodes = DEFAULT_NODES, max_relations: MaxRelations = DEFAULT_RELATIONS,
-    facts_as_relations: FactsAsRelations = False, owner: Owner = None,
+    facts_as_relations: FactsAsRelations = False, co_mentions: WithCoMentions = False, owner: Owner = None,
     as_of: AsOfArgument = None, valid_at: ValidAt = None, at_least: AtLeast = None,
 ) -> Any:  # fmt: skip
     """Return the strongest part of the tenant's graph, or what is around some items."""
@@ -207,6 +230,9 @@ async def read_graph(
     parameters: Any = {} if params is None else params
     if not isinstance(parameters, dict):
         raise RefusalError(invalid("INVALID_TYPE", "a map of parameters is expected", "params", '{"name": "Ada"}'))
+    if co_mentions and not facts_as_relations:
+        message = "`coMentions` needs a graph of entities"
+        raise RefusalError(invalid("INVALID_VALUE", message, "coMentions", "add `factsAsRelations: true`"))
     query_request = QueryRequest(
         query or "", parameters, context.principal, read_options(context, as_of, valid_at, at_least, False)
     )
@@ -224,11 +250,12 @@ async def read_graph(
                 seeds = tuple(sorted(_include_theme_memories(view, items)))
             request = GraphRequest(
                 seeds, hops, tuple(kinds or ()), None if relation_kinds is None else tuple(relation_kinds), min_weight,
-                max_nodes, max_relations, facts_as_relations, owner,
+                max_nodes, max_relations, facts_as_relations, owner, co_mentions,
             )  # fmt: skip
-            graph = select_subgraph(view, request)
             if facts_as_relations and owner is not None and seeds is None:
-                graph = add_tracked_items(view, graph, owner, max_nodes)
+                graph = select_owner_graph(view, request, owner)
+            else:
+                graph = select_subgraph(view, request)
             positions = np.zeros(len(graph.roots), np.complex128)
             if any(each.name in ("x", "y") for each in nested_fields(fields, "nodes")):
                 owners = visible_owners(context.principal)
@@ -273,7 +300,7 @@ def build_graph(
     fields: Sequence[RequestedField],
     facts: Mapping[int, ItemState],
 ) -> Graph:
-    names = view.scope.columns.names
+    names, lines = view.scope.columns.names, graph.co_mention_links
     themes, theme_indexes = _read_themes(view, graph.roots.tolist())
     has_relation_ids = any(each.name == "relationId" for each in nested_fields(fields, "relations"))
     relations = view.index.relations(graph.rows.tolist()) if has_relation_ids else {}
@@ -317,9 +344,16 @@ def build_graph(
                 strict=True,
             )
         ],
+        co_mentions=[
+            GraphCoMention(source=source, target=target, weight=round(weight, 3))
+            for source, target, weight in zip(
+                lines.sources.tolist(), lines.targets.tolist(), lines.weights.tolist(), strict=True
+            )
+        ],
         themes=themes,
         node_total=graph.node_total,
         relation_total=graph.relation_total,
+        co_mention_total=graph.co_mention_total,
         position=Position(view.position),
     )
 

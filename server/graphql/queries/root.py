@@ -35,6 +35,7 @@ from server.graphql.queries.arguments import (
 from server.graphql.queries.audit import AuditConnection, audit
 from server.graphql.queries.catalog import Catalog, read_catalog
 from server.graphql.queries.cluster import ClusterOverview, read_cluster
+from server.graphql.queries.co_mentions import CoMentionSentences, read_co_mention_sentences
 from server.graphql.queries.diff import DEFAULT_ROWS, DIFF_RESULT, ItemDiffConnection, compare_items, compare_query
 from server.graphql.queries.documents import list_documents
 from server.graphql.queries.embedding_map import EmbeddingMap, read_embedding_map
@@ -297,6 +298,11 @@ class Query:
         description="A part of the tenant's graph with positions for a picture. The same request places the same nodes "
         "at the same positions, and what was recorded since beside them.",
         directives=[Cost(weight=500, multipliers=["maxNodes"], assumed_size=DEFAULT_NODES)],
+    )
+    co_mention_sentences: CoMentionSentences = strawberry.field(
+        resolver=read_co_mention_sentences,
+        description="The sentences that name two entities together, such as the ends of one of a graph's `coMentions`.",
+        directives=[Cost(weight=100, multipliers=["first"], assumed_size=20)],
     )
     embedding_map: EmbeddingMap = strawberry.field(
         resolver=read_embedding_map,

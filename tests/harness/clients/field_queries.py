@@ -156,7 +156,8 @@ ERROR = """__typename ... on MemqlError { problems { code message hint rendered 
 DIFF = "addedCount changedCount removedCount rows { difference before after }"
 ITEM_DIFF = "totalCount counts { difference kind count } nodes { difference before { id } after { id } }"
 GRAPH = """nodeTotal relationTotal themes { id label } nodes { id kind label category degree theme x y }
-    relations { relationId factId label kind source target weight }"""
+    relations { relationId factId label kind source target weight }
+    coMentionTotal coMentions { source target weight }"""
 COUNTS = """start events memories facts searches emptySearches answers helpfulAnswers wrongAnswers modelCalls
     inputTokens outputTokens"""
 ANALYTICS = f"""from to totals {{ {COUNTS} }} series {{ {COUNTS} }} streams {{ events stream {{ id name }} }}
@@ -358,10 +359,16 @@ QUERIES: Mapping[str, Sequence[str]] = {
             "maxNodes: 5, maxRelations: 3",
             "factsAsRelations: true",
             'factsAsRelations: true, around: ["%ada", "%oslo", "%private-ada"]',
+            "factsAsRelations: true, coMentions: true",
+            'factsAsRelations: true, coMentions: true, around: ["%ada", "%private-ada"]',
             'around: ["%tea", "%private-recipe"]',
             'around: ["%office"], hops: 2, kinds: ["Memory", "Event", "Entity"], minWeight: 0.5',
             'query: "MATCH (m:Memory) RETURN m", hops: 0, relationKinds: ["ABOUT", "SUPPORTS"]',
         )
+    ],
+    "coMentionSentences": [
+        f'{{ coMentionSentences(entity: "%ada", other: "%{other}") {{ hasMore nodes {{ text memory {{ id }} }} }} }}'
+        for other in ("oslo", "private-zanzibar", "tea")
     ],
     "embeddingMap": [
         f"{{ embeddingMap({arguments}) {{ graph {{ {GRAPH} }} question {{ x y }} hits {{ id label }} notices }} }}"
