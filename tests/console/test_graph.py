@@ -70,6 +70,39 @@ def test_graph_opens_on_entities_and_named_facts(page: Page, example_server: Ser
     assert find_violations(page) == []
 
 
+def test_line_between_entities_shows_their_sentences(page: Page, example_server: ServerProcess) -> None:
+    """By mouse, from an entity's panel by keyboard, and in the table. A sentence is text, and leads to its memory."""
+    ids = [write(example_server, "rememberEntity", name=name)["ids"][0] for name in ("Skerry Light", "Gannet Rock")]
+    sentence = "Skerry Light can be seen from <b>Gannet Rock</b>."
+    links = [{"kind": "MENTIONS", "target": {"id": id_}} for id_ in ids]
+    (memory,) = write(example_server, "remember", text=sentence, author="Ingrid", links=links)["ids"]
+    page.add_init_script(RECORD_LABELS)
+    page.goto(f"/graph?tenant=demo&show=facts&around={ids[0]}")
+    expect(page.locator("footer")).to_contain_text("2 entities, 0 facts between them, 1 pair named together")
+    page.wait_for_function("() => labels.length === 2")
+    page.get_by_role("application", name="connected items").click()  # The middle of the picture is that of the line.
+    panel = page.get_by_role("complementary")
+    expect(panel.get_by_role("listitem")).to_contain_text(f"{sentence}Ingrid")
+    expect(panel.locator("mark")).to_have_text(["Skerry Light", "Gannet Rock"])
+    assert find_violations(page) + find_layout_faults(page) == []
+
+    page.keyboard.press("Tab")
+    page.keyboard.press("Enter")
+    expect(panel.get_by_role("region", name="Named together with").get_by_role("button")).to_be_focused()
+    assert find_violations(page) + find_layout_faults(page) == []
+    page.keyboard.press("Enter")
+    expect(panel.get_by_role("heading", name="Skerry Light and Gannet Rock")).to_be_focused()
+
+    page.goto(f"/graph?tenant=demo&show=facts&around={ids[0]}&view=table")
+    page.get_by_role("table").get_by_role("list").get_by_role("button", name="Skerry Light").click()
+    assert find_violations(page) == []
+    panel.get_by_role("link", name=sentence).click()
+    expect(page).to_have_url(re.compile(f"/item/{memory}"))
+
+    page.goto(f"/graph?tenant=demo&from={ids[0]}&to={ids[1]}")
+    expect(panel).to_contain_text(sentence)
+
+
 def test_graph_shows_neighbours_and_hides_them(page: Page) -> None:
     """Their number is shown first, each step is in the address, and Undo returns to the step before."""
     page.goto("/graph?tenant=demo&show=items&view=table")

@@ -1,4 +1,5 @@
 import { Route, X } from "lucide-react";
+import type { ReactNode } from "react";
 import { useRead } from "../../api/hooks";
 import { EntityProfile } from "../../api/operations";
 import { useReadTime } from "../../shell/useReadTime";
@@ -18,7 +19,8 @@ export function EntityPanel({
   onStartPath,
   onClose,
   onShowMemories,
-}: NodePanelProps & { onShowMemories: () => void }) {
+  partners,
+}: NodePanelProps & { onShowMemories: () => void; partners: ReactNode }) {
   const read = useRead(EntityProfile, { id, ...useReadTime() });
   return (
     <Loaded read={read}>
@@ -33,13 +35,19 @@ export function EntityPanel({
             </div>
             <div className={styles.buttons}>
               <Button emphasis="primary" onPress={onToggle}>
-                {isExpanded ? text.hideFacts : text.showFacts}
+                {isExpanded ? text.hideConnections : text.showConnections}
               </Button>
               <Button onPress={onShowMemories}>{text.showMemories}</Button>
               <Button onPress={onStartPath}>
                 <Route size={14} aria-hidden /> {text.startPath}
               </Button>
             </div>
+            {partners && (
+              <section aria-label={text.partners}>
+                <p className={styles.caption}>{text.partners}</p>
+                {partners}
+              </section>
+            )}
             <Profile sections={entity.profile.sections} isBrief />
           </>
         )

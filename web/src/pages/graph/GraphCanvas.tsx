@@ -15,6 +15,7 @@ import { fade, resolveColors, useColorScheme } from "./colors";
 import { mergeRelations } from "./edges";
 import styles from "./graph.module.css";
 import { drawLabels } from "./labels";
+import { findLineAt } from "./lineSelection";
 import { enablePinning, type Pins } from "./pinning";
 import { text } from "./text";
 
@@ -32,6 +33,8 @@ interface GraphCanvasProps {
   /** IDs of the items that stand out, such as those of a path; if there are none, all are shown alike. */
   marked: ReadonlySet<string>;
   onSelect: (id: string | undefined) => void;
+  /** Called by a click on the line between two entities that are named together. */
+  onSelectPair?: (id: string, other: string) => void;
   /** Called when an arrow key leads to an item, and with undefined by Escape. */
   onMove: (id: string | undefined) => void;
   /** Called by Enter. */
@@ -39,13 +42,13 @@ interface GraphCanvasProps {
 }
 
 const MAX_LABEL = 40;
-/** How much wider than high a graph of facts is drawn at least and at most, to fill the window. */
+/** By how much a graph of facts is widened at least and at most, to fill the window. */
 const [MIN_STRETCH, MAX_STRETCH] = [0.7, 1.7];
 /** More relations than these are thin and translucent, so that one sees where there are many, and they are drawn soon. */
 const MAX_THICK_RELATIONS = 3000;
 const THIN_OPACITY = 0.15;
 const PALE_OPACITY = 0.35;
-const ARROW_OPACITY = 0.55;
+const CO_MENTION_OPACITY = 0.5;
 const ARROW_PROGRAM = createEdgeArrowProgram({ lengthToThicknessRatio: 4, widenessToThicknessRatio: 3.5 });
 const THEME_COLORS = [
   "var(--text)",
@@ -65,6 +68,7 @@ export function GraphCanvas({
   selected,
   marked,
   onSelect,
+  onSelectPair,
   onMove,
   onOpen,
 }: GraphCanvasProps) {
@@ -74,6 +78,11 @@ export function GraphCanvas({
   const pins = useRef<Pins>(new Map());
   const scheme = useColorScheme();
   const select = useEffectEvent(onSelect);
+  const selectLine = useEffectEvent((ends: [string, string] | undefined) => {
+    if (!ends) onSelect(undefined);
+    else if (ends[1] === selected) onSelectPair?.(ends[1], ends[0]);
+    else onSelectPair?.(...ends);
+  });
 
   useEffect(() => {
     if (!container.current) return;
@@ -91,7 +100,13 @@ export function GraphCanvas({
       // The arrow keys continue from there.
       container.current?.focus({ preventScroll: true });
     });
-    sigma.on("clickStage", () => select(undefined));
+    sigma.on("clickStage", ({ event }) => selectLine(findLineAt(sigma, event)));
+    sigma.on("moveBody", ({ event }) => {
+      const { style } = sigma.getContainer();
+      // While a button is down, the picture is being moved.
+      if ("buttons" in event.original && event.original.buttons) return;
+      style.cursor = findLineAt(sigma, event) ? "pointer" : "";
+    });
     enablePinning(sigma, pins.current);
     renderer.current = sigma;
     return () => {
@@ -109,7 +124,8 @@ export function GraphCanvas({
     const isMarked = (id: string) => marked.size === 0 || marked.has(id);
     const weakColors = {
       thick: color("var(--line)"),
-      arrow: marked.size ? color("var(--line)") : fade(color("var(--line-strong)"), ARROW_OPACITY),
+      arrow: color(marked.size ? "var(--line)" : "var(--line-strong)"),
+      coMention: fade(color("var(--line-strong)"), CO_MENTION_OPACITY / (marked.size ? 3 : 1)),
       thin: fade(color("var(--line-strong)"), marked.size ? THIN_OPACITY / 4 : THIN_OPACITY),
     };
     const labelColors = {
@@ -132,9 +148,10 @@ export function GraphCanvas({
             },
       edgeReducer: (edge, data) => {
         const isStrong = marked.size > 0 && sigma.getGraph().extremities(edge).every(isMarked);
+        const look = data.isCoMention ? "coMention" : (data.type as keyof typeof weakColors);
         return {
           ...data,
-          color: isStrong ? color("var(--line-strong)") : weakColors[data.type as keyof typeof weakColors],
+          color: isStrong ? color("var(--line-strong)") : weakColors[look],
           zIndex: Number(isStrong),
           ...(marked.size > 0 && !isStrong && { label: null }),
         };
@@ -147,9 +164,7 @@ export function GraphCanvas({
     const theme = resolveColors(colors);
     // The more items there are, the smaller each is: 60 % of its size among 500, and 37 % among 5,000.
     const scale = Math.min(1, 2.4 / graph.nodes.length ** 0.22);
-    const stretch = hasNamedRelations
-      ? Math.min(Math.max(innerWidth / innerHeight, MIN_STRETCH), MAX_STRETCH)
-      : 1;
+    const stretch = hasNamedRelations ? findStretch(graph.nodes) : 1;
     const drawing = new MultiDirectedGraph();
     graph.nodes.forEach(({ id, x, y, label, degree }, index) => {
       const size = scale * (sizes?.[index] ?? Math.min((hasNamedRelations ? 4 : 2) + Math.sqrt(degree), 14));
@@ -158,6 +173,11 @@ export function GraphCanvas({
     });
     const type =
       graph.relations.length > MAX_THICK_RELATIONS ? "thin" : hasNamedRelations ? "arrow" : "thick";
+    const lineType = graph.coMentions.length > MAX_THICK_RELATIONS ? "thin" : "thick";
+    for (const { source, target, weight } of graph.coMentions) {
+      const attributes = { type: lineType, size: 1.3 + 0.7 * weight, isCoMention: true };
+      drawing.addDirectedEdge(graph.nodes[source]?.id, graph.nodes[target]?.id, attributes);
+    }
     for (const { source, target, weight, label } of mergeRelations(graph.relations)) {
       const attributes = { type, size: 0.4 + 1.6 * weight, label: label && shorten(label) };
       drawing.addDirectedEdge(graph.nodes[source]?.id, graph.nodes[target]?.id, attributes);
@@ -224,6 +244,16 @@ function drawHover(background: string, foreground: string): NodeHoverDrawingFunc
     context.fillStyle = foreground;
     if (label) context.fillText(label, x + size + 6, y + labelSize / 3);
   };
+}
+
+/** Return the factor for the width of a graph that gives it the shape of the window. */
+function findStretch(nodes: GraphViewQuery["graph"]["nodes"]): number {
+  const extent = (axis: "x" | "y") => {
+    const values = nodes.map((node) => node[axis]);
+    return Math.max(...values) - Math.min(...values) || 1;
+  };
+  const stretch = (innerWidth / innerHeight) * (extent("y") / extent("x"));
+  return Math.min(Math.max(stretch, MIN_STRETCH), MAX_STRETCH);
 }
 
 function shorten(label: string): string {

@@ -99,7 +99,12 @@ export function UserSelect({ search: { user }, onChange }: GraphFilterProps) {
         options={options}
         value={user ? `=${user}` : ALL_USERS}
         onChange={(key) =>
-          onChange({ user: key === ALL_USERS ? undefined : key.slice(1), around: undefined, node: undefined })
+          onChange({
+            user: key === ALL_USERS ? undefined : key.slice(1),
+            around: undefined,
+            node: undefined,
+            with: undefined,
+          })
         }
       />
     </div>

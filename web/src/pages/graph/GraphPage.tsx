@@ -1,6 +1,6 @@
 import { Navigate, useNavigate, useRouter, useSearch } from "@tanstack/react-router";
 import { Undo2 } from "lucide-react";
-import { useMemo } from "react";
+import { useMemo, useState } from "react";
 import { useRead } from "../../api/hooks";
 import { GraphPath, GraphView, type GraphViewQuery } from "../../api/operations";
 import { useReadTime } from "../../shell/useReadTime";
@@ -9,6 +9,8 @@ import { Select } from "../../ui/Field";
 import { Page } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
 import { colorNodes } from "./colors";
+import { CoMentionPanel } from "./CoMentionPanel";
+import { findPartners } from "./edges";
 import { EmbeddingMapView } from "./EmbeddingMapView";
 import { EntityPanel } from "./EntityPanel";
 import { GraphCanvas } from "./GraphCanvas";
@@ -16,6 +18,7 @@ import { GraphFilter, SizeSelect, UserSelect } from "./GraphFilter";
 import { GraphLegend } from "./GraphLegend";
 import { GraphTable } from "./GraphTable";
 import { NodePanel } from "./NodePanel";
+import { Partners } from "./Partners";
 import { PathPanel } from "./PathPanel";
 import {
   graphContent,
@@ -31,8 +34,8 @@ import {
 import styles from "./graph.module.css";
 import { text } from "./text";
 
-/** Entities and the facts between them or, on request, all items: the strongest part of the tenant, or what is around
- * some of them. */
+/** Entities with their facts and co-mentions or, on request, all items: the strongest part of the tenant, or what is
+ * around some of them. */
 export function GraphPage() {
   const search = useSearch({ from: "/graph" });
   const navigate = useNavigate({ from: "/graph" });
@@ -153,13 +156,27 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
   const ends = { from: from ?? "", to: to ?? "", ...pathVariables(search) };
   const path = useRead(GraphPath, { ...ends, ...useReadTime() }, { isEnabled: Boolean(from && to) });
   const pathItems = from && to ? path.data?.shortestPaths[0]?.items : undefined;
+  const selected = graph.nodes.find(({ id }) => id === node);
+  const partners = useMemo(() => findPartners(graph, node), [graph, node]);
+  const partner = useMemo(() => graph.nodes.find(({ id }) => id === search.with), [graph, search.with]);
+  const [closedPartner, setClosedPartner] = useState<string>();
   const marked = useMemo(
-    () => new Set(pathItems?.map(({ id }) => id) ?? neighbours(graph, node)),
-    [graph, node, pathItems],
+    () =>
+      new Set(
+        pathItems?.map(({ id }) => id) ?? (node && partner ? [node, partner.id] : neighbours(graph, node)),
+      ),
+    [graph, node, partner, pathItems],
   );
   const navigate = useNavigate();
   const isChoosingEnd = from !== undefined && to === undefined;
-  const move = (id: string | undefined) => show({ node: id }, true);
+  const move = (id: string | undefined, other?: string) => {
+    setClosedPartner(undefined);
+    show({ node: id, with: other }, true);
+  };
+  const closePair = () => {
+    move(node);
+    setClosedPartner(search.with);
+  };
   const select = (id: string | undefined) => (isChoosingEnd && id ? show({ to: id }) : move(id));
   const open = (id: string) =>
     isChoosingEnd ? select(id) : void navigate({ to: "/item/$id", params: { id } });
@@ -171,8 +188,12 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
     onClose: () => move(undefined),
   };
   const showMemories = () => show({ show: "items", around: node, hops: undefined, size: undefined });
-  const isEntity = (graph.nodes.find(({ id }) => id === node)?.kind ?? "Entity") === "Entity";
+  const isEntity = (selected?.kind ?? "Entity") === "Entity";
   const describeSize = hasFacts && !search.user ? text.factsSize : text.size;
+  const sizes = [
+    describeSize(graph.nodes.length, graph.nodeTotal, graph.relations.length, graph.relationTotal),
+  ];
+  if (graph.coMentionTotal) sizes.push(text.coMentionsSize(graph.coMentions.length, graph.coMentionTotal));
   return (
     <>
       <div className={styles.content}>
@@ -182,6 +203,7 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
             hasNamedRelations={hasFacts || hasPlainNodes}
             selected={node}
             onSelect={select}
+            onSelectPair={move}
           />
         ) : (
           <GraphCanvas
@@ -191,6 +213,7 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
             selected={node}
             marked={marked}
             onSelect={select}
+            onSelectPair={move}
             onMove={move}
             onOpen={open}
           />
@@ -204,10 +227,30 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
                 onShow={(ids) => show({ around: ids.join(","), hops: 0 })}
                 onCancel={() => show({ from: undefined, to: undefined })}
               />
+            ) : hasFacts && selected && partner ? (
+              <CoMentionPanel
+                key={`${selected.id} ${partner.id}`}
+                entity={selected}
+                other={partner}
+                owner={search.user}
+                onClose={closePair}
+              />
             ) : (
               panel &&
               (hasFacts && isEntity ? (
-                <EntityPanel {...panel} onShowMemories={showMemories} />
+                <EntityPanel
+                  {...panel}
+                  onShowMemories={showMemories}
+                  partners={
+                    partners.length > 0 && (
+                      <Partners
+                        partners={partners}
+                        focused={closedPartner}
+                        onSelect={(other) => move(node, other)}
+                      />
+                    )
+                  }
+                />
               ) : (
                 <NodePanel {...panel} {...(hasFacts && { onToggle: showMemories })} />
               ))
@@ -215,10 +258,7 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
           </aside>
         )}
       </div>
-      <GraphLegend
-        entries={legend}
-        size={describeSize(graph.nodes.length, graph.nodeTotal, graph.relations.length, graph.relationTotal)}
-      />
+      <GraphLegend entries={legend} size={sizes.join(", ")} hasCoMentions={graph.coMentions.length > 0} />
     </>
   );
 }
@@ -227,7 +267,7 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
 function neighbours(graph: GraphViewQuery["graph"], selected: string | undefined): string[] {
   const index = graph.nodes.findIndex(({ id }) => id === selected);
   if (index < 0) return [];
-  const connected = graph.relations.flatMap(({ source, target }) =>
+  const connected = [...graph.relations, ...graph.coMentions].flatMap(({ source, target }) =>
     source === index ? [target] : target === index ? [source] : [],
   );
   return [index, ...connected].map((each) => graph.nodes[each]?.id ?? "");

@@ -3,7 +3,9 @@ import type { GraphViewQuery } from "../../api/operations";
 import { Button } from "../../ui/Button";
 import { TextField } from "../../ui/Field";
 import { KindMark } from "../../ui/Item";
+import { findPartners } from "./edges";
 import styles from "./graph.module.css";
+import { Partners } from "./Partners";
 import { text } from "./text";
 
 const PAGE = 100;
@@ -14,12 +16,14 @@ interface GraphTableProps {
   hasNamedRelations: boolean;
   selected?: string;
   onSelect: (id: string) => void;
+  onSelectPair?: (id: string, other: string) => void;
 }
 
 /** The items of the graph as a table, the most connected ones first. */
-export function GraphTable({ graph, hasNamedRelations, selected, onSelect }: GraphTableProps) {
+export function GraphTable({ graph, hasNamedRelations, selected, onSelect, onSelectPair }: GraphTableProps) {
   const [query, setQuery] = useState("");
   const [length, setLength] = useState(PAGE);
+  const hasCoMentions = graph.coMentions.length > 0;
   const words = query.toLowerCase();
   const nodes = graph.nodes
     .filter((node) => node.label.toLowerCase().includes(words))
@@ -34,6 +38,7 @@ export function GraphTable({ graph, hasNamedRelations, selected, onSelect }: Gra
             <th>{text.columns.label}</th>
             <th>{text.columns.degree}</th>
             <th>{hasNamedRelations ? text.columns.facts : text.columns.theme}</th>
+            {hasCoMentions && <th>{text.partners}</th>}
           </tr>
         </thead>
         <tbody>
@@ -51,6 +56,14 @@ export function GraphTable({ graph, hasNamedRelations, selected, onSelect }: Gra
               <td>
                 {hasNamedRelations ? describeFacts(graph, node.id) : graph.themes[node.theme ?? -1]?.label}
               </td>
+              {hasCoMentions && (
+                <td>
+                  <Partners
+                    partners={findPartners(graph, node.id)}
+                    onSelect={(other) => onSelectPair?.(node.id, other)}
+                  />
+                </td>
+              )}
             </tr>
           ))}
         </tbody>

@@ -21,6 +21,8 @@ export interface GraphSearch {
   view?: "table";
   /** The selected item. */
   node?: string;
+  /** An entity that is named together with the selected one: their sentences are shown. */
+  with?: string;
   /** The ends of a path. */
   from?: string;
   to?: string;
@@ -31,7 +33,7 @@ export const SIZES = [40, 300, 1500, 5000] as const;
 const DEFAULT_SIZES = { facts: 40, nodes: 300, items: 1500, map: 1500 } as const;
 /** Even a few entities can have many facts between them, which share their edges. */
 const MIN_RELATIONS = 1200;
-/** Steps of a path: relations, or facts, of which each has two relations. */
+/** Steps of a path: relations, or facts and memories between entities, of which each has two relations. */
 const PATH_STEPS = 6;
 
 export function parseGraphSearch(search: Record<string, unknown>): GraphSearch {
@@ -50,6 +52,7 @@ export function parseGraphSearch(search: Record<string, unknown>): GraphSearch {
     color: search.color === "theme" ? "theme" : undefined,
     view: search.view === "table" ? "table" : undefined,
     node: text("node"),
+    with: text("with"),
     from: text("from"),
     to: text("to"),
   };
@@ -75,7 +78,7 @@ export const graphSize = (search: GraphSearch) => search.size ?? DEFAULT_SIZES[g
 /** Return the variables with which a path is read, apart from its ends. */
 export function pathVariables(search: GraphSearch) {
   return showsFacts(search)
-    ? { maxHops: 2 * PATH_STEPS, relationKinds: ["SUBJECT", "OBJECT"] }
+    ? { maxHops: 2 * PATH_STEPS, relationKinds: ["SUBJECT", "OBJECT", "MENTIONS"] }
     : { maxHops: PATH_STEPS };
 }
 
