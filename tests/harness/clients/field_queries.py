@@ -360,15 +360,15 @@ QUERIES: Mapping[str, Sequence[str]] = {
             "factsAsRelations: true",
             'factsAsRelations: true, around: ["%ada", "%oslo", "%private-ada"]',
             "factsAsRelations: true, coMentions: true",
-            'factsAsRelations: true, coMentions: true, around: ["%ada", "%private-ada"]',
+            'factsAsRelations: true, coMentions: true, around: ["%oslo", "%private-ada"]',
             'around: ["%tea", "%private-recipe"]',
             'around: ["%office"], hops: 2, kinds: ["Memory", "Event", "Entity"], minWeight: 0.5',
             'query: "MATCH (m:Memory) RETURN m", hops: 0, relationKinds: ["ABOUT", "SUPPORTS"]',
         )
     ],
     "coMentionSentences": [
-        f'{{ coMentionSentences(entity: "%ada", other: "%{other}") {{ hasMore nodes {{ text memory {{ id }} }} }} }}'
-        for other in ("oslo", "private-zanzibar", "tea")
+        f'{{ coMentionSentences(entity: "%oslo", other: "%{other}") {{ hasMore nodes {{ text memory {{ id }} }} }} }}'
+        for other in ("ada", "private-zanzibar")
     ],
     "embeddingMap": [
         f"{{ embeddingMap({arguments}) {{ graph {{ {GRAPH} }} question {{ x y }} hits {{ id label }} notices }} }}"
