@@ -14,6 +14,7 @@ from memql.types.expression_types import ANY, FLOAT, INTEGER, MAP, list_of
 SCORE_PARTS = dict.fromkeys(("total", "meaning", "words", "graph", "relevance"), FLOAT.as_non_null()) | {
     "parts": list_of(MAP).as_non_null(),
     "rank": INTEGER.as_non_null(),
+    "way": MAP,
 }
 _PATTERN_FUNCTION_HINTS = {
     name.lower(): f"it is a pattern: MATCH p = {name}((a)-[*]-(b))" for name in ("shortestPath", "allShortestPaths")

@@ -22,7 +22,7 @@ _QUERY_TYPES = {"meaning": "string|list|node", "words": "string", "graph": "node
 """The types that each signal accepts as its query."""
 _FUSION_OPTIONS = {"zsum": "", "rrf": "k", "linear": "normalize"}
 """The fusion methods, and the option of each."""
-_BOOSTS = ("importance", "recency", "use")
+_BOOSTS = ("importance", "recency", "use", "hop")
 """Options of every method: the weights of boosts that don't depend on the query."""
 ZERO_WEIGHT_HINT = "a signal of weight 0 only reports its scores and finds no items; use WHERE to exclude items"
 NORMALIZATIONS = ("minmax", "zscore", "none")

@@ -475,6 +475,10 @@ RELATIONS = (
 )
 LASTING = frozenset(relation.name for relation in RELATIONS if relation.lasting)
 """Relation kinds whose other end stays visible after it was retired or became invalid."""
+UNRELATED_TO_MEANING = frozenset(
+    {"DERIVED_FROM", "FOLLOWS", "SUBJECT", "OBJECT", ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH}
+)
+"""Relation kinds that record origin, order or use. The second hop of a search follows all others."""
 
 _STATEMENTS = frozenset({"Memory", "Fact", "Insight", "Goal", "Task", "Proposal"})
 _EVIDENCE = frozenset({"Event", "Memory", "Fact"})

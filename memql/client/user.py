@@ -239,6 +239,7 @@ class AsyncUser(AsyncQueries):
         embedding: Mapping[str, Any] | None = None,
         weights: Mapping[str, float] | None = None,
         arbitrate: bool = False,
+        near: str | Sequence[str] | None = None,
     ) -> Hits:
         """Return up to `limit` items that match `text`, a question or keywords, and the filter `where`, the best first.
 
@@ -247,8 +248,9 @@ class AsyncUser(AsyncQueries):
         `kinds` defaults to Memory, Insight, Goal and Task, without the themes, tasks, goals, amounts and threads that
         the server derives. `min_relevance`, from 0 to 1, drops weak hits; 0 keeps all.
         `embedding` is a vector of your own to search by: `{"model": name, "vector": numbers}`. `weights` such as
-        `{"recency": 1}` let `importance`, `recency` and `use` count. With `arbitrate`, the server's language model
-        leaves out the hits that others replace or repeat; `notices` names them, or says that it failed.
+        `{"recency": 1}` let `importance`, `recency` and `use` count, and `{"hop": 0}` turns off the second hop between
+        documents. With `arbitrate`, the server's language model leaves out the hits that others replace or repeat;
+        `notices` names them, or says that it failed. `near` prefers what is connected with the items of these IDs.
         """
         item_filter = to_filter(where) if where else None
         fields = without_none(
@@ -259,6 +261,7 @@ class AsyncUser(AsyncQueries):
             embedding=embedding,
             weights=weights,
             arbitrate=arbitrate or None,
+            near=[near] if isinstance(near, str) else near,
         )
         return Hits(await self._connection.read_filtered(operations.SEARCH, {"input": fields, "first": limit}))
 

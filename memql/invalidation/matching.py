@@ -12,6 +12,7 @@ of floats), every new version counts, since it comes after the older ones.
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 
+from memql.catalog.catalog import UNRELATED_TO_MEANING
 from memql.ir import Expression
 from memql.syntax import ast
 
@@ -233,6 +234,11 @@ def is_affected(footprint: Footprint, change: Change) -> bool:
         # Every item influences the ranking, since word statistics cover the whole tenant, and any relation may lie on a
         # path that decides a distance in the graph.
         return True
+    if footprint.signals >= {"words", "meaning"} and any(
+        part.kind not in UNRELATED_TO_MEANING and footprint.can_see(part.source, part.target)
+        for part in change.relations
+    ):
+        return True  # The second hop of a question may follow it.
     return any(_is_affected_by_item(footprint, part) for part in change.items) or any(
         _is_affected_by_relation(footprint, part) for part in change.relations
     )

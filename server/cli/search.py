@@ -31,7 +31,7 @@ SEARCH_QUERY = """
     }
 """
 
-SIGNALS = ("text", "vector", "graph")
+SIGNALS = ("text", "vector", "graph", "hop")
 HIT_COLUMNS = ("rank", "score", "relevance", "when", "who", "text", "source", "facts")
 SCORE_COLUMNS = ("signal", "raw", "signal_rank", "weight", "normalized", "share")
 
@@ -41,7 +41,7 @@ Weights = Annotated[
     typer.Option(
         "--weight",
         metavar="SIGNAL=NUMBER",
-        help="Weight of text, vector or graph (--near), such as text=0.5; 0 turns it off. Default: 1 for each.",
+        help="Weight of text, vector, graph (--near) or hop, such as text=0.5; 0 turns it off. Default: 1 for each.",
     ),
 ]
 MinRelevance = Annotated[

@@ -51,7 +51,7 @@ import type { Where } from "./variables.js";
 export type { Embedding, RememberOptions } from "./queries.js";
 
 /** How much these count in a search, beside its words and meaning. Default: 0. */
-export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", number>>>;
+export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use" | "hop", number>>>;
 
 /** A text, or the content parts of a message, such as `[{ type: "text", text: "Who is this?" }]`. */
 export type Question = string | readonly (string | object)[];
@@ -93,8 +93,10 @@ export interface SearchOptions {
   readonly minRelevance?: number;
   /** Whether the server's language model leaves out what others replace or repeat. `notices` say what, or that it failed. */
   readonly arbitrate?: boolean | undefined;
-  /** How much importance, recency and use count, such as `{ recency: 1 }`. Default: not at all. */
+  /** How much importance, recency and use count, such as `{ recency: 1 }`. Default: not at all, and the second hop 1. */
   readonly weights?: Weights;
+  /** IDs of items. What is connected with them ranks higher. */
+  readonly near?: readonly string[];
   /** A vector of your own, in place of that of the text. */
   readonly embedding?: Embedding;
 }

@@ -6,8 +6,8 @@ z-scores unless another fusion is chosen.
 """
 
 import math
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, Literal, TypeAlias
 
@@ -15,6 +15,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.database.search.passages import NO_PASSAGE_QUERY, PassageQuery
+from engine.text.passages import Span
 
 MAX_CANDIDATES = 80
 """The best items of each signal that are considered. A question adds their neighbours, which makes about 300
@@ -41,7 +42,8 @@ class Fusion:
     """How the scores of a signal are brought to a common scale. `zsum`: as z-scores. `rrf`: by rank alone, as 1 / (k +
     rank), and 0 for no match. `linear`: between the minimum and the maximum, as z-scores, or unchanged.
 
-    `importance`, `recency` and `use` are the weights of the boosts that don't depend on the query."""
+    `importance`, `recency` and `use` are the weights of the boosts that don't depend on the query, and `hop` is
+    that of the second hop."""
 
     method: Literal["zsum", "rrf", "linear"] = "zsum"
     k: float = 60.0
@@ -49,6 +51,7 @@ class Fusion:
     importance: float = 0.0
     recency: float = 0.0
     use: float = 0.0
+    hop: float = 1.0
 
     def scale(self, raw: Scores) -> ScaledScores:
         match self.method, self.normalize:
@@ -108,6 +111,25 @@ class ScorePart:
         return _ranks(self.raw, self.candidates)
 
 
+def create_part(name: str, weight: float, raw: ScaledScores, normalized: ScaledScores) -> ScorePart:
+    """Return a part that is added to a finished ranking, with a score for each of its rows."""
+    scores = raw.astype(np.float32)
+    return ScorePart(name, weight, scores, normalized, weight * normalized, scores)
+
+
+@dataclass(frozen=True, slots=True)
+class Way:
+    """How the graph leads to a hit from the version `origin`. `relation` is the kind of the last relation, and `bridge`
+    the version before that, such as an entity that both mention, or 0. `sentence` is where the origin's text names the
+    bridge or has the link. `probability` is that of the hit being the second hop; 0 for `near`."""
+
+    origin: int
+    relation: str
+    bridge: int = 0
+    sentence: Span | None = None
+    probability: float = 0.0
+
+
 @dataclass(frozen=True, slots=True)
 class Ranking:
     """The candidates, best first, with their totals and the contributions of each signal and boost. `relevances` say
@@ -124,6 +146,8 @@ class Ranking:
     notices: tuple[str, ...] = ()
     passage_query: PassageQuery = NO_PASSAGE_QUERY
     default_min_relevance: float = 0.0
+    ways: Mapping[int, Way] = field(default_factory=dict)
+    """For the hits that the graph has led to, by their dense ids."""
 
     def select_relevant(self, min_relevance: float | None) -> "Ranking":
         """Return the ranking without the hits of lower relevance. None stands for the default: `MIN_RELEVANCE`, and for
@@ -133,6 +157,12 @@ class Ranking:
     def select(self, rows: NDArray[np.bool_]) -> "Ranking":
         """Return the ranking with these rows only."""
         return self if rows.all() else self._take(np.flatnonzero(rows))
+
+    def add_parts(self, parts: Sequence[ScorePart]) -> "Ranking":
+        """Return the ranking with the shares of these parts, in its new order."""
+        totals = sum((part.share for part in parts), self.totals)
+        ranking = replace(self, totals=totals, parts=(*self.parts, *parts))
+        return ranking._take(np.argsort(-totals, kind="stable"))
 
     def reserve_own_places(self, is_shared: NDArray[np.bool_]) -> "Ranking":
         """Return the ranking in which the n-th own hit precedes the n-th shared one, so that own hits have the first
@@ -147,9 +177,9 @@ class Ranking:
             return self
         lead = np.zeros(len(self.totals))
         lead[own] = np.maximum(self.totals[shared] + OWN_LEAD - self.totals[own], 0)
-        totals, raw = self.totals.copy(), lead.astype(np.float32)
+        totals = self.totals.copy()
         totals[own] = np.maximum(totals[own], totals[shared] + OWN_LEAD)
-        ranking = replace(self, totals=totals, parts=(*self.parts, ScorePart("own", 1.0, raw, lead, lead, raw)))
+        ranking = replace(self, totals=totals, parts=(*self.parts, create_part("own", 1.0, lead, lead)))
         return ranking._take(np.argsort(-totals, kind="stable"))
 
     def include(self, dense_ids: DenseIds) -> "Ranking":

@@ -17,16 +17,17 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.boosts import QuestionBoosts, create_item_boosts
 from engine.database.search.context_cosines import CosineSignals
 from engine.database.search.duplicates import find_duplicates, find_fillers, find_stock_replies, search_distinct
-from engine.database.search.graph_proximity import graph_proximity
+from engine.database.search.graph_proximity import Chains, find_nearest_chains, list_ways
 from engine.database.search.passages import NO_PASSAGE_QUERY
 from engine.database.search.query_vectors import QueryVectors
 from engine.database.search.question_parser import Question
 from engine.database.search.ranking import DenseIds, Fusion, Ranking, Replies, Scores, Signal, rank_candidates
+from engine.database.search.second_hop import Hop, SecondHop
 from engine.database.search.sentences import rescore_long_texts
 from engine.database.search.signals import SearchSignal, Vector
 from engine.database.search.weights import SEARCH_WEIGHTS
 from engine.embedding.calibration import REFERENCE
-from engine.runtime.refusals import unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.text.time_expressions import TimeSpan
 from memql.types.plain_nodes import PLAIN_KIND
 
@@ -40,6 +41,7 @@ _UNREADABLE_NOTICE = (
 )
 _FOREIGN_NOTICE = "the embedding model can't read this language well, but `embedder = multilingual` can"
 """The clients warn of notices that begin like these two."""
+_NO_HOP_NOTICE = "the best hits have more relations than `limits.expand_relations`, so the search took no second hop"
 
 
 class SearchScorer:
@@ -58,6 +60,7 @@ class SearchScorer:
         self._passage_query = NO_PASSAGE_QUERY
         self._text_vectors: QueryVectors | None = None
         """Set if the search is by the meaning of a text."""
+        self._chains: list[Chains] = []
         self._neighbour_cache: dict[bytes, tuple[DenseIds, DenseIds]] = {}
 
     # Signals
@@ -181,7 +184,9 @@ class SearchScorer:
         return False
 
     def _add_graph_signal(self, signal: SearchSignal, roots: Numbers) -> None:
-        proximity = graph_proximity(self._view, roots, signal.max_distance)
+        self._chains.append(chains := find_nearest_chains(self._view, roots, signal.max_distance))
+        proximity = np.zeros(self._view.scope.count, np.float32)
+        proximity[chains.ends] = chains.strengths
         root = self._view.scope.columns.column("root")
         for candidates in map(np.flatnonzero, self._groups):
             reached = candidates[proximity[root[candidates]] > 0]
@@ -335,10 +340,9 @@ class SearchScorer:
         relevances: Scores = np.minimum(scores / (query.full_score or 1), 1)
         return relevances
 
-    def rank_candidates(self, fusion: Fusion, min_relevance: float | None, *, rescores_sentences: bool) -> Ranking:
-        """Rank the candidates by all signals and boosts, without those of lower relevance."""
-        candidates, question = self._candidates(), self._question
-        boosts, replies, stock_replies = [], None, _NO_IDS
+    def _rank(self, candidates: DenseIds, signals: Sequence[Signal], fusion: Fusion) -> tuple[Ranking, DenseIds]:
+        """Return the ranking of ascending candidates by the signals and all boosts, and their stock replies."""
+        question, boosts, replies, stock_replies = self._question, [], None, _NO_IDS
         if question:
             is_stock = find_stock_replies(self._view, candidates)
             stock_replies = candidates[is_stock]
@@ -347,13 +351,33 @@ class SearchScorer:
             boosts = QuestionBoosts(self._view, question, self._passage_query).boosts(candidates, shares)
             replies = self._find_replies(candidates, shares)
         boosts += create_item_boosts(self._view, fusion)
+        is_shared = self._view.scope.shared.owners
+        own_relevances = self._match_own_words(question, candidates) if question and is_shared else None
+        ranking = rank_candidates(candidates, signals, boosts, fusion, replies, own_relevances)
+        return replace(ranking, passage_query=self._passage_query, embedder=self._model), stock_replies
+
+    def _take_hop(self, ranking: Ranking) -> Hop | None:
+        calibration = self._text_vectors.calibration if self._text_vectors else REFERENCE
+        try:
+            return SecondHop(self._view, self._keep, ranking, calibration).take()
+        except RefusedError:
+            self._view.check_deadline()
+            self._notices.append(_NO_HOP_NOTICE)
+            return None
+
+    def rank_candidates(self, fusion: Fusion, min_relevance: float | None, *, rescores_sentences: bool) -> Ranking:
+        """Rank the candidates by all signals and boosts, without those of lower relevance."""
+        candidates, question, shared = self._candidates(), self._question, self._view.scope.shared
         # The signals refer to this object. If it still referred to them, the masks of the view would stay in memory
         # after the search, until the next search for reference cycles.
         signals, self._signals = self._signals, []
-        shared = self._view.scope.shared
-        own_relevances = self._match_own_words(question, candidates) if question and shared.owners else None
-        ranking = rank_candidates(candidates, signals, boosts, fusion, replies, own_relevances)
-        ranking = replace(ranking, passage_query=self._passage_query, embedder=self._model)
+        ranking, stock_replies = self._rank(candidates, signals, fusion)
+        if question and fusion.hop and (hop := self._take_hop(ranking)):
+            if len(more := np.union1d(candidates, np.fromiter(hop.ways, np.int64))) > len(candidates):
+                ranking, stock_replies = self._rank(candidates := more, signals, fusion)
+            ranking = hop.apply(ranking, fusion.hop)
+        for chains in self._chains:
+            ranking = replace(ranking, ways={**list_ways(self._view, chains, candidates), **ranking.ways})
         if self._text_vectors and rescores_sentences:
             ranking = rescore_long_texts(self._view, ranking, self._text_vectors)
         ranking = ranking.select_relevant(min_relevance)

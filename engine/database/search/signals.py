@@ -16,6 +16,7 @@ SIGNAL_NAMES: Mapping[str, str] = {
     "speaker": "author", "said then": "time", "about then": "mentioned_time", "when": "any_time",
     "question": "question", "answer": "answer", "names": "names", "length": "length",
     "importance": "importance", "recency": "recency", "use": "use", "own": "own",
+    "origin": "origin", "hop": "hop",
 }  # fmt: skip
 """The names of signals and boosts in MemQL and GraphQL."""
 _ORDER = {"words": 0, "meaning": 1, "graph": 2}

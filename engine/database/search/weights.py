@@ -5,6 +5,12 @@ reads, and with IMPLIED: pairs of changes from STALE and LoCoMo-Plus in the form
 
     ./run train weights HISTORIES:4 LOCOMO:2 BEAM:1.5 IMPLIED:0.5 --changes HISTORIES --write
 
+`ORIGIN_WEIGHTS`, `HOP_WEIGHTS` and `HOP_SENTENCE_WEIGHTS` are written by the next one. LINKED has 192 questions of
+2WikiMultiHopQA, HotpotQA and MuSiQue, HANDBOOK 110 model-labelled ones about the Rust Forge, and SINGLE 405 of
+doc2dial, XQuAD and the evaluation of chunking.
+
+    ./run train hops LINKED:2 HANDBOOK SINGLE --write
+
 `SECTION_WEIGHTS` are rounded from a fit to the documents that `bench/passages.py` measures. The other tables were
 chosen by the benchmarks on the same data. One set serves all kinds of conversation.
 """
@@ -28,8 +34,46 @@ SEARCH_WEIGHTS = {
     "about then": 2.0,
     "question": -2.0,  # An item that only asks answers nothing.
     "length": -2.0,  # Of the logarithm of its passages: among many, a long reply has a good one by chance.
+    # The second hop, which reads the totals as log odds.
+    "log odds": 0.5,  # Of one point.
+    "first stage": 0.3,  # What a section keeps of its odds, beside its probability as an origin.
+    "second hop": 2.0,  # The factor for its probability as a target.
 }
 """The score of a message."""
+
+ORIGIN_WEIGHTS = {
+    "bias": -0.2,
+    "behind": 0.1,  # How many points the best hit of the first stage has more.
+    "rank": -0.9,  # Of its logarithm.
+    "named subject": 3.7,  # The question names what its document is about.
+    "best of its document": 0.4,
+    "behind in meaning": -5.0,
+    "behind in words": -4.0,  # By its share of the question's words.
+    "rest of the words": 2.7,  # Those that the best section lacks.
+}
+"""The log odds that one of the best sections is needed."""
+
+HOP_WEIGHTS = {
+    "bias": -6.9,  # Against taking no hop.
+    "rest of the words": 10.1,  # Its share of the question's words that the origin lacks.
+    "rest of the meaning": 3.4,  # Its product with the question's vector, less the origin's direction.
+    "words": -3.0,
+    "meaning": 2.9,
+    "similarity": -2.5,  # With the origin.
+    "search": 2.6,  # Its total in the first stage, as a share of the best.
+    "named subject": 4.9,
+    "name": 3.3,  # The strength of the chain over a name that both mention, and that the question lacks.
+    "name, in a match": 3.1,  # Times the share of the question's words in the origin's sentence with that name.
+    "subject": 4.9,  # Its document is about that name.
+    "subject, in a match": 3.2,
+    "subject of the origin": 3.9,  # It mentions what the origin's document is about.
+    "heading": 4.0,  # Its heading has that name. This and the next four are chosen: the data have too few of them.
+    "heading, in a match": 3.0,
+    "link": 3.0,
+    "link, in a match": 3.0,
+    "link back": 1.0,  # It links to the origin, or another relation connects them.
+}
+"""The log odds that a target is the second hop from an origin."""
 
 SENTENCE_WEIGHTS = {
     "bias": -2.3,  # Against needing nothing at all.
@@ -74,12 +118,23 @@ SECTION_WEIGHTS = {
     "meaning before it": 3.0,  # An answer follows what introduces its subject, also in the next section.
     "words of its lead-in": 2.0,  # Of a question, a heading, or a line that ends in a colon.
     "section": 0.8,  # The z-score of its section in the search.
+    "second hop": 1.0,  # What it gains as the answer in a target; see `HOP_SENTENCE_WEIGHTS`.
     "question": -0.7,
     "length": 0.6,
     "time": 1.2,
     "caller's weights": 1.0,
 }
 """The score of a sentence of a document, on the same scale."""
+
+HOP_SENTENCE_WEIGHTS = {
+    "rest of the words": 2.9,  # The root of its share of the request's words that the origin lacks.
+    "name of the bridge": 1.6,
+    "first sentence": 0.8,
+    "words": 5.7,  # This and the rest are signals of `SECTION_WEIGHTS`.
+    "meaning": 3.5,
+    "length": -0.5,
+}
+"""The log odds of a sentence against the others of its target."""
 
 LATER_WEIGHTS = {
     "bias": -5.8,  # Against there being no change at all.
@@ -108,6 +163,8 @@ SELECTION_WEIGHTS = {
     "share": 0.0005,  # So is any with less of all odds than this times its rank.
     "several": 1.5,  # How much lower both limits are if several things are asked for, and between people.
     "range": 5.5,  # A sentence of a document is left out if it scores so much less than the best sentence.
+    "second hop": 0.5,  # The log odds of a certain hop, against those of all sentences of documents together.
+    "doubtful hop": 1.5,  # The exponent of its probability: a hop costs a heading and the bridge too.
     "leftover": 2.0,  # Likewise after one that didn't fit: being short is no reason to get the last bytes.
     "likely change": 0.3,  # From this share on, an earlier sentence is never shown without the later one.
     "reversal": 0.1,  # Likewise for a pinned line, if the later sentence tells of a change in its matter.

@@ -186,6 +186,23 @@ class Adjacency:
         """Return how many versions of relations start or end at these identities, regardless of visibility."""
         return len(self._find_rows(roots, "out")) + len(self._find_rows(roots, "in"))
 
+    def estimate_counts(self, roots: Numbers) -> Numbers:
+        """Return about how many versions of relations end at each identity, regardless of visibility."""
+        return self.ends["target"].count(roots)
+
+    def find_hubs(self, scope: Scope, roots: Numbers, kind: str, max_relations: int) -> Numbers:
+        """Return those of the distinct identities to which more than `max_relations` visible relations of a kind lead.
+        The newest relations usually tell that, so the time doesn't grow with their number."""
+        hubs, source, target = roots[:0], self._arrays["source"], self.column("target")
+        for limit in (4 * max_relations, 0):
+            rows = self.ends["target"].find(target, np.setdiff1d(roots, hubs), limit)
+            rows = rows[self.are_of_kinds(rows, [kind]) & self.is_current(scope, rows)]
+            ends, counts = np.unique(target[rows[scope.visible_versions(source[rows]) > 0]], return_counts=True)
+            hubs = np.union1d(hubs, ends[counts > max_relations])
+            if self.estimate_counts(np.setdiff1d(roots, hubs)).max(initial=0) <= limit:
+                break
+        return hubs
+
     def rows_at(self, roots: Numbers) -> Numbers:
         """Return all versions of the relations that start or end at these identities, regardless of visibility, without
         erased ones."""

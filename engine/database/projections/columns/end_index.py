@@ -38,16 +38,23 @@ class EndIndex:
         """The first row that is not sorted yet."""
         return len(self.rows) + len(self.recent_rows) + 1
 
-    def find(self, column: Numbers, roots: Numbers) -> Numbers:
-        """Return the rows at these distinct identities: old ones in the order of the roots, then recent ones."""
+    def find(self, column: Numbers, roots: Numbers, limit: int = 0) -> Numbers:
+        """Return the rows at these distinct identities: old ones in the order of the roots, then recent ones. With a
+        `limit`, only so many of the newest old ones, and of the recent ones, are returned for each."""
         known = roots[roots < len(self.starts) - 1]
-        parts = [self.rows[concatenate_ranges(self.starts[known], self.starts[known + 1])]]
+        parts = [self.rows[_list_last(self.starts[known], self.starts[known + 1], limit)]]
         if len(self.recent_rows):
             begins, ends = (self.recent_ends.searchsorted(roots, side) for side in ("left", "right"))
-            parts.append(np.unique(self.recent_rows[concatenate_ranges(begins, ends)]))
+            parts.append(np.unique(self.recent_rows[_list_last(begins, ends, limit)]))
         if len(unsorted := column[self.end_row :]):
             parts.append(isin_sorted(unsorted, np.sort(roots)).nonzero()[0] + self.end_row)
         return np.concatenate(parts, dtype=np.int64)
+
+    def count(self, roots: Numbers) -> Numbers:
+        """Return how many sorted rows are at each of these identities."""
+        last = len(self.starts) - 1
+        counts: Numbers = self.starts[np.minimum(roots + 1, last)] - self.starts[np.minimum(roots, last)]
+        return counts + self.recent_ends.searchsorted(roots, "right") - self.recent_ends.searchsorted(roots, "left")
 
     def extend(self, column: Numbers) -> Self:
         """Return an index in which all rows of the column are sorted."""
@@ -75,6 +82,10 @@ class EndIndex:
 
 def _row_type(count: int) -> type[np.int32 | np.int64]:
     return np.int32 if count < 2**31 else np.int64
+
+
+def _list_last(begins: Numbers, ends: Numbers, limit: int) -> Numbers:
+    return concatenate_ranges(np.maximum(begins, ends - limit) if limit else begins, ends)
 
 
 def concatenate_ranges(begins: Numbers, ends: Numbers) -> Numbers:

@@ -317,6 +317,19 @@ class WordQuery:
         hits = self._all_hits if self._is_small else self._search_versions(np.unique(dense_ids))
         return look_up_scores(hits, dense_ids)
 
+    def find_words(self, dense_ids: DenseIds) -> Mask:
+        """Return which words each version has, as an array of shape (versions, words of `word_shares`)."""
+        versions, indexes = np.unique(dense_ids, return_inverse=True)
+        words = [(word, self._searcher.doc_freq("words", word)) for word in self._weights]
+        has_word = np.zeros((len(versions), len(words)), np.bool_)
+        selection = Selection(select_values("dense", versions.tolist()), len(versions))
+        for start in range(0, len(words) if len(versions) else 0, TERMS_PER_SEARCH):
+            addresses, has_term = selection.find_terms(self._searcher, words[start : start + TERMS_PER_SEARCH])
+            passages, terms = has_term.nonzero()
+            rows = np.searchsorted(versions, read_field(self._searcher, "dense", addresses))
+            has_word[rows[passages], start + terms] = True
+        return has_word[indexes]
+
     def passages(self, dense: int) -> tuple[Spans, Scores]:
         """Return the characters of each passage of a version (start and end) in order, and how well it matches; 0 for
         no match."""

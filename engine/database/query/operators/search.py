@@ -12,9 +12,11 @@ from engine.database.query.batch import Batch, Column, Floats, Values, concat_ba
 from engine.database.query.errors import limit_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.search_operands import SignalOperands, resolve_fusion
+from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import MAX_CANDIDATES, Ranking, ScorePart
 from engine.database.search.search import SearchSession, SearchSignal
 from engine.database.search.signals import SIGNAL_NAMES
+from engine.database.search.ways import DescribedWay, describe_way
 from memql.ir import Variable
 from memql.planner.operators import Search
 from memql.types.graph_values import Datum
@@ -193,17 +195,18 @@ def _score_columns(search: _SearchRun, ranking: Ranking, count: int) -> Mapping[
     """Return the score columns of the hits."""
     operator = search.operator
     is_read = operator.score not in search.execution.unread_scores
-    columns: dict[Variable, Column] = {operator.score: Values(_scores(ranking, count) if is_read else [None] * count)}
+    scores = _scores(search.execution.view, ranking, count) if is_read else [None] * count
+    columns: dict[Variable, Column] = {operator.score: Values(scores)}
     if operator.total is not None:
         columns[operator.total] = Floats.of(ranking.totals[:count])
     return columns
 
 
-def _scores(ranking: Ranking, count: int) -> list[Datum]:
+def _scores(view: ReadView, ranking: Ranking, count: int) -> list[Datum]:
     """Return the score of each hit.
 
     A score has the total, the rank, the relevance, the raw score of each type of signal (the highest, if there are
-    several of it), and every part of the total.
+    several of it), every part of the total, and the way by which the graph leads to the hit.
     """
     raw = {"words": np.zeros(count), "meaning": np.zeros(count), "graph": np.zeros(count)}
     signal_names: set[str] = set()
@@ -222,9 +225,17 @@ def _scores(ranking: Ranking, count: int) -> list[Datum]:
             "relevance": relevances[index],
             **dict(zip(raw, signals[index], strict=True)),
             "parts": [scores_by_hit[index] for scores_by_hit in parts],
+            "way": _way_map(describe_way(view, ranking, index)),
         }
         for index, total in enumerate(totals)
     ]
+
+
+def _way_map(way: DescribedWay | None) -> Datum:
+    if way is None:
+        return None
+    ids = {"origin_id": way.origin.id, "bridge_id": way.bridge.id if way.bridge else None}
+    return {"text": way.text, **ids, "relation": way.relation, "sentence": way.sentence}
 
 
 def _part_scores(part: ScorePart, count: int) -> list[Datum]:

@@ -17,6 +17,7 @@ from strawberry.utils.str_converters import to_camel_case
 from engine.database.projections.columns.visibility import Mask
 from engine.database.read.lookup import find_item
 from engine.database.search.ranking import Ranking
+from engine.database.search.ways import DescribedWay, describe_way
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
@@ -78,7 +79,7 @@ class ExpectedHit:
     failed_filters: list[str] = field("The parts of `where` that it doesn't match, such as `where.and[1].author`.")
     candidate_rank: int | None = field("Its place if `minRelevance` were 0; null if it wasn't compared.")
     relevance: float | None = field("Its relevance, as that of a hit; null if it wasn't compared.")
-    ranking_entry: Private[tuple[Ranking, int] | None]
+    ranking_entry: Private[tuple[Ranking, int, DescribedWay | None] | None]
     explanation: Explanation | None = strawberry.field(
         resolver=_explain_expected_hit, description="How its score was computed; null if it wasn't compared."
     )
@@ -165,8 +166,11 @@ class SearchLookup:
             failed_filters=failed_filters,
             candidate_rank=candidate.rank if candidate else None,
             relevance=float(self._ranking.relevances[candidate.index]) if candidate else None,
-            ranking_entry=(self._ranking, candidate.index) if candidate else None,
+            ranking_entry=self._describe_entry(candidate.index) if candidate else None,
         )
+
+    def _describe_entry(self, index: int) -> tuple[Ranking, int, DescribedWay | None]:
+        return self._ranking, index, describe_way(self._builder.view, self._ranking, index)
 
     def _find_reason(self, state: ItemState | None) -> tuple[AbsenceReason, list[str]]:
         """Return the first step that an item fails, and the parts of the filter that it doesn't match."""

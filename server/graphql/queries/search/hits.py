@@ -26,6 +26,7 @@ from engine.database.search.passages import find_passages
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, ZSUM, Fusion, Ranking
 from engine.database.search.search import SearchSession, SearchSignal
 from engine.database.search.signals import SIGNAL_NAMES
+from engine.database.search.ways import DescribedWay, describe_way
 from engine.memory.lifecycle.insights.groups import find_repeating_items
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Refusal, invalid, over_limit
@@ -60,6 +61,8 @@ class ScoreSignal(Enum):
     VECTOR_CONTEXT = member("vector_context", "The same, averaged with the items before and after it in its stream.")
     STREAM = member("stream", "The best match of words in the same stream.")
     GRAPH = member("graph", "Closeness in the graph to the items of `near`.")
+    HOP = member("hop", "The probability that the hit answers what a better one leaves open; see `Explanation.way`.")
+    ORIGIN = member("origin", "For a section of a document, the probability that a second hop begins at it.")
     AUTHOR = member("author", "Boost: the text names the author of the hit.")
     TIME = member("time", "Boost: the text names the time of the hit.")
     MENTIONED_TIME = member("mentioned_time", "Boost: the hit mentions the time that the text names.")
@@ -87,14 +90,35 @@ class ScorePart:
     share: float = field("Contribution to the hit's score: `weight` times `normalized`.")
 
 
+@strawberry.type(description="How the graph leads to a hit: by the second hop, or from an item of `near`.")
+class SearchWay:
+    text: str = field("A summary for a person, such as `by Payments team, from Billing service`.")
+    origin_id: strawberry.ID = field("ID of the item at which it begins: a better hit, or an item of `near`.")
+    bridge_id: strawberry.ID | None = field(
+        "ID of the item before the hit, such as an entity that both mention; null if there is none between them."
+    )
+    relation: str = field("Kind of the last relation, such as MENTIONS or LINKS_TO.")
+    sentence: str | None = field("The sentence of the origin that names the bridge or has the link, if there is one.")
+
+
 @strawberry.type(description="How the score of a hit was computed: it is the sum of the shares.")
 class Explanation:
     parts: list[ScorePart] = field("The signals and boosts of the search, in the same order for every hit.")
+    way: SearchWay | None = field("How the graph leads to the hit; null if it doesn't.")
 
 
-def explain_score(ranking: Ranking, index: int) -> Explanation:
+def explain_score(ranking: Ranking, index: int, way: DescribedWay | None) -> Explanation:
     """Return the contributions of all signals to the score at this index of the ranking."""
     return Explanation(
+        way=None
+        if way is None
+        else SearchWay(
+            text=way.text,
+            origin_id=strawberry.ID(way.origin.id),
+            bridge_id=strawberry.ID(way.bridge.id) if way.bridge else None,
+            relation=way.relation,
+            sentence=way.sentence,
+        ),
         parts=[
             ScorePart(
                 signal=ScoreSignal(SIGNAL_NAMES[part.name]),
@@ -105,7 +129,7 @@ def explain_score(ranking: Ranking, index: int) -> Explanation:
                 share=float(part.share[index]),
             )
             for part in ranking.parts
-        ]
+        ],
     )
 
 
@@ -124,7 +148,7 @@ class SearchEdge:
     )
     node: Item = field("The item, in the version that matched.")
     loaded_fields: Private[Mapping[Path, Any]]
-    ranking_entry: Private[tuple[Ranking, int]]
+    ranking_entry: Private[tuple[Ranking, int, DescribedWay | None]]
     passage: Passage | None = field(
         "The part of the text that matches best, for a reader or a prompt; the entire text if it is short. Null if the "
         "item has no text."
@@ -322,7 +346,7 @@ def find_searched_items(
 def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[SearchSignal], Fusion]:
     """Return the requested signals with a weight above 0, and how to combine them."""
     weights = input_.weights or SearchWeights()
-    for name in ("text", "vector", "graph", "importance", "recency", "use"):
+    for name in ("text", "vector", "graph", "hop", "importance", "recency", "use"):
         if not 0 <= getattr(weights, name) < math.inf:
             refusal = invalid("INVALID_VALUE", "a weight is finite and not negative", f"weights.{name}", "0 or more")
             raise RefusedError(refusal)
@@ -343,7 +367,7 @@ def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[S
         signals.append(SearchSignal("graph", roots, weights.graph, max_distance=input_.near_hops))
     fuse = input_.fuse
     fusion = ZSUM if fuse is None else Fusion(fuse.method.value, fuse.k, fuse.normalize.value)
-    fusion = replace(fusion, importance=weights.importance, recency=weights.recency, use=weights.use)
+    fusion = replace(fusion, importance=weights.importance, recency=weights.recency, use=weights.use, hop=weights.hop)
     if not math.isfinite(fusion.k) or fusion.k < 0:
         raise RefusedError(invalid("INVALID_VALUE", "`k` is finite and not negative", "fuse.k", "60"))
     return [signal for signal in signals if signal.weight > 0], fusion
@@ -406,6 +430,7 @@ def build_edges(
             Passage(text=match.text, start=match.start, end=match.end) if match else None
             for match in find_passages(view, ranking.passage_query, states)
         ]
+    is_explained = any(requested_field.name == "explanation" for requested_field in edge_fields)
     return [
         SearchEdge(
             cursor=format_cursor(PageCursor(view.position, state.dense, index + 1, checksum)),
@@ -414,7 +439,7 @@ def build_edges(
             node=item,
             passage=passage,
             loaded_fields=loaded_fields,
-            ranking_entry=(ranking, index),
+            ranking_entry=(ranking, index, describe_way(view, ranking, index) if is_explained else None),
         )
         for index, state, item, passage, loaded_fields in zip(
             indexes.tolist(), states, items, passages, loaded_by_hit, strict=True

@@ -52,6 +52,11 @@ class SearchWeights:
     text: float = strawberry.field(default=1.0, description="Full-text search, by words.")
     vector: float = strawberry.field(default=1.0, description="Semantic search, by embeddings.")
     graph: float = strawberry.field(default=1.0, description="Closeness in the graph to the items of `near`.")
+    hop: float = strawberry.field(
+        default=1.0,
+        description="The second hop: from the best sections of documents to those that share a name or a link with "
+        "them, and answer the rest of the question.",
+    )
     importance: float = strawberry.field(default=0.0, description="The `importance` of an item; 0.5 if it has none.")
     recency: float = strawberry.field(
         default=0.0, description="How new an item is: half for each `limits.recency_half_life_days` before the newest."
@@ -83,7 +88,9 @@ class SearchInput:
         default=DEFAULT_MAX_DISTANCE,
         description="Maximum number of relations between a result and an item of `near`: from 1 to `limits.near_hops`.",
     )
-    weights: SearchWeights | None = optional_field("Weights of the signals. Default: 1 for text, vector and graph.")
+    weights: SearchWeights | None = optional_field(
+        "Weights of the signals. Default: 1 for text, vector, graph and hop."
+    )
     min_relevance: float | None = optional_field(
         "Minimum `relevance` of a hit, from 0 to 1; 0 returns the best candidates even if they have little to do with "
         f"the text. Default: {MIN_RELEVANCE}, and a semantic search returns nothing if no hit reaches "
