@@ -16,6 +16,7 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.search.passages import find_passages
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
 from engine.database.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
+from engine.memory.context.chains import find_rises, list_targets
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.document_sentences import read_document_signals, remove_copies
 from engine.memory.context.history import History
@@ -50,7 +51,7 @@ _Values: TypeAlias = NDArray[np.float64]
 @dataclass(frozen=True, slots=True)
 class Candidate:
     """A sentence with its score, which is the sum of its `signals` times their weights. Its later statements need
-    `min_score`."""
+    `min_score`. `bridge` is the sentence of another document without which it doesn't bear on the request."""
 
     sentence: Sentence
     score: float
@@ -58,6 +59,7 @@ class Candidate:
     signals: Mapping[str, float]
     is_between_people: bool = False
     min_score: float = -math.inf
+    bridge: Sentence | None = None
 
     @property
     def is_close(self) -> bool:
@@ -84,7 +86,7 @@ def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history:
     count = sum(not each.message.is_section for each in sentences)
     in_sections = dict(zip(sentences[count:], cosines[count:].tolist(), strict=True))
     candidates = [
-        *_score_sections(corpus, request, hits, in_sections, has_match),
+        *_score_sections(corpus, request, ranking, hits, in_sections, has_match),
         *_score_messages(corpus, request, hits, sentences[:count], cosines[:count].astype(np.float64), has_match),
     ]
     return sorted(candidates, key=lambda candidate: (-candidate.score, -candidate.sentence.message.item.root))
@@ -132,23 +134,36 @@ def _score_messages(
 
 
 def _score_sections(
-    corpus: Corpus, request: Request, hits: "_Hits", cosines: Mapping[Sentence, float], has_match: bool
+    corpus: Corpus,
+    request: Request,
+    ranking: Ranking,
+    hits: "_Hits",
+    cosines: Mapping[Sentence, float],
+    has_match: bool,
 ) -> Iterator[Candidate]:
     """Yield the candidates among the sentences of documents. The classifier knows talk, so they have no labels."""
+    if not cosines:
+        return
     sentences = dict(read_document_signals(corpus, cosines))
     rows = hits.find_rows(list(sentences))
     found = {"section": hits.scores[rows], **hits.read_signals(rows)}
+    for number, sentence in enumerate(sentences):
+        sentences[sentence] |= {name: values.item(number) for name, values in found.items()}
+        sentences[sentence] |= {"length": measure_length(sentence), "bias": 1}
+    scores = {
+        sentence: sum(SECTION_WEIGHTS[name] * value for name, value in signals.items())
+        for sentence, signals in sentences.items()
+    }
+    rises = find_rises([*list_targets(corpus, ranking, sentences)], scores)
     relevances = hits.read_relevances(rows, np.array([each["meaning"] for each in sentences.values()])).tolist()
-    for number, (sentence, signals) in enumerate(sentences.items()):
-        signals |= {name: values.item(number) for name, values in found.items()}
-        signals |= {"length": measure_length(sentence), "bias": 1}
+    for (sentence, signals), own_relevance in zip(sentences.items(), relevances, strict=True):
+        signals["second hop"], bridge = rises.get(sentence, (0, None))
         if request.min_relevance is not None:
-            is_relevant = relevances[number] >= request.min_relevance
+            is_relevant = own_relevance >= request.min_relevance
         else:
-            relevance = max(relevances[number], signals["meaning before it"], signals["words of its lead-in"])
+            relevance = max(own_relevance, signals["meaning before it"], signals["words of its lead-in"])
             is_relevant = has_match and relevance >= (_MIN_SECTION_RELEVANCE if signals["meaning"] else MIN_RELEVANCE)
-        score = sum(SECTION_WEIGHTS[name] * value for name, value in signals.items())
-        yield Candidate(sentence, score, is_relevant, signals)
+        yield Candidate(sentence, scores[sentence] + signals["second hop"], is_relevant, signals, bridge=bridge)
 
 
 def _find_sections(corpus: Corpus, request: Request, ranking: Ranking) -> list[ItemState]:
@@ -224,7 +239,8 @@ class _Hits:
     def __init__(self, ranking: Ranking, sentences: Sequence[Sentence]) -> None:
         self._rows = {dense: row for row, dense in enumerate(ranking.dense_ids.tolist())}
         self._relevances = np.append(ranking.relevances, 0)
-        totals = ranking.totals
+        # The sentences of a second hop get their share by themselves.
+        totals = ranking.totals - sum(part.share for part in ranking.parts if part.name in ("origin", "hop"))
         self.scores = np.append((totals - totals.mean()) / (totals.std() or 1) if len(totals) else totals, 0)
         authors = {each.message.author for each in sentences if each.message.is_by_person} - {""}
         self.is_between_people = len(authors) > 1

@@ -1,7 +1,7 @@
 """Write the context for a request: the user's own words, found and dated, for the agent's model to judge.
 
 hits of the search
-  → candidates         sentences with their scores                     history, candidates
+  → candidates         sentences with their scores                     history, candidates, chains
   → need               how many of them the request may get            memory_need
   → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/

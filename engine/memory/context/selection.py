@@ -86,8 +86,8 @@ class Selection:
         self._add_doubts(unit, (), sentence.message.item.root)
         return self._draft.add(unit)
 
-    def add_sentence(self, sentence: Sentence, cause: Cause = MATCH) -> bool:
-        """Add a sentence with what it needs, unless the text says the same already."""
+    def add_sentence(self, sentence: Sentence, cause: Cause = MATCH, bridge: Sentence | None = None) -> bool:
+        """Add a sentence with what it needs, such as its `bridge`, unless the text says the same already."""
         draft = self._draft
         if statement := self._find_restating(sentence):
             self.omissions.setdefault(sentence.message, Omission.REPEATED)
@@ -102,6 +102,7 @@ class Selection:
             needed = [each for each in needed if each is sentence or _read_log_words(each) != words]
         if sentence.message.is_section:
             needed += find_answer_start(self._corpus, sentence)
+            needed += find_needed(self._corpus, bridge) if bridge else ()
             needed += [part for each in needed for part in find_wrapped(each)]
         return draft.add(self._create_unit(needed, cause))
 
@@ -162,7 +163,7 @@ class Selection:
                 self.omissions.setdefault(sentence.message, omission)
             elif (lowered := score - self._find_penalty(sentence)) < -priority:
                 heapq.heappush(queue, (-lowered, next(ties), candidate, cause))
-            elif draft.sentences.get(sentence) != cause and not self.add_sentence(sentence, cause):
+            elif draft.sentences.get(sentence) != cause and not self.add_sentence(sentence, cause, candidate.bridge):
                 failures += 1
                 if match_count and self._request.min_relevance is None:
                     min_score = max(min_score, score - SELECTION_WEIGHTS["leftover"])
@@ -171,7 +172,7 @@ class Selection:
                 for rest in self._find_rests(sentence, match_count):
                     self._add_rest(sentence, rest)
                 for later, odds in self._find_possible_changes(sentence):
-                    entry = replace(candidate, sentence=later, score=score + math.log(odds))
+                    entry = replace(candidate, sentence=later, bridge=None, score=score + math.log(odds))
                     if entry.score >= entry.min_score:
                         cause = Cause(Reason.LATER, sentence.message.item.root)
                         heapq.heappush(queue, (-entry.score, next(ties), entry, cause))

@@ -58,6 +58,9 @@ _GENERATED_NAME = re.compile(
     r"(?:default|chat|session|conversation|conv|thread|[a-z]?)[\W\d_]*|\S*[0-9a-f]{8}\S*", re.IGNORECASE
 )
 """The name of a conversation that tells a model nothing."""
+_TABLE_ROW = re.compile(r"(?m)^[^|\n]*\|[^|\n]*\|.*")
+_PADDING = re.compile(r"(?<=\|) {2,}|(?<! ) {2,}(?=\|)|(-)-{3,}")
+"""What aligns the columns of a table. It can be most of its bytes."""
 
 
 class Note(NamedTuple):
@@ -113,6 +116,8 @@ def create_entry(
     text = _join_sentences(message, sentences)
     if message.is_section and not has_links:
         text = _remove_link_targets(text)
+    if message.is_section and "|" in text:
+        text = _TABLE_ROW.sub(lambda row: _PADDING.sub(lambda run: run[0][:3] if run[1] else " ", row[0]), text)
     text = f"\n{INDENT}> ".join(filter(str.strip, _quote(text).splitlines()))
     if not speaker and begins_with_label(text):
         speaker, text = "§ text" if message.is_section else "note", f"“{text}”"
