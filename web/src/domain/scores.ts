@@ -21,6 +21,13 @@ export function decisiveParts(parts: readonly ScorePart[], fullBar: number): Sco
     .sort((one, other) => other.share - one.share);
 }
 
+/** Points from which the second hop or `near` has moved a hit. */
+const MIN_GRAPH_SHARE = 0.25;
+
+export function isRaisedByGraph(parts: readonly ScorePart[]): boolean {
+  return parts.some(({ signal, share }) => (signal === "HOP" || signal === "GRAPH") && share >= MIN_GRAPH_SHARE);
+}
+
 /** Return the largest share of any signal in any hit: the length of a full bar. */
 export function largestShare(hits: readonly { explanation: { parts: readonly ScorePart[] } }[]): number {
   const shares = hits.flatMap((hit) => hit.explanation.parts.map(({ share }) => Math.abs(share)));

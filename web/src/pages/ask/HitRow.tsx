@@ -2,6 +2,7 @@ import { Link, getRouteApi } from "@tanstack/react-router";
 import { useState, type ReactNode } from "react";
 import { itemText, privateOwner } from "../../domain/kinds";
 import { markWords } from "../../domain/marks";
+import { isRaisedByGraph } from "../../domain/scores";
 import { Button } from "../../ui/Button";
 import { ItemLink, KindMark } from "../../ui/Item";
 import { Time } from "../../ui/Time";
@@ -44,6 +45,7 @@ export function HitRow({ hit, question, fullBar }: { hit: Hit; question: string;
             {text.scores}
           </Button>
         </div>
+        <Way explanation={explanation} />
         <Facts facts={hit.facts} />
         {panel === "conversation" && sources[0] && (
           <Conversation event={sources[0].id} quote={passage?.text ?? whole} />
@@ -117,6 +119,20 @@ function FilterLink({
     <Link to="/ask" search={{ ...search, ...filter }} title={label} className={styles.filterLink}>
       {children}
     </Link>
+  );
+}
+
+/** How the graph has led to the hit, if that made a difference for its rank. */
+function Way({ explanation: { way, parts } }: { explanation: Hit["explanation"] }) {
+  if (!way || !isRaisedByGraph(parts)) return null;
+  return (
+    <p className={styles.way}>
+      {text.found}{" "}
+      <Link to="/item/$id" params={{ id: way.originId }}>
+        {way.text}
+      </Link>
+      {way.sentence && <q>{way.sentence}</q>}
+    </p>
   );
 }
 
