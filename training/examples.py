@@ -54,6 +54,12 @@ def open_histories(directory: Path, histories: Mapping[str, History]) -> Iterato
         for name, history in histories.items():
             record_history(db.user(name), history)
             db.graphql("{ position(waitForMemories: true) }")
+    with open_tenant(directory) as tenant:
+        yield tenant
+
+
+@contextmanager
+def open_tenant(directory: Path) -> Iterator[Tenant]:
     environment = Environment(SystemClock(), Limits(read_ms=_WAIT_MS), embedder=open_embedder("minilm"))
     registry = TenantRegistry(directory, environment)
     try:
@@ -87,7 +93,7 @@ def read_request_examples(view: ReadView, history: History) -> Iterator[Example]
         ]
         if sentences and (not needed or any(map(any, needed))):
             signals = [[each.signals.get(name, 0) for name in SENTENCE_WEIGHTS] for each in candidates]
-            yield _create_example(np.array(signals, np.float64), needed)
+            yield create_example(np.array(signals, np.float64), needed)
 
 
 def read_change_examples(view: ReadView, history: History) -> Iterator[Example]:
@@ -105,10 +111,10 @@ def read_change_examples(view: ReadView, history: History) -> Iterator[Example]:
             later = [each for each, is_wanted in zip(sentences, is_later, strict=True) if is_wanted]
             needed = [[_is_in(each, text) for each in later] for text in changes]
             if later and (not needed or any(map(any, needed))):
-                yield _create_example(signals[is_later].astype(np.float64), needed)
+                yield create_example(signals[is_later].astype(np.float64), needed)
 
 
-def _create_example(signals: NDArray[np.float64], needed: Sequence[Sequence[bool]]) -> Example:
+def create_example(signals: NDArray[np.float64], needed: Sequence[Sequence[bool]]) -> Example:
     return Example(signals, np.array(list(filter(any, needed)), np.bool_).reshape(-1, len(signals)))
 
 

@@ -1,6 +1,6 @@
 """Rebuild all weights for which the repository has the data, and name the others.
 
-    ./run train [--skip NAME]…
+    ./run train [--skip NAME]… [--documents FILE[:WEIGHT]]…
 
 Each step uses what the earlier ones have written. The results may differ slightly on another kind of processor.
 """
@@ -42,8 +42,10 @@ STEPS: Mapping[str, Step] = {
         ["paraphrase-multilingual-minilm-l12-v2@eaa086f0ffee.npz", "LOCAL_MATTER_WEIGHTS", "LOCAL_RELATED_WEIGHTS"],
     ),
 }
+_HOP_TABLES = ("ORIGIN_WEIGHTS", "HOP_WEIGHTS", "HOP_SENTENCE_WEIGHTS")
 OTHER_WEIGHTS: Mapping[tuple[str, ...], str] = {
     ("SENTENCE_WEIGHTS", "LATER_WEIGHTS"): "fitted by `./run train weights`, mostly on data sets of others",
+    _HOP_TABLES: "fitted on data sets of others, which `--documents` names",
     ("SECTION_WEIGHTS", "NEED_WEIGHTS"): "fitted on data sets of others, by programs that are not in the repository",
     ("SEARCH_WEIGHTS", "SELECTION_WEIGHTS", "FACT_WEIGHTS", "THREAD_WEIGHTS"): "chosen by the benchmarks",
     ("UNREAD_PLEA_WEIGHTS",): "chosen so that the common wordings are certain",
@@ -53,7 +55,13 @@ OTHER_WEIGHTS: Mapping[tuple[str, ...], str] = {
 def main() -> None:
     parser = argparse.ArgumentParser("./run train", description=__doc__.splitlines()[0])
     parser.add_argument("--skip", choices=STEPS, action="append", default=[], help="the reader takes most of the time")
-    steps = {name: step for name, step in STEPS.items() if name not in parser.parse_args().skip}
+    parser.add_argument(
+        "--documents", action="append", metavar="FILE[:WEIGHT]", help="also fit the second hop, as `./run train hops`"
+    )
+    options = parser.parse_args()
+    steps = {name: step for name, step in STEPS.items() if name not in options.skip}
+    if options.documents:
+        steps["hops"] = Step([shlex.join(["train", "hops", *options.documents, "--write"])], _HOP_TABLES)
     for name, step in steps.items():
         for command in step.commands:
             print(f"$ ./run {command}", flush=True)
@@ -62,7 +70,8 @@ def main() -> None:
     print("Rebuilt:", ", ".join(each for step in steps.values() for each in step.weights) or "nothing")
     print("These can't be rebuilt from the repository:")
     for names, origin in OTHER_WEIGHTS.items():
-        print(f"  {', '.join(names)}: {origin}")
+        if not (options.documents and names == _HOP_TABLES):
+            print(f"  {', '.join(names)}: {origin}")
 
 
 if __name__ == "__main__":

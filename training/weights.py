@@ -9,7 +9,7 @@ candidates, or chooses nothing.
 
 import argparse
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext
 from pathlib import Path
 
@@ -34,20 +34,29 @@ time should select, and a story tells of nobody."""
 Array = NDArray[np.float64]
 
 
-def fit(current: Mapping[str, float], sets: Sequence[Sequence[Example]], factors: Sequence[float]) -> dict[str, float]:
-    """Return the weights that give the evidence the largest share of all odds, rounded."""
+def fit(
+    current: Mapping[str, float],
+    sets: Sequence[Sequence[Example]],
+    factors: Sequence[float],
+    chosen: Collection[str] = _CHOSEN,
+    min_signal: float = _MIN_SIGNAL,
+    *,
+    has_none: bool = True,
+) -> dict[str, float]:
+    """Return the weights that give the evidence the largest share of all odds, rounded. The `chosen` ones stay.
+    `has_none`: choosing nothing is an option, with the odds 1."""
     evidence = (each.signals[each.needed.any(axis=0)] for examples in sets for each in examples)
-    counts = np.sum([(signals >= _MIN_SIGNAL).any(axis=0) for signals in evidence], axis=0)
+    counts = np.sum([(signals >= min_signal).any(axis=0) for signals in evidence], axis=0)
     start = np.array(list(current.values()))
     bounds = [
-        (None, None) if count >= _MIN_EXAMPLES and name not in _CHOSEN else (weight, weight)
+        (None, None) if count >= _MIN_EXAMPLES and name not in chosen else (weight, weight)
         for (name, weight), count in zip(current.items(), counts, strict=True)
     ]
 
     def compute_loss(weights: Array) -> tuple[float, Array]:
         loss, gradient = _REGULARIZATION * weights @ weights, 2 * _REGULARIZATION * weights
         for examples, factor in (each for each in zip(sets, factors, strict=True) if each[0]):
-            losses, gradients = zip(*(_compute_loss(each, weights) for each in examples), strict=True)
+            losses, gradients = zip(*(_compute_loss(each, weights, has_none) for each in examples), strict=True)
             loss, gradient = loss + factor * np.mean(losses), gradient + factor * np.mean(gradients, axis=0)
         return float(loss), gradient
 
@@ -55,14 +64,21 @@ def fit(current: Mapping[str, float], sets: Sequence[Sequence[Example]], factors
     return {name: round(float(weight), 1) + 0.0 for name, weight in zip(current, fitted, strict=True)}
 
 
-def _compute_loss(example: Example, weights: Array) -> tuple[float, Array]:
+def _compute_loss(example: Example, weights: Array, has_none: bool) -> tuple[float, Array]:
     """Return the negative logarithm of the evidence's share, and its gradient."""
     odds = np.exp(np.clip(example.signals @ weights, -50, 50))
-    loss, shares = np.log1p(odds.sum()), odds / (1 + odds.sum())
+    loss, shares = np.log(has_none + odds.sum()), odds / (has_none + odds.sum())
     if len(example.needed):
         totals = example.needed @ odds
         loss, shares = loss - np.log(totals).mean(), shares - (example.needed * odds / totals[:, None]).mean(axis=0)
     return loss, shares @ example.signals
+
+
+def print_weights(
+    table: str, current: Mapping[str, float], fitted: Mapping[str, float], sets: Sequence[Sequence[Example]]
+) -> None:
+    print(f"{table}, from {' + '.join(str(len(each)) for each in sets)} examples\n{'':26}   now fitted")
+    print(*(f"{name:26}{current[name]:6.1f} {fitted[name]:6.1f}" for name in current), "", sep="\n", flush=True)
 
 
 def write_table(path: Path, table: str, weights: Mapping[str, float]) -> None:
@@ -73,7 +89,7 @@ def write_table(path: Path, table: str, weights: Mapping[str, float]) -> None:
     path.write_text(before + start + entries + end + after, "utf-8")
 
 
-def _parse_file(text: str) -> tuple[Path, float]:
+def parse_file(text: str) -> tuple[Path, float]:
     name, _, factor = text.partition(":")
     if not Path(name).is_file():
         raise argparse.ArgumentTypeError(f"there is no file {name}")
@@ -82,7 +98,7 @@ def _parse_file(text: str) -> tuple[Path, float]:
 
 def main() -> None:
     parser = argparse.ArgumentParser("./run train weights", description=__doc__.splitlines()[0])
-    parser.add_argument("files", type=_parse_file, nargs="*", metavar="FILE[:WEIGHT]")
+    parser.add_argument("files", type=parse_file, nargs="*", metavar="FILE[:WEIGHT]")
     parser.add_argument("--changes", type=Path, metavar="HISTORIES", help="also use the tuning half of bench.changes")
     parser.add_argument("--data", type=Path, help="keep the memories here, so that the next run need not make them")
     parser.add_argument("--write", action="store_true", help="put the new weights into the source")
@@ -104,8 +120,7 @@ def main() -> None:
                         found.extend(read(view, history))
             current = getattr(module, table)
             fitted = fit(current, examples, [factors.get(name, 1) for name in sets])
-            print(f"{table}, from {' + '.join(str(len(each)) for each in examples)} examples\n{'':26}   now fitted")
-            print(*(f"{name:26}{current[name]:6.1f} {fitted[name]:6.1f}" for name in current), "", sep="\n", flush=True)
+            print_weights(table, current, fitted, examples)
             if options.write:
                 write_table(Path(module.__file__), table, fitted)
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from zipfile import BadZipFile
 
-from bench.inputs import beam, chunking, locomo, memora, xquad
+from bench.inputs import beam, chunking, linked, locomo, memora, xquad
 from bench.inputs.files import Entry
 
 
@@ -31,6 +31,7 @@ LOCOMO = Source("https://github.com/snap-research/locomo", "e76cdff4a04fce190905
 BEAM = Source("https://github.com/mohammadtavakoli78/BEAM", "b2a3ee8ba12d68f83143dda191097dc3e028ddd3")
 MEMORA = Source("https://github.com/geniesinc/Memora", "a6493188efc836d6511ed5e4163fe3ba87da30ff")
 CHUNKING = Source("https://github.com/brandonstarxel/chunking_evaluation", "d451fc4cf56e417b755994b4ca5212fd5057c0d2")
+MIGRES = Source("https://github.com/AdelWang/MIGRES", "1de6265c9ca1014054d6ba875738e785830908f8")
 XQUAD = Source("https://github.com/google-deepmind/xquad", "7d30520c717524000f0d9d2f9c10a069acd9d285")
 
 INPUTS = {
@@ -39,6 +40,7 @@ INPUTS = {
     "beam": Input(BEAM, beam.build_chats, "cbfe3e2f984c7c3b"),
     "diaries": Input(MEMORA, memora.build_diaries, "1ae08769a2e8493c"),
     "chunking": Input(CHUNKING, chunking.build_documents, "e44496691bf3670d"),
+    "linked": Input(MIGRES, linked.build_sets, "2ca2789de76e3eb7"),
     "xquad": Input(XQUAD, xquad.build_english, "f1ff4c6e38d6deb4"),
     "xquad-languages": Input(XQUAD, xquad.build_other_languages, "c24984062c9998b6"),
 }

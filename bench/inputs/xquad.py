@@ -37,7 +37,7 @@ def _read_language(checkout: Path, language: str) -> Entry:
         {
             "type": f"xquad-{language}",
             "question": each["question"],
-            "evidence": [_find_sentences(paragraph["context"], each["answers"][0])],
+            "evidence": [find_sentences(paragraph["context"], each["answers"][0])],
         }
         for article in articles
         for paragraph in article["paragraphs"]
@@ -46,7 +46,7 @@ def _read_language(checkout: Path, language: str) -> Entry:
     return {"documents": documents, "questions": sample_questions(questions, QUESTION_COUNT)}
 
 
-def _find_sentences(paragraph: str, answer: Entry) -> str:
+def find_sentences(paragraph: str, answer: Entry) -> str:
     """Return the sentences that contain the answer, which alone is often too short to be recognized in a context."""
     boundaries = [0, *(match.end() for match in SENTENCE_END.finditer(paragraph)), len(paragraph)]
     start = max(each for each in boundaries if each <= answer["answer_start"])

@@ -13,7 +13,7 @@ import pytest
 from bench.changes import create_histories
 from bench.facts import read_chats
 from bench.harness.histories import Request, read_histories
-from bench.inputs import chunking, memora, xquad
+from bench.inputs import chunking, linked, memora, xquad
 from bench.inputs.__main__ import main
 from bench.inputs.files import read_entries
 from bench.inputs.sources import INPUTS, compute_digest
@@ -80,6 +80,20 @@ def write_chunking(checkout: Path) -> None:
         csv.writer(file).writerows([("question", "references", "corpus_id"), ("Other?", "[]", "finance"), *rows])
 
 
+def write_linked(checkout: Path) -> None:
+    context = [["Kiln", ["It is hot.", " Ada built it."]], ["Tea", ["It is green."]]]
+    paragraphs = [{"idx": 0, "title": "Kiln", "paragraph_text": "It is hot. Ada built it."}]
+    rows = {
+        "context": {"context": context, "supporting_facts": [["Kiln", 1]]},
+        "paragraphs": {
+            "paragraphs": paragraphs,
+            "question_decomposition": [{"paragraph_support_idx": 0, "answer": "Ada"}],
+        },
+    }
+    for name, path in linked.FILES.items():
+        write_json(checkout / path, {"question": "Who?", **rows["paragraphs" if name == "musique" else "context"]})
+
+
 def write_xquad(checkout: Path) -> None:
     text = "\ufeffIt rained. J. Moor came on 18. May by boat. He left."
     answer = {"text": "boat", "answer_start": text.index("boat")}
@@ -93,7 +107,7 @@ def write_xquad(checkout: Path) -> None:
 def checkout(tmp_path: Path) -> Path:
     """A folder with the files of all sources."""
     (folder := tmp_path / "checkout").mkdir()
-    for write in (write_locomo, write_beam, write_memora, write_chunking, write_xquad):
+    for write in (write_locomo, write_beam, write_memora, write_chunking, write_linked, write_xquad):
         write(folder)
     return folder
 
@@ -158,6 +172,15 @@ def test_xquad_has_the_sentence_of_the_answer_as_evidence(name: str, languages: 
         }
         for language in languages
     ]
+
+
+def test_linked_questions_have_their_documents_and_sentences(checkout: Path) -> None:
+    entries = read_entries(build("linked", checkout))
+    assert [len(each["documents"]) for each in entries] == [2, 2, 1]
+    for entry in entries:
+        [question], texts = entry["questions"], {each["key"]: each["text"] for each in entry["documents"]}
+        assert question["evidence"] == ["Ada built it."]
+        assert [texts[key] for key in question["supporting"]] == ["It is hot. Ada built it."]
 
 
 def assert_refused(name: str, folder: Path, problem: str) -> None:
