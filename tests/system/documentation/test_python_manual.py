@@ -12,7 +12,7 @@ from tests.harness.servers.opened_directory import SETTINGS, forked_program
 READERS = {
     "agent": (("guides/agent.md", "reference/python.md"), 8),
     "provenance": (("guides/provenance.md",), 3),
-    "documents": (("guides/documents.md",), 2),
+    "documents": (("guides/documents.md",), 3),
     "own graph": (("guides/own-graph.md",), 2),
     "graph algorithms": (("guides/graph-algorithms.md",), 3),
     "sharing": (("guides/sharing.md",), 1),
