@@ -111,6 +111,17 @@ def test_a_question_that_one_section_answers_keeps_it_first(db):
     assert rank(search(db, "Which team owns the billing service?"), BRIDGE) == 1
 
 
+def test_the_hop_takes_nothing_from_the_callers_weights(db):
+    def read_shares(**weights):
+        edges = search(db, weights=weights, minRelevance=0)
+        parts = {each["node"]["id"]: each["explanation"]["parts"] for each in edges}
+        return {id_: sum(it["share"] for it in own if it["signal"] in ("HOP", "ORIGIN")) for id_, own in parts.items()}
+
+    db.execute("MATCH (m:Memory) WHERE m.text CONTAINS 'books the table' SET m.importance = 1.0")
+    assert read_shares(importance=40) == pytest.approx(read_shares())
+    assert rank(search(db, weights={"importance": 40}), "books the table") == 1
+
+
 def test_a_link_is_a_bridge(db):
     put(db, "Visitors", "Guests who come by bike leave it in [the usual place](overview.md).")
     put(db, "Overview", "The code of the gate is 4471.")

@@ -6,7 +6,7 @@ z-scores unless another fusion is chosen.
 """
 
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, Literal, TypeAlias
@@ -157,6 +157,16 @@ class Ranking:
     def select(self, rows: NDArray[np.bool_]) -> "Ranking":
         """Return the ranking with these rows only."""
         return self if rows.all() else self._take(np.flatnonzero(rows))
+
+    def find_totals_without(self, names: Collection[str]) -> ScaledScores:
+        return self.totals - sum(part.share for part in self.parts if part.name in names)
+
+    def remove_parts(self, names: Collection[str]) -> "Ranking":
+        """Return the ranking without the shares of these parts, in its new order."""
+        if len(parts := tuple(part for part in self.parts if part.name not in names)) == len(self.parts):
+            return self
+        totals = self.find_totals_without(names)
+        return replace(self, totals=totals, parts=parts)._take(np.argsort(-totals, kind="stable"))
 
     def add_parts(self, parts: Sequence[ScorePart]) -> "Ranking":
         """Return the ranking with the shares of these parts, in its new order."""

@@ -24,6 +24,7 @@ from engine.database.projections.texts.word_query import look_up_scores
 from engine.database.read.read_view import ReadView
 from engine.database.search.bridges import Bridge, BridgeFinder, list_names
 from engine.database.search.ranking import Ranking, Way, create_part
+from engine.database.search.signals import CALLERS_SIGNALS
 from engine.database.search.weights import HOP_WEIGHTS, ORIGIN_WEIGHTS, SEARCH_WEIGHTS
 from engine.embedding.calibration import Calibration
 from engine.model.documents import is_section, read_document_details
@@ -79,7 +80,7 @@ class Hop(NamedTuple):
         dense_ids, scale = ranking.dense_ids.tolist(), SEARCH_WEIGHTS["log odds"]
         first = np.array([self.origins.get(each, 0.0) for each in dense_ids])
         second = np.array([self.ways[each].probability if each in self.ways else 0.0 for each in dense_ids])
-        odds = scale * ranking.totals
+        odds = scale * ranking.find_totals_without(CALLERS_SIGNALS)
         before = np.exp(np.clip(odds - np.logaddexp.reduce(odds[first > 0]), -_MAX_LOG_ODDS, _MAX_LOG_ODDS))
         as_origin = np.where(first > 0, first + SEARCH_WEIGHTS["first stage"] * before, before)
         own = dict(zip(dense_ids, as_origin.tolist(), strict=True))
@@ -96,10 +97,12 @@ class Hop(NamedTuple):
 
 
 class SecondHop:
-    """The hop from the hits of one ranking to the items of the mask `keep`."""
+    """The hop from the hits of one ranking to the items of the mask `keep`. It ignores what the caller prefers, such as
+    recent items, so that this still counts in full afterwards."""
 
     def __init__(self, view: ReadView, keep: Mask, ranking: Ranking, calibration: Calibration) -> None:
-        self._view, self._keep, self._ranking, self._calibration = view, keep, ranking, calibration
+        self._view, self._keep, self._calibration = view, keep, calibration
+        self._ranking = ranking.remove_parts(CALLERS_SIGNALS)
         self._query = ranking.passage_query
         self._streams = view.scope.columns.column("stream")
 
@@ -137,14 +140,13 @@ class SecondHop:
     def origins(self) -> Origins | None:
         if not self._sections:
             return None
-        dense_ids, totals = np.array([each.dense for each in self._sections]), self._ranking.totals
+        dense_ids = np.array([each.dense for each in self._sections])
         ranks = np.flatnonzero(np.isin(self._ranking.dense_ids, dense_ids))
         cosines, has_word = self._convert(self._read_vectors(dense_ids) @ self._vector), self._find_words(dense_ids)
         words, is_first = has_word @ self._shares, np.zeros(len(ranks))
         is_first[np.unique(self._streams[dense_ids], return_index=True)[1]] = 1
         signals = {
             "bias": np.ones(len(ranks)),
-            "behind": totals[0] - totals[ranks],
             "rank": np.log1p(ranks),
             "named subject": self._match_subjects(dense_ids) * is_first,
             "best of its document": is_first,

@@ -19,6 +19,8 @@ SIGNAL_NAMES: Mapping[str, str] = {
     "origin": "origin", "hop": "hop",
 }  # fmt: skip
 """The names of signals and boosts in MemQL and GraphQL."""
+CALLERS_SIGNALS = ("graph", "importance", "recency", "use")
+"""Those that count only if the caller asks for them."""
 _ORDER = {"words": 0, "meaning": 1, "graph": 2}
 
 

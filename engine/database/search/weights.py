@@ -42,30 +42,29 @@ SEARCH_WEIGHTS = {
 """The score of a message."""
 
 ORIGIN_WEIGHTS = {
-    "bias": -0.2,
-    "behind": 0.1,  # How many points the best hit of the first stage has more.
+    "bias": -0.3,
     "rank": -0.9,  # Of its logarithm.
     "named subject": 3.7,  # The question names what its document is about.
-    "best of its document": 0.4,
-    "behind in meaning": -5.0,
-    "behind in words": -4.0,  # By its share of the question's words.
-    "rest of the words": 2.7,  # Those that the best section lacks.
+    "best of its document": 0.5,
+    "behind in meaning": -4.4,
+    "behind in words": -3.7,  # By its share of the question's words.
+    "rest of the words": 2.8,  # Those that the best section lacks.
 }
 """The log odds that one of the best sections is needed."""
 
 HOP_WEIGHTS = {
     "bias": -6.9,  # Against taking no hop.
-    "rest of the words": 10.1,  # Its share of the question's words that the origin lacks.
-    "rest of the meaning": 3.4,  # Its product with the question's vector, less the origin's direction.
+    "rest of the words": 10.2,  # Its share of the question's words that the origin lacks.
+    "rest of the meaning": 3.6,  # Its product with the question's vector, less the origin's direction.
     "words": -3.0,
-    "meaning": 2.9,
-    "similarity": -2.5,  # With the origin.
-    "search": 2.6,  # Its total in the first stage, as a share of the best.
+    "meaning": 3.0,
+    "similarity": -2.4,  # With the origin.
+    "search": 2.5,  # Its total in the first stage, as a share of the best.
     "named subject": 4.9,
     "name": 3.3,  # The strength of the chain over a name that both mention, and that the question lacks.
     "name, in a match": 3.1,  # Times the share of the question's words in the origin's sentence with that name.
     "subject": 4.9,  # Its document is about that name.
-    "subject, in a match": 3.2,
+    "subject, in a match": 3.1,
     "subject of the origin": 3.9,  # It mentions what the origin's document is about.
     "heading": 4.0,  # Its heading has that name. This and the next four are chosen: the data have too few of them.
     "heading, in a match": 3.0,
@@ -127,11 +126,11 @@ SECTION_WEIGHTS = {
 """The score of a sentence of a document, on the same scale."""
 
 HOP_SENTENCE_WEIGHTS = {
-    "rest of the words": 2.9,  # The root of its share of the request's words that the origin lacks.
-    "name of the bridge": 1.6,
+    "rest of the words": 3.1,  # The root of its share of the request's words that the origin lacks.
+    "name of the bridge": 1.3,
     "first sentence": 0.8,
-    "words": 5.7,  # This and the rest are signals of `SECTION_WEIGHTS`.
-    "meaning": 3.5,
+    "words": 4.8,  # This and the rest are signals of `SECTION_WEIGHTS`.
+    "meaning": 3.7,
     "length": -0.5,
 }
 """The log odds of a sentence against the others of its target."""

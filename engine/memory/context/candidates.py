@@ -15,6 +15,7 @@ from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.search.passages import find_passages
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
+from engine.database.search.signals import CALLERS_SIGNALS
 from engine.database.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
 from engine.memory.context.chains import find_rises, list_targets
 from engine.memory.context.corpus import Corpus
@@ -43,7 +44,6 @@ _MIN_RELEVANCE = 0.2
 """Twice that of a hit."""
 _CLEAR_SIGNAL = 0.4
 _OWN_LIFE = (Act.ABOUT, Act.EVENT, Act.CHANGE, Act.INSTRUCTION)
-_CALLERS_SIGNALS = ("graph", "importance", "recency", "use")
 
 _Values: TypeAlias = NDArray[np.float64]
 
@@ -240,7 +240,7 @@ class _Hits:
         self._rows = {dense: row for row, dense in enumerate(ranking.dense_ids.tolist())}
         self._relevances = np.append(ranking.relevances, 0)
         # The sentences of a second hop get their share by themselves.
-        totals = ranking.totals - sum(part.share for part in ranking.parts if part.name in ("origin", "hop"))
+        totals = ranking.find_totals_without(("origin", "hop"))
         self.scores = np.append((totals - totals.mean()) / (totals.std() or 1) if len(totals) else totals, 0)
         authors = {each.message.author for each in sentences if each.message.is_by_person} - {""}
         self.is_between_people = len(authors) > 1
@@ -250,7 +250,7 @@ class _Hits:
                 sum((part.share for part in ranking.parts if part.name in names), np.zeros(len(totals))), 0
             )
 
-        self._signals = {"time": add_parts("said then", "about then"), "caller's weights": add_parts(*_CALLERS_SIGNALS)}
+        self._signals = {"time": add_parts("said then", "about then"), "caller's weights": add_parts(*CALLERS_SIGNALS)}
 
     def find_rows(self, sentences: Sequence[Sentence]) -> Numbers:
         """Return the row of each sentence's message; -1 if that is no hit."""
