@@ -212,12 +212,18 @@ def test_near_prefers_the_rarer_name_and_names_its_way(memql_db):
     memql_db.execute("""CREATE (a:Memory {text: 'start'}), (rare:Entity {name: 'Rare'}), (hub:Entity {name: 'Hub'}),
         (a)-[:MENTIONS]->(rare), (a)-[:MENTIONS]->(hub), (:Memory {text: 'one'})-[:MENTIONS]->(rare)
         FOREACH (text IN ['two', 'three', 'four'] | CREATE (:Memory {text: text})-[:MENTIONS]->(hub))""")
-    rows = memql_db.query("""MATCH (a:Memory {text: 'start'}) SEARCH m:Memory NEAR a WITHIN 2
-        RETURN m.text AS text, score.graph(m) AS proximity, score(m).way.text AS way""")
-    found = {row["text"]: (row["proximity"], row["way"]) for row in rows}
-    assert found["start"] == (1, None)
-    assert found["one"] == (0.25, "by Rare, from start")
-    assert found["two"] == (0.125, "by Hub, from start")
+    rows = memql_db.query("""MATCH (a:Memory {text: 'start'})
+        SEARCH m:Memory SIMILAR TO 'number', MATCHES 'number', NEAR a WITHIN 2
+        RETURN m.text AS text, score.graph(m) AS proximity, score.relevance(m) AS relevance, score(m).way.text AS way,
+            [part IN score(m).parts WHERE part.signal = 'graph' | part.share][0] AS share""")
+    found = {row["text"]: row for row in rows}
+    assert [found[each]["way"] for each in ("start", "one", "two")] == [
+        None,
+        "by Rare, from start",
+        "by Hub, from start",
+    ]
+    assert found["one"]["share"] > found["two"]["share"]
+    assert found["one"]["proximity"] == found["two"]["proximity"] == 0.25 <= found["two"]["relevance"]
 
 
 def test_the_client_searches_near_an_item(db):

@@ -112,7 +112,7 @@ class BridgeFinder:
         )
         # One of many links to a page says little about it.
         rarity = measure_rarity(np.array([len(incoming.ends)]))
-        chains = Chains.join([outgoing, incoming._replace(strengths=incoming.strengths * rarity)])
+        chains = Chains.join([outgoing, incoming._replace(rarities=incoming.rarities * rarity)])
         return chains.take(np.lexsort((chains.rows, -chains.strengths))[:MAX_RELATIONS])
 
     def _follow_same(self, names: Chains) -> Chains:
@@ -131,7 +131,7 @@ class BridgeFinder:
         rare = names.extend(view.expand(np.setdiff1d(entities, hubs), "in", ["MENTIONS", "ABOUT"]))
         common = names.extend(view.expand(hubs, "in", ["ABOUT"]))
         rarity = measure_rarity(np.array([MAX_MENTIONS]))
-        return Chains.join([rare, common._replace(strengths=common.strengths * rarity)])
+        return Chains.join([rare, common._replace(rarities=common.rarities * rarity)])
 
     # Bridges
 

@@ -2,11 +2,12 @@
 
 A relation connects its two ends by its weight, from 0 to 1, in both directions. An item that a chain passes through
 counts the less, the more relations it has, as in the Adamic-Adar index: two texts that share a rare name have more to
-do with each other than two that share a common one. The strength of a chain is the product.
+do with each other than two that share a common one. The strength of a chain is the product of its weights and of
+these rarities.
 
-For `near`, each hop also counts half of the one before, and only the best chain counts: many weak chains to a place say
-more about how well connected it is than about how near it is. So one hop of weight 1 has the proximity 0.5, two such
-hops have at most 0.25, and the item itself has 1.
+The proximity of `near` is the product of the weights alone, and each hop counts half of the one before. Only the best
+chain counts: many weak chains to a place say more about how well connected it is than about how near it is. So one hop
+of weight 1 has the proximity 0.5, two such hops have 0.25, and the item itself has 1. A question ranks by the strength.
 """
 
 from collections.abc import Sequence
@@ -37,12 +38,17 @@ class Chains(NamedTuple):
     bridges: Numbers
     ends: Numbers
     rows: Numbers
-    strengths: NDArray[np.float64]
+    weights: NDArray[np.float64]
+    rarities: NDArray[np.float64]
+
+    @property
+    def strengths(self) -> NDArray[np.float64]:
+        return self.weights * self.rarities
 
     @classmethod
     def start(cls, roots: Numbers) -> "Chains":
         none = np.zeros(len(roots), np.int64)
-        return cls(roots, none, roots, none, np.ones(len(roots)))
+        return cls(roots, none, roots, none, np.ones(len(roots)), np.ones(len(roots)))
 
     @classmethod
     def join(cls, parts: Sequence["Chains"]) -> "Chains":
@@ -57,9 +63,9 @@ class Chains(NamedTuple):
         indexes, places = find_sorted(steps.origins, self.ends)
         chains, steps = self.take(indexes), steps.take(places)
         has_bridge = chains.rows > 0
-        rarities = np.where(has_bridge, measure_rarity(np.bincount(indexes)[indexes]), 1)
-        strengths = chains.strengths * rarities * np.clip(steps.weights, 0, 1)
-        return Chains(chains.origins, chains.ends * has_bridge, steps.ends, steps.rows, strengths)
+        weights = chains.weights * np.clip(steps.weights, 0, 1)
+        rarities = chains.rarities * np.where(has_bridge, measure_rarity(np.bincount(indexes)[indexes]), 1)
+        return Chains(chains.origins, chains.ends * has_bridge, steps.ends, steps.rows, weights, rarities)
 
 
 def measure_rarity(relation_counts: Numbers) -> NDArray[np.float64]:
@@ -70,7 +76,7 @@ def measure_rarity(relation_counts: Numbers) -> NDArray[np.float64]:
 
 def find_nearest_chains(view: ReadView, roots: Numbers, max_distance: int) -> Chains:
     """Return the best chain from one of `roots` to each item that `max_distance` hops reach, ordered by their ends. Its
-    strength is the proximity. Only what the view shows is traversed. Raise `RefusedError` if a hop has too many
+    weight is the proximity. Only what the view shows is traversed. Raise `RefusedError` if a hop has too many
     relations."""
     best = frontier = Chains.start(np.unique(roots[(roots > 0) & (roots < view.scope.count)]))
     for _ in range(max_distance):
@@ -83,10 +89,10 @@ def find_nearest_chains(view: ReadView, roots: Numbers, max_distance: int) -> Ch
             hint = "use fewer hops, such as WITHIN 2, or raise `limits.expand_relations`"
             raise RefusedError(Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))) from None
         # Chains grow by exactly one hop at a time: what this hop improves counts only from the next hop on.
-        chains = Chains.join([best, longer._replace(strengths=longer.strengths * DECAY)])
-        order = np.lexsort((-chains.strengths, chains.ends))
+        chains = Chains.join([best, longer._replace(weights=longer.weights * DECAY)])
+        order = np.lexsort((-chains.rarities, -chains.weights, chains.ends))
         kept = order[np.diff(chains.ends[order], prepend=0) > 0]
-        kept = kept[chains.strengths[kept] > 0]
+        kept = kept[chains.weights[kept] > 0]
         best, frontier = chains.take(kept), chains.take(kept[kept >= len(best.ends)])
     return best
 

@@ -73,13 +73,14 @@ class Signal:
     """A signal that scores any dense ids, 0 for no match. `weight` applies to the score on the common scale.
     `full_score` is that of an item that matches the entire query; 0 if the score says nothing about that.
     `calibrated_scores` take the place of `scores` for the relevance and for a sum of z-scores, if an embedding model
-    has another scale than the reference."""
+    has another scale than the reference. `ranked_scores` take their place for that sum alone."""
 
     name: str
     weight: float
     scores: Callable[[DenseIds], Scores]
     full_score: float = 0.0
     calibrated_scores: Callable[[DenseIds], Scores] | None = None
+    ranked_scores: Callable[[DenseIds], Scores] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -247,7 +248,8 @@ def rank_candidates(
     for signal in signals:
         raw = signal.scores(candidates)
         calibrated = signal.calibrated_scores(candidates) if signal.calibrated_scores else raw
-        scored.append((signal, raw, fusion.scale(calibrated if fusion.method == "zsum" else raw)))
+        ranked = signal.ranked_scores(candidates) if signal.ranked_scores else calibrated
+        scored.append((signal, raw, fusion.scale(ranked if fusion.method == "zsum" else raw)))
         if signal.weight and signal.full_score:
             relevances = np.maximum(relevances, np.minimum(calibrated / signal.full_score, 1))
     for boost in boosts:

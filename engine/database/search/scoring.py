@@ -185,14 +185,16 @@ class SearchScorer:
 
     def _add_graph_signal(self, signal: SearchSignal, roots: Numbers) -> None:
         self._chains.append(chains := find_nearest_chains(self._view, roots, signal.max_distance))
-        proximity = np.zeros(self._view.scope.count, np.float32)
-        proximity[chains.ends] = chains.strengths
+        proximity, strength = np.zeros((2, self._view.scope.count), np.float32)
+        proximity[chains.ends], strength[chains.ends] = chains.weights, chains.strengths
+        ranked = strength if self._question else proximity
         root = self._view.scope.columns.column("root")
         for candidates in map(np.flatnonzero, self._groups):
             reached = candidates[proximity[root[candidates]] > 0]
-            order = np.lexsort((reached, -proximity[root[reached]]))[: self._max_candidates]
+            order = np.lexsort((reached, -ranked[root[reached]]))[: self._max_candidates]
             self._add_hits(signal, reached[order])
-        self._signals.append(Signal("graph", signal.weight, lambda dense_ids: proximity[root[dense_ids]], 1.0))
+        own = Signal("graph", signal.weight, lambda dense_ids: proximity[root[dense_ids]], 1.0)
+        self._signals.append(replace(own, ranked_scores=lambda dense_ids: ranked[root[dense_ids]]))
 
     def _add_vector_signal(self, signal: SearchSignal, query: str | Vector, query_vectors: QueryVectors) -> None:
         text = self._question.text if self._question and isinstance(query, str) else query

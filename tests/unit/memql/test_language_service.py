@@ -70,7 +70,7 @@ def test_properties_are_those_of_the_type_before_the_dot() -> None:
     assert completion_texts("MATCH (m) RETURN m.valid_from.ye¦") == ["year"]
     assert completion_texts("MATCH (m:Memory) RETURN m {.te¦") == ["text"]
     assert completion_texts("MATCH (m:Memory {te¦") == ["text: "]
-    assert completion_texts("SEARCH m:Memory MATCHES $q RETURN score(m).w¦") == ["words"]
+    assert completion_texts("SEARCH m:Memory MATCHES $q RETURN score(m).w¦") == ["words", "way"]
     assert completion_texts("SEARCH m:Memory MATCHES $q RETURN score.te¦") == ["text("]
     assert completion_texts("MATCH ()-[r:CITES]->() RETURN startNode(r).tit¦") == ["title"]
 
