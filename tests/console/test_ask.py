@@ -4,7 +4,9 @@ import re
 
 from playwright.sync_api import Page, expect
 
+from tests.console.api import execute
 from tests.harness.accessibility import find_violations
+from tests.harness.servers.server_process import ServerProcess
 
 QUESTION = "What is on the tank grille every morning, but not on Sundays?"
 
@@ -79,3 +81,26 @@ def test_the_page_shows_what_an_agent_gets(page: Page) -> None:
     page.get_by_role("button", name="500 tokens").click()
     page.get_by_role("option", name="250 tokens").click()
     expect(page.get_by_role("dialog")).to_contain_text(re.compile(r"about 2\d\d tokens; no space for"))
+
+
+def test_a_second_hop_names_its_way(page: Page, example_server: ServerProcess) -> None:
+    execute(example_server, 'mutation { createTenant(input: {name: "handbook"}) { __typename } }')
+    pages = {
+        "Billing service": "The billing service is owned by the [Payments team](payments-team).",
+        "Payments team": "Mira Holt has been in charge since March.",
+    }
+    put = "mutation ($input: PutDocumentInput!) { putDocument(input: $input) { __typename } }"
+    for title, text in pages.items():
+        document = {"key": title.lower().replace(" ", "-"), "title": title, "text": text}
+        execute(example_server, put, tenant="handbook", input=document)
+    execute(example_server, "{ position(waitForMemories: true) }", tenant="handbook")
+    page.goto("/ask?tenant=handbook")
+    expect(page.get_by_role("heading", name="Ask")).to_be_visible()
+    page.keyboard.press("/")
+    page.keyboard.type("Who leads the team that owns the billing service?")
+    page.keyboard.press("Enter")
+    hit = page.get_by_role("listitem").filter(has=page.locator("[data-entry]", has_text="Mira Holt"))
+    expect(hit.locator("q")).to_contain_text("The billing service is owned by")
+    assert find_violations(page) == []
+    hit.get_by_role("link", name="from Billing service").click()
+    expect(page).to_have_url(re.compile("/item/mem_"))
