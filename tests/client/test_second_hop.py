@@ -233,6 +233,7 @@ def test_the_client_searches_near_an_item(db):
 
 @pytest.mark.slow
 def test_the_weights_are_fitted(tmp_path):
+    pytest.importorskip("scipy", reason="`./run train` installs it; CI runs this test after that")
     documents = [{"key": title, "title": title, "text": text} for title, text in list_pages()]
     questions = [
         {
