@@ -25,7 +25,9 @@ export function decisiveParts(parts: readonly ScorePart[], fullBar: number): Sco
 const MIN_GRAPH_SHARE = 0.25;
 
 export function isRaisedByGraph(parts: readonly ScorePart[]): boolean {
-  return parts.some(({ signal, share }) => (signal === "HOP" || signal === "GRAPH") && share >= MIN_GRAPH_SHARE);
+  return parts.some(
+    ({ signal, share }) => (signal === "HOP" || signal === "GRAPH") && share >= MIN_GRAPH_SHARE,
+  );
 }
 
 /** Return the largest share of any signal in any hit: the length of a full bar. */

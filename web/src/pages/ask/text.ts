@@ -122,7 +122,10 @@ export const text = {
     ],
     GRAPH: ["Connections", "How closely it is connected to the chosen items."],
     HOP: ["Second hop", "A better hit leads to it, and it answers the rest of the question."],
-    ORIGIN: ["First hop", "It is where an answer begins: it has much of the question, or its document's subject is named."],
+    ORIGIN: [
+      "First hop",
+      "It is where an answer begins: it has much of the question, or its document's subject is named.",
+    ],
     AUTHOR: ["Author", "The question names who said it."],
     TIME: ["Time", "It was said at the time that the question names."],
     MENTIONED_TIME: ["Time in text", "It mentions the time that the question names."],
