@@ -11,6 +11,7 @@ import numpy as np
 
 from engine.database.graph_view.layout import Weights
 from engine.database.graph_view.named_sentences import NamedSentence, read_named_sentences
+from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
@@ -86,7 +87,7 @@ class CoMentions:
         sizes = np.array([len(each) for each in sentences], np.int64)
         numbers = np.repeat(np.arange(len(sizes)), sizes)
         roots = np.array([root for each in sentences for root in sorted(each)], np.int64)
-        left, right = _join(numbers, numbers)
+        left, right = find_sorted(numbers, numbers)
         named = self._to_keys(roots[left], roots[right])
         is_wanted = (left < right) & np.isin(named, pairs)
         shares = 1 / (sizes[numbers[left[is_wanted]]] - 1)
@@ -109,7 +110,7 @@ class CoMentions:
         memories = memories[np.lexsort((-memories, sizes[memories]))]
         is_counted = np.isin(self._memories, memories[np.cumsum(sizes[memories]) <= _MAX_OCCURRENCES])
         near, far = np.flatnonzero(is_near & is_counted), np.flatnonzero(is_far & is_counted)
-        left, right = _join(self._memories[near], self._memories[far])
+        left, right = find_sorted(self._memories[far], self._memories[near])
         near, far = near[left], far[right]
         # Two mentions that are both near and far were joined in both orders.
         is_first = (near < far) | ~(is_near[far] & is_far[near])
@@ -159,7 +160,7 @@ def _find_mentions(view: ReadView, entities: Numbers, owner: str | None) -> tupl
     streams = np.unique(about.ends[scope.columns.are_of_kinds(about.ends, ["Stream"])])
     sections = scope.columns.by_stream.find(streams.tolist(), scope.count)
     sections = sections[scope.visible_mask[sections]]
-    left, right = _join(column("stream")[sections], about.ends)
+    left, right = find_sorted(about.ends, column("stream")[sections])
     memories = np.concatenate([steps.ends, column("root")[sections[left]]])
     named = np.concatenate([steps.origins, about.origins[right]])
     is_kept = scope.columns.are_of_kinds(memories, ["Memory"])
@@ -167,10 +168,3 @@ def _find_mentions(view: ReadView, entities: Numbers, owner: str | None) -> tupl
         is_kept &= column("owner")[memories] == scope.columns.codes.get(owner, -1)
     memories, named = np.divmod(np.unique(memories[is_kept] * scope.count + named[is_kept]), scope.count)
     return memories, named
-
-
-def _join(left: Numbers, sorted_right: Numbers) -> tuple[Numbers, Numbers]:
-    """Return the indexes in both arrays of all pairs of equal numbers."""
-    starts = np.searchsorted(sorted_right, left)
-    indexes = np.repeat(np.arange(len(left)), np.searchsorted(sorted_right, left, "right") - starts)
-    return indexes, starts[indexes] + rank_in_groups(indexes)
