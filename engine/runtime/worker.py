@@ -2,6 +2,8 @@
 
 import threading
 from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -51,6 +53,7 @@ class Worker(ABC):
         self._is_closing = False
         self._has_news = False
         """Whether the worker has been woken since its thread last reset this."""
+        self._listeners: set[Callable[[], object]] = set()
         self.is_paused = False
         """Whether the thread must not start yet."""
 
@@ -77,6 +80,17 @@ class Worker(ABC):
         if thread:
             thread.join()
 
+    @contextmanager
+    def report_progress(self, listener: Callable[[], object]) -> Iterator[None]:
+        """During the block, call `listener` on the worker's thread whenever it reports progress. It must not wait."""
+        with self._condition:
+            self._listeners.add(listener)
+        try:
+            yield
+        finally:
+            with self._condition:
+                self._listeners.discard(listener)
+
     def _sleep(self, seconds: float) -> bool:
         """Wait for this time whatever the news. Return False, and at once, if the worker is closed."""
         with self._condition:
@@ -88,8 +102,8 @@ class Worker(ABC):
 
 
 class RetryingWorker(Worker):
-    """A worker that calls a model. Whenever it is woken, it takes turns until nothing is left. It logs a failure as
-    `failure_message`, and ignores news until its retry."""
+    """A worker whose work may fail for a while. Whenever it is woken, it takes turns until nothing is left. It
+    logs a failure as `failure_message`, and ignores news until its retry."""
 
     def __init__(self, thread_name: str, failure_message: str) -> None:
         super().__init__(thread_name)

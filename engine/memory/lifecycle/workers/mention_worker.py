@@ -7,8 +7,7 @@ recorded now and then, and work that is repeated after a restart writes nothing.
 
 import zlib
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from itertools import islice
 from typing import NamedTuple
 
@@ -66,7 +65,6 @@ class MentionWorker(RetryingWorker):
         self._candidates: Numbers = np.empty(0, np.int64)
         """The memories that wait, for the nodes that were last taken from `_nodes`."""
         self._unrecorded_work = 0
-        self._listeners: set[Callable[[], object]] = set()
 
     @property
     def is_needed(self) -> bool:
@@ -123,17 +121,6 @@ class MentionWorker(RetryingWorker):
             done = min(progress.memories, progress.nodes) if is_for_types else 0
             position = self._last_position if done >= self._changed_at else done
             return WorkerStatus(self.name, WorkerPhase.FOLLOWING, position, self._last_position, self._problem)
-
-    @contextmanager
-    def report_progress(self, listener: Callable[[], object]) -> Iterator[None]:
-        """Call `listener` on the worker's thread after each turn, during the block. It must not wait."""
-        with self._condition:
-            self._listeners.add(listener)
-        try:
-            yield
-        finally:
-            with self._condition:
-                self._listeners.discard(listener)
 
     # The thread
 

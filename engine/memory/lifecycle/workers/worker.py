@@ -6,8 +6,7 @@ The messages of people who are chatting go before all others, and contexts befor
 """
 
 from collections import deque
-from collections.abc import Callable, Collection, Iterator, Sequence, Set
-from contextlib import contextmanager
+from collections.abc import Collection, Sequence, Set
 from typing import NamedTuple
 
 import structlog
@@ -97,7 +96,6 @@ class ConsolidationWorker(Worker):
         self._awaited_position = 0
         """The highest position that a caller waits for."""
         self._awaited_owners: set[str] = set()
-        self._listeners: set[Callable[[], object]] = set()
         self._open_batches: deque[_OpenBatch] = deque()
         """The batches that wait for their next turn. No two have an owner in common."""
         self._first_event_at: float | None = None
@@ -175,17 +173,6 @@ class ConsolidationWorker(Worker):
                 self._awaited_position = position
                 self._condition.notify_all()
             return None
-
-    @contextmanager
-    def report_progress(self, listener: Callable[[], object]) -> Iterator[None]:
-        """Call `listener` on the worker's thread whenever it has processed more, during the block. It must not wait."""
-        with self._condition:
-            self._listeners.add(listener)
-        try:
-            yield
-        finally:
-            with self._condition:
-                self._listeners.discard(listener)
 
     def status(self) -> WorkerStatus:
         """Return the progress: all events up to `position` are processed. After a problem the worker retries with a
