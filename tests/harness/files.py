@@ -1,9 +1,12 @@
 """Search the files of a running tenant or server, which may replace and delete some of them meanwhile."""
 
 import os
+import re
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+
+_ULID = re.compile(rb"_[0-9A-HJKMNP-TV-Z]{26}")
 
 
 def read_files(directory: Path) -> Iterator[tuple[Path, bytes]]:
@@ -18,5 +21,12 @@ def read_files(directory: Path) -> Iterator[tuple[Path, bytes]]:
 
 
 def find_in_files(directory: Path, text: str) -> list[Path]:
-    """Return the files below a directory that contain a text, in capital or small letters."""
-    return [path for path, content in read_files(directory) if text.lower().encode() in content.lower()]
+    """Return the files below a directory that contain a text, in capital or small letters. The random part of an ID
+    may spell a short word by chance, and doesn't count."""
+    word = text.lower().encode()
+    is_word = text.isalpha()
+    return [
+        path
+        for path, content in read_files(directory)
+        if word in content.lower() and (not is_word or word in _ULID.sub(b"_", content).lower())
+    ]
