@@ -11,6 +11,7 @@ from typing import ClassVar, TypeAlias, get_args
 
 from memql.catalog.catalog import COMMON_PROPERTIES, Catalog, Kind, Property, RelationKind
 from memql.catalog.indexes import IndexDefinition, IndexType
+from memql.catalog.partitions import Partition, PartitionMap
 from memql.catalog.predicates import Predicate
 from memql.catalog.tenant_settings import DEFAULT_LABELS, TenantSettings
 from memql.catalog.type_constraints import TypeConstraints
@@ -315,11 +316,51 @@ class LossAccepted:
     spoiled: tuple[int, ...] = ()
 
 
+@dataclass(slots=True)
+class TenantPartitioned:
+    """This journal is one `partition` of a tenant, or its home. The other fields are those of `PartitionMap`."""
+
+    tag: ClassVar[str] = "partitioned"
+
+    partition: Partition
+    map_id: str
+    count: int
+    separator: str
+    groups: Mapping[str, str]
+
+    @property
+    def partitions(self) -> PartitionMap:
+        return PartitionMap(self.map_id, self.count, self.separator, self.groups)
+
+
+def declare_partition(partitions: PartitionMap, partition: Partition) -> TenantPartitioned:
+    return TenantPartitioned(partition, partitions.id, partitions.count, partitions.separator, dict(partitions.groups))
+
+
+@dataclass(slots=True)
+class RecordCopied:
+    """The record is a partition's copy of the one at `position` of the home. It is its last event."""
+
+    tag: ClassVar[str] = "copied"
+
+    position: int
+
+
+@dataclass(slots=True)
+class DependentsFollowed:
+    """An administrator has changed the items with these roots at home, and what depends on them alone has followed,
+    whoever owns it. Each partition does the same for its private items."""
+
+    tag: ClassVar[str] = "followed"
+
+    roots: tuple[int, ...]
+
+
 Event: TypeAlias = (
     ItemRecorded | VectorRecorded | ItemRetired | ItemErased | VersionsErased | RelationRecorded | RelationRetired
     | RelationsErased | KindDeclared | RelationKindDeclared | PropertyDeclared | LabelDeclared | PredicateDeclared
     | IndexDeclared | IndexDropped | CatalogSet | StateFolded | StatementExecuted | RecordUndone | LossAccepted
-    | TenantConfigured | TypesDeclared
+    | TenantConfigured | TypesDeclared | TenantPartitioned | RecordCopied | DependentsFollowed
 )  # fmt: skip
 
 EVENTS: Mapping[str, type[Event]] = {event.tag: event for event in get_args(Event)}
@@ -334,7 +375,7 @@ person chose."""
 
 DECLARATION_EVENTS = (
     KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet,
-    IndexDeclared, IndexDropped, TenantConfigured, TypesDeclared,
+    IndexDeclared, IndexDropped, TenantConfigured, TypesDeclared, TenantPartitioned,
 )  # fmt: skip
 """The events that change the catalog."""
 
@@ -363,6 +404,8 @@ def apply_declaration(catalog: Catalog, event: Event) -> Catalog:
             return catalog.with_settings(event.settings)
         case TypesDeclared(text, constraints):
             return catalog.with_types(text, constraints)
+        case TenantPartitioned():
+            return catalog.with_partition(event.partitions, event.partition)
         case CatalogSet(is_open):
             return catalog.with_open(is_open)
     return catalog

@@ -18,17 +18,20 @@ from pydantic import TypeAdapter
 
 from engine.model.events import (
     EVENTS,
+    DependentsFollowed,
     Event,
     IndexDeclared,
     IndexDropped,
     ItemErased,
     ItemRecorded,
     ItemRetired,
+    RecordCopied,
     RecordUndone,
     RelationRecorded,
     RelationsErased,
     StateFolded,
     TenantConfigured,
+    TenantPartitioned,
     TypesDeclared,
     Vector,
     VectorRecorded,
@@ -41,10 +44,11 @@ from memql.errors import Problem
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER, Value, properties_from_json, properties_to_json
 
-RECORD_VERSION = 7
+RECORD_VERSION = 8
 """Version 2 added the events `VersionsErased` and `RelationsErased`; version 3 added `RecordUndone`, and vectors of
 passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped`, `TenantConfigured` and
-plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `TypesDeclared`."""
+plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `TypesDeclared`; version 8 added
+`TenantPartitioned`, `RecordCopied` and `DependentsFollowed`."""
 GENESIS = bytes(32)
 """The previous hash of the first record."""
 
@@ -75,6 +79,11 @@ class Record:
     def erases_content(self) -> bool:
         """Whether the record removed content of earlier records."""
         return not _ERASURES.isdisjoint(map(type, self.events))
+
+    @property
+    def is_copy(self) -> bool:
+        """Whether it is a partition's copy of a record of the home."""
+        return bool(self.events) and isinstance(self.events[-1], RecordCopied)
 
     @property
     def erased_positions(self) -> frozenset[int]:
@@ -272,6 +281,8 @@ def _required_version(events: Iterable[Event]) -> int:
     """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
     it would misread."""
     types = set(map(type, events))
+    if types & {TenantPartitioned, RecordCopied, DependentsFollowed}:
+        return 8
     if TypesDeclared in types:
         return 7
     if TenantConfigured in types and any(
@@ -362,7 +373,7 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
 
 Upgrade: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
 
-UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4, 5, 6), lambda header: header)
+UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4, 5, 6, 7), lambda header: header)
 """Functions that convert the header of a record of version n to version n + 1. They run when a record is read; the
 journal itself is not rewritten, so that hashes stay valid."""
 

@@ -114,13 +114,14 @@ class Readiness:
         self._commit_condition = threading.Condition()
         self.last_writes = LastWrites()
         self.min_position = 0
-        """Position that all reads of the current data show. A copy sets it, so that its stores keep up."""
+        """Position that all reads of the current data show. A follower sets it so that its stores keep up, and a
+        partition for the acknowledged changes of its home."""
         self._waited_in_vain: LRUCache[str, None] = LRUCache(MAX_WRITERS)
         """The principals whose recent memories a search has waited for in vain. Used by the event loop's thread."""
 
     def on_commit(self, records: Sequence[Record]) -> None:
         """Wake the reads that wait for one of these positions."""
-        self.last_writes.add(records)
+        self.last_writes.add([record for record in records if not record.is_copy])
         with self._commit_condition:
             self._commit_condition.notify_all()
 

@@ -5,6 +5,7 @@ The process must hold the directory's lock (`DirectoryLock`).
 
 import shutil
 import threading
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
@@ -20,8 +21,18 @@ from engine.database.journal.salvage import JOURNAL_FILE, WITNESS_FILE
 from engine.environment import Environment
 from engine.runtime.clock import Clock, create_ulid
 from engine.runtime.durable_files import create_directory, sync_directory
+from engine.tenant.partition_journals import parse_journal_name
 from engine.tenant.tenant import Tenant
-from engine.tenant.tenant_source import LocalTenants, OpenedLog, TenantSource, check_tenant_name
+from engine.tenant.tenant_source import (
+    TRASH,
+    LocalTenants,
+    OpenedLog,
+    TenantSource,
+    check_journal_name,
+    check_tenant_name,
+    delete_orphans,
+)
+from memql.catalog.partitions import HOME, PartitionMap
 from memql.errors import Refusal, conflict, not_found, over_limit, unavailable
 
 
@@ -42,11 +53,13 @@ class _TenantEntry:
 
 @dataclass(frozen=True, slots=True)
 class TenantSummary:
-    """A tenant, the position of its last record, and its size on disk in bytes."""
+    """A tenant, the position of its last record, and its size on disk in bytes. With partitions, the position is that
+    of its home."""
 
     name: str
     position: int
     size: int
+    partition_count: int = 0
 
 
 class TenantRegistry:
@@ -75,6 +88,8 @@ class TenantRegistry:
         self._entries: dict[str, _TenantEntry] = {}
         self._condition = threading.Condition()
         self._use_count = 0
+        self.on_open: Callable[[Tenant], None] = lambda tenant: None
+        """Is called with each tenant that was opened, on the thread that did it."""
         self._root = data_directory / "tenants"
         create_directory(self._root)
         self.source = source or LocalTenants(self._root)
@@ -82,7 +97,11 @@ class TenantRegistry:
             finish_maintenance(data_directory)
 
     def names(self) -> list[str]:
+        """Return the names of all journals: those of the tenants, and those of their partitions."""
         return self.source.names()
+
+    def tenant_names(self) -> list[str]:
+        return [name for name in self.names() if parse_journal_name(name)[1] == HOME]
 
     def exists(self, name: str) -> bool:
         return self.source.check_exists(name) is None
@@ -92,10 +111,17 @@ class TenantRegistry:
 
     def summaries(self) -> list[TenantSummary]:
         """Return all tenants with the positions of their last records and their sizes in bytes."""
+        journals = defaultdict[str, list[str]](list)
+        for name in self.names():
+            journals[parse_journal_name(name)[0]].append(name)
         return [
-            TenantSummary(name, self.read_position(name) or 0, _size_on_disk(self.directory(name)))
-            for name in self.names()
-        ]
+            TenantSummary(
+                tenant, self.read_position(tenant) or 0, sum(_size_on_disk(self.directory(name)) for name in names),
+                len(names) - 1,
+            )
+            for tenant, names in journals.items()
+            if tenant in names
+        ]  # fmt: skip
 
     def read_position(self, name: str) -> int | None:
         """Return the position of the last acknowledged record; None if it is unknown."""
@@ -128,8 +154,9 @@ class TenantRegistry:
     def acquire(self, name: str, *, create: bool = True) -> Tenant | Refusal:
         """Return the tenant, opening it if necessary. It stays open until `release` was called once for each
         `acquire`."""
-        if refusal := check_tenant_name(name):
+        if refusal := check_journal_name(name):
             return refusal
+        create = create and parse_journal_name(name)[1] == HOME  # An empty journal must never pass for a partition.
         with self._condition:
             entry = self._wait_until_settled(name)
             if entry and entry.is_in_maintenance:
@@ -181,7 +208,9 @@ class TenantRegistry:
         with self._condition:
             self._entries[name].tenant = tenant
             self._condition.notify_all()
-            return self._lend(self._entries[name], tenant)
+            self._lend(self._entries[name], tenant)
+        self.on_open(tenant)
+        return tenant
 
     def _lend(self, entry: _TenantEntry, tenant: Tenant) -> Tenant:
         """Return the tenant of an entry to another user. The caller holds the condition."""
@@ -269,15 +298,15 @@ class TenantRegistry:
 
     # Maintenance
 
-    def create(self, name: str) -> bool | Refusal:
+    def create(self, name: str, partitions: PartitionMap | None = None) -> bool | Refusal:
         """Create an empty tenant. Return False if it exists already."""
         if refusal := check_tenant_name(name):
             return refusal
-        return self.source.create(name)
+        return self.source.create_partitioned(name, partitions, self.clock) if partitions else self.source.create(name)
 
     def delete(self, name: str) -> Refusal | None:
-        """Delete the tenant, in a cluster on all nodes."""
-        return check_tenant_name(name) or self.source.delete(name, self._delete_files)
+        """Delete one journal, in a cluster on all nodes. Delete the partitions of a tenant before its home."""
+        return check_journal_name(name) or self.source.delete(name, self._delete_files)
 
     def _delete_files(self, name: str) -> Refusal | None:
         with self.maintain(name) as refusal:
@@ -288,7 +317,7 @@ class TenantRegistry:
         directory is next opened."""
         if not self.directory(name).exists():
             return not_found("tenant", name, "tenant")
-        trash = self.data_directory / "deleted" / f"{name}-{create_ulid(self.clock)}"
+        trash = self.data_directory / TRASH / f"{name}-{create_ulid(self.clock)}"
         create_directory(trash.parent)
         self.directory(name).rename(trash)
         sync_directory(self._root)
@@ -340,7 +369,7 @@ class TenantRegistry:
     def maintain(self, name: str) -> Iterator[Refusal | None]:
         """Keep the tenant closed during the block, which may change or replace its files. Ends its subscriptions and
         waits for its last users first."""
-        if refusal := check_tenant_name(name):
+        if refusal := check_journal_name(name):
             yield refusal
             return
         with self._condition:
@@ -400,7 +429,8 @@ class TenantRegistry:
 def finish_maintenance(data_directory: Path) -> None:
     """Finish the restores and deletions that a crash has interrupted, before the data directory is used."""
     clean_up_restores(data_directory)
-    shutil.rmtree(data_directory / "deleted", ignore_errors=True)
+    shutil.rmtree(data_directory / TRASH, ignore_errors=True)
+    delete_orphans(data_directory / "tenants")
 
 
 def refuse_replacement(name: str) -> Refusal:

@@ -42,6 +42,7 @@ from engine.database.write.command_embedding import embed_command, needs_embeddi
 from engine.database.write.command_masking import mask_command
 from engine.database.write.commit_thread import CommitThread
 from engine.database.write.committer import Committer
+from engine.database.write.copies.decision import COPY_OUT_OF_ORDER
 from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan
 from engine.database.write.erasure.planner import plan_erasure
@@ -54,6 +55,7 @@ from engine.memory.lifecycle.workers.lifecycle_workers import LifecycleWorkers
 from engine.memory.reads.model_view import withhold_hidden
 from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.commands import Command, CommandRequest, EraseItem, Principal
+from engine.model.home_records import COPIER, CopyRecord
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState, RelationState
 from engine.model.write_budget import WriteBudget
@@ -150,6 +152,8 @@ class Tenant:
             journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits,
             self.mention_worker,
         )  # fmt: skip
+        if self.columns.has_copies:
+            self.show_copies()
         for worker in self._workers.values():
             worker.wake()
         if log.is_follower:
@@ -380,6 +384,26 @@ class Tenant:
                 return await self._commit_thread.write(CommandRequest(full_command, principal, key, budget))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
+
+    def copy_records(self, commands: Sequence[CopyRecord]) -> int | Refusal:
+        """Copy records of the home into this partition. Return the home's position up to which it has them afterwards.
+        Those that it has already, and those that follow a gap, are left out. Blocks the calling thread."""
+        try:
+            results = self.committer.write_batch([CommandRequest(command, COPIER) for command in commands])
+            refusals = (it for it in results if isinstance(it, Refusal) and it.problems[0].code != COPY_OUT_OF_ORDER)
+            with self.journal.read_connection() as db, self._guard_reads():
+                return next(refusals, None) or ItemIndex(db).home_position()
+        except RefusedError as error:
+            return error.refusal
+        except JOURNAL_READ_ERRORS as error:
+            return self._report_damage(error)
+
+    def show_copies(self) -> None:
+        """Let all later reads of this partition show what it has copied so far, also in stores that flush late."""
+        with self.journal.read_connection() as db:
+            index = ItemIndex(db)
+            position = index.position_of_copy(index.home_position())
+        self.readiness.min_position = max(self.readiness.min_position, position)
 
     def _report_damage(self, error: Exception) -> Refusal:
         """Mark the journal as damaged, so that its index is rebuilt when the tenant is next opened."""

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
 from memql.catalog.indexes import IndexDefinition
+from memql.catalog.partitions import HOME, Partition, PartitionMap
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.catalog.tenant_settings import TenantSettings
 from memql.catalog.type_constraints import NO_TYPES, TypeConstraints
@@ -613,6 +614,9 @@ class Catalog:
     typedefs: str = ""
     """The type definitions in GraphQL, as they were applied; empty if there are none."""
     types: TypeConstraints = NO_TYPES
+    partitions: PartitionMap | None = None
+    partition: Partition = HOME
+    """Which journal of a partitioned tenant this is."""
 
     @property
     def constraints(self) -> tuple[IndexDefinition, ...]:
@@ -700,6 +704,9 @@ class Catalog:
 
     def with_types(self, typedefs: str, types: TypeConstraints) -> "Catalog":
         return replace(self, typedefs=typedefs, types=types, version=self.version + 1)
+
+    def with_partition(self, partitions: PartitionMap, partition: Partition) -> "Catalog":
+        return replace(self, partitions=partitions, partition=partition, version=self.version + 1)
 
     def with_open(self, is_open: bool) -> "Catalog":
         return replace(self, open=is_open, was_open=self.was_open or self.open, version=self.version + 1)

@@ -33,12 +33,14 @@ from engine.model.events import (
     ItemErased,
     ItemRecorded,
     ItemRetired,
+    RecordCopied,
     RelationRecorded,
     RelationRetired,
     RelationsErased,
     StateFolded,
     VersionsErased,
 )
+from engine.model.home_records import create_copy_key
 from engine.model.item_names import NameQuery
 from engine.model.key_scopes import holder_rank, item_scope, scoped_key
 from engine.model.record_format import Record, StoredRecord, content_json, encode_content, split_frames
@@ -52,6 +54,9 @@ _INSERT_ITEM = f"INSERT INTO items VALUES ({', '.join('?' * (len(ITEM_COLUMNS) +
 _INSERT_RELATION = f"INSERT INTO relations VALUES ({', '.join('?' * (len(RELATION_COLUMNS) + 3))})"
 _SET_CURRENT = "UPDATE ids SET current = ? WHERE id = ?"
 _SET_KEY_HOLDER = "INSERT OR REPLACE INTO externals VALUES (?, ?)"
+_ADD_KEY = "INSERT INTO keys VALUES (?, ?, ?)"
+_HOME_POSITION = "home_position"
+"""A state value of no item, under the root 0."""
 
 FindFirstUses: TypeAlias = Callable[[int, Sequence[int]], tuple[int, int]]
 """Given the number of a name and the versions that lose their authors, returns a dense id and a row of the relations
@@ -131,6 +136,9 @@ class ItemIndex:
                     self._erase_relations(event.roots)
                 case StateFolded():
                     self._apply_state(event)
+                case RecordCopied():
+                    self._store_state(self.code_of(_HOME_POSITION), [(0, float(event.position))])
+                    self.db.execute(_ADD_KEY, (create_copy_key(event.position), b"", record.position))
                 case _:
                     has_declarations = has_declarations or isinstance(event, DECLARATION_EVENTS)
         for event in record.events:
@@ -141,7 +149,7 @@ class ItemIndex:
         if has_declarations:
             self.db.execute("INSERT INTO declarations VALUES (?)", (record.position,))
         if record.key:
-            self.db.execute("INSERT INTO keys VALUES (?, ?, ?)", (record.key, record.request, record.position))
+            self.db.execute(_ADD_KEY, (record.key, record.request, record.position))
 
     def _insert_items(self, versions: Sequence[tuple[ItemRecorded, bytes | None]], record: Record) -> None:
         """Insert all item versions of a record. One statement per table takes a third of the time of one per row."""
@@ -419,10 +427,29 @@ class ItemIndex:
         ).fetchone()
         return row
 
+    def find_version(self, id_: str, version: int) -> int:
+        """Return the dense id of a version of an item, or the row of that of a relation; 0 if there is none."""
+        root = self.db.execute("SELECT root FROM ids WHERE id = ?", (id_,)).fetchone()
+        table, number = ("relations", "row") if id_.startswith("rel_") else ("items", "dense")
+        query = f"SELECT {number} FROM {table} WHERE root = ? AND version > 1 AND version = ?"
+        row = self.db.execute(query, (root[0], version)).fetchone() if root and version > 1 else root
+        return int(row[0]) if row else 0
+
+    def home_position(self) -> int:
+        """Return the position of the last record of the home that this partition has copied."""
+        query = "SELECT value FROM state WHERE root = 0 AND name = (SELECT code FROM codes WHERE name = ?)"
+        row = self.db.execute(query, (_HOME_POSITION,)).fetchone()
+        return int(row[0]) if row else 0
+
+    def position_of_copy(self, home_position: int) -> int:
+        """Return where this partition has a record of the home. One from before a split has kept its position."""
+        found = self.find_request(create_copy_key(home_position))
+        return found[1] if found else home_position
+
     def state_values(self) -> dict[str, dict[int, float]]:
         """Return the derived state values: name → root → value."""
         values: dict[str, dict[int, float]] = {}
-        for root, code, value, crc in self.db.execute("SELECT root, name, value, crc FROM state"):
+        for root, code, value, crc in self.db.execute("SELECT root, name, value, crc FROM state WHERE root > 0"):
             try:
                 is_valid = _state_checksum(root, code, value) == crc
             except BAD_ROW_ERRORS:

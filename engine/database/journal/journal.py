@@ -24,9 +24,9 @@ SCHEMA_VERSION = 4
 PACKED_FILE_VERSION = 6
 """The same schema, once it holds a packed row or a record of version 5; files of version 5 have only the latter. An
 older release reads only the last records when it opens a journal, so the file itself has to say that it is newer."""
-MAX_FILE_VERSION = 8
-"""The same schema, once it holds a record of version 7. With one of version 6, it has version 7."""
-_FILE_VERSIONS = {b'{"v":5,': PACKED_FILE_VERSION, b'{"v":6,': 7, b'{"v":7,': MAX_FILE_VERSION}
+MAX_FILE_VERSION = 9
+"""The same schema, once it holds a record of version 8. With one of version 6 or 7, it has version 7 or 8."""
+_FILE_VERSIONS = {b'{"v":5,': PACKED_FILE_VERSION, b'{"v":6,': 7, b'{"v":7,': 8, b'{"v":8,': MAX_FILE_VERSION}
 """The version that a file needs for a header with this start."""
 APPLICATION_ID = 0x4D656D51
 _CREATE = """

@@ -8,10 +8,12 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.visibility import Columns
 from engine.model.events import (
+    DependentsFollowed,
     ItemErased,
     ItemRecorded,
     ItemRetired,
     LossAccepted,
+    RecordCopied,
     RecordUndone,
     RelationRecorded,
     RelationRetired,
@@ -58,7 +60,7 @@ def change_of(record: Record, columns: Columns, adjacency: Adjacency, index: Ite
                 state_names |= {*event.set, *event.add}
             case VectorRecorded() | VersionsErased() | RelationsErased() | LossAccepted():
                 is_unknown_change = True
-            case RecordUndone():
+            case RecordUndone() | RecordCopied() | DependentsFollowed():
                 pass
             case _:
                 is_catalog_change = True

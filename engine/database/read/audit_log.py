@@ -36,6 +36,7 @@ from engine.model.events import (
     StateFolded,
     StatementExecuted,
     TenantConfigured,
+    TenantPartitioned,
     TypesDeclared,
     VersionsErased,
 )
@@ -177,6 +178,8 @@ def _event_changes(event: Event) -> Iterator[AuditedChange]:
             yield AuditedChange("declared", name=event.settings.describe())
         case TypesDeclared():
             yield AuditedChange("declared", name=f"types: {', '.join(event.constraints.by_label) or 'none'}")
+        case TenantPartitioned():
+            yield AuditedChange("declared", name=f"{event.count} partitions")
         case CatalogSet():
             yield AuditedChange("declared", name="open catalog" if event.open else "closed catalog")
         case StateFolded():

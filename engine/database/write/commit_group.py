@@ -16,8 +16,10 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.grants import Grants
 from engine.database.projections.columns.visibility import Columns
 from engine.database.read.version_cache import VersionCache
+from engine.database.write.copies.decision import decide_copy
 from engine.database.write.decide.decision import Decision
 from engine.database.write.decide.dispatch import decide, find_skipped_events
+from engine.database.write.decide.placement import check_placement, refuse_misplaced
 from engine.database.write.decide.staged_view import RelationChanges
 from engine.database.write.erasure.decision import decide_erasure
 from engine.database.write.erasure.stored_items import StoredItems
@@ -31,22 +33,28 @@ from engine.model.catalog_commands import DeclareTypes
 from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, Principal, RecordVectors, Undo
 from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
 from engine.model.grant import GrantResponse, find_response_roots
+from engine.model.home_records import CopyRecord
 from engine.model.item_names import NameQuery
 from engine.model.record_format import Receipt, Record, StoredRecord, create_receipt, decode_record, encode_record
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.runtime.clock import ULID_ENTROPY_BYTES, Clock, generate_id
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import STREAM_KINDS, Catalog
+from memql.catalog.partitions import HOME
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
-
-EXCLUSIVE_COMMANDS = (EraseItem, Undo, RecordVectors, DeclareTypes)
-"""Commands that are decided on all committed data, and committed alone."""
 
 MAX_KEY_CHARACTERS = 200
 """Maximum length of an idempotency key. Keys are hashed, so the limit only catches mistakes."""
 
 _FIRST_DRAW_BYTES, _LATER_DRAW_BYTES = 256, 4_096
 """Random bytes that are drawn at once, for ids and salts. Each time, another thread may run first."""
+
+
+def is_exclusive(command: Command) -> bool:
+    """Return whether a command is decided on all committed data, and committed alone."""
+    if isinstance(command, CopyRecord):
+        return command.needs_committed_data
+    return isinstance(command, EraseItem | Undo | RecordVectors | DeclareTypes)
 
 
 @dataclass(slots=True)
@@ -216,8 +224,11 @@ class CommitGroup:
         return self._check_constraints(request, decision)
 
     def _check_constraints(self, request: CommandRequest, decision: Decision | Refusal) -> Decision | Refusal:
-        # An erasure may rename an entity, and no constraint may prevent it.
-        if isinstance(decision, Refusal) or isinstance(request.command, EraseItem):
+        if isinstance(decision, Refusal) or isinstance(request.command, CopyRecord):  # The home has checked a copy.
+            return decision
+        if refusal := check_placement(self, request.command, decision.events):
+            return refusal
+        if isinstance(request.command, EraseItem):  # It may rename an entity, and no constraint may prevent that.
             return decision
         keys = self.unique_keys
         refusal = check_types(self, keys, self.adjacency, request, decision)
@@ -238,7 +249,7 @@ class CommitGroup:
 
     def _decide_events(self, request: CommandRequest) -> Decision | Refusal:
         command = request.command
-        if not isinstance(command, EraseItem | Undo | RecordVectors):
+        if not isinstance(command, EraseItem | Undo | RecordVectors | CopyRecord):
             self.read_items = self._read_link_targets(command)
             return decide(self, request)
         data = StoredItems(self.index, self.columns, self.adjacency, self.record)
@@ -249,6 +260,8 @@ class CommitGroup:
                 return decide_undo(self, data, command, request.principal)
             case RecordVectors():
                 return decide_vectors(self, data, command, self.position + 1)
+            case CopyRecord():
+                return decide_copy(self, data, command, self.position + 1)
 
     def _read_link_targets(self, command: Command) -> dict[str, ItemState]:
         """Read the items that the links of a command name, or that a statement has read, in one query. Return them by
@@ -277,6 +290,8 @@ class CommitGroup:
         previous = self.find_previous(request)
         if isinstance(previous, Refusal):
             return previous
+        if previous is not None and previous.is_copy:  # The home knows whether all partitions have it.
+            return refuse_misplaced(HOME)
         if previous is not None:
             return create_receipt(previous, repeated=True, skipped_events=find_skipped_events(self, request))
         key, digest = (b"", b"") if request.key is None else digest_request(request)
@@ -289,10 +304,13 @@ class CommitGroup:
         if not decision.events and not key:
             unchanged_ids, skipped_events = tuple(dict.fromkeys(decision.ids)), decision.skipped_events
             return Receipt(self.position, self.last_recorded_at, decision.ids, False, unchanged_ids, skipped_events)
-        record = Record(
-            self.position + 1, self.recorded_at, request.principal.id, type(request.command).__name__,
-            decision.events, decision.ids, key, digest,
-        )  # fmt: skip
+        actor, name, recorded_at = request.principal.id, type(request.command).__name__, self.recorded_at
+        if isinstance(request.command, CopyRecord):  # The provenance of a copy is that of the original.
+            original = request.command.record
+            actor, name, recorded_at = original.actor, original.command, max(recorded_at, original.recorded_at)
+            if original.key and not self.index.find_request(original.key):  # A user's retry comes here first.
+                key, digest = original.key, original.request
+        record = Record(self.position + 1, recorded_at, actor, name, decision.events, decision.ids, key, digest)
         stored_record = encode_record(
             record, self.batch[-1].hash if self.batch else self.journal.last_hash, self._take_entropy
         )

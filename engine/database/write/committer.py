@@ -32,7 +32,7 @@ from engine.database.projections.columns.grouped_rows import DistinctValues
 from engine.database.projections.columns.key_index import KeyIndexes
 from engine.database.projections.columns.visibility import Columns
 from engine.database.read.version_cache import VersionCache
-from engine.database.write.commit_group import EXCLUSIVE_COMMANDS, CommitGroup
+from engine.database.write.commit_group import CommitGroup, is_exclusive
 from engine.database.write.decide.decision import Decision
 from engine.database.write.decide.dispatch import decide
 from engine.database.write.decide.staged_view import ViewAfterForgetting
@@ -47,6 +47,7 @@ from engine.model.events import apply_declaration
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState
 from memql.catalog.catalog import Catalog
+from memql.catalog.partitions import HOME
 from memql.errors import Reason, Refusal, over_limit, unavailable
 
 log = structlog.get_logger(__name__)
@@ -92,6 +93,7 @@ class Committer:
         on_commit: Callable[[Sequence[Record]], None],
     ) -> None:  # fmt: skip
         self.catalog = load_catalog(index)
+        columns.has_copies = self.catalog.partition != HOME
         self._log = log
         self._journal = log.journal
         self._index = index
@@ -252,16 +254,15 @@ class Committer:
         self._journal.begin()
         count = 0
         for command in pending:
-            # These commands are decided on committed data, and committed alone.
-            is_exclusive = isinstance(command.request.command, EXCLUSIVE_COMMANDS)
-            if is_exclusive and group.batch:
+            is_alone = is_exclusive(command.request.command)
+            if is_alone and group.batch:
                 break
             result = group.write(command.request, command.prepared)
             if result is None:
                 break
             command.provisional_result = result
             count += 1
-            if is_exclusive:
+            if is_alone:
                 break
         if group.batch:
             self._append(group, pending[:count])

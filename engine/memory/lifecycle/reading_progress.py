@@ -29,7 +29,8 @@ def find_waiting_ranges(columns: Columns) -> Ranges:
 
 
 def find_unread_ranges(columns: Columns) -> Ranges:
-    ranges = ((root, _find_unread_range(columns, root)) for root in list(columns.state.get("consolidated", {})))
+    streams = columns.remove_copies(np.array(list(columns.state.get("consolidated", {})), np.int64))
+    ranges = ((root, _find_unread_range(columns, root)) for root in streams.tolist())
     return {root: (after, end) for root, (after, end) in ranges if after < end}
 
 

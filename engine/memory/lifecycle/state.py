@@ -64,6 +64,7 @@ class ConsolidationState:
         """Add the events that were recorded since the last read."""
         is_first_read = not self._last_event_version
         new_events, self._last_event_version = _read_versions(scope, "Event", self._last_event_version)
+        new_events = scope.columns.remove_copies(new_events)
         if is_first_read:  # the first read since the tenant was opened
             new_events = new_events[new_events > _stream_progress(scope)[scope.columns.column("stream")[new_events]]]
         events = np.concatenate([self.backlog.events, new_events]) if len(new_events) else self.backlog.events
@@ -153,7 +154,7 @@ class ConsolidationState:
 
 def find_pending_events(scope: Scope) -> Numbers:
     """Return the dense ids of the visible events that are not consolidated yet."""
-    events = np.flatnonzero(scope.visible_of_kinds("Event"))
+    events = scope.columns.remove_copies(np.flatnonzero(scope.visible_of_kinds("Event")))
     pending: Numbers = events[events > _stream_progress(scope)[scope.columns.column("stream")[events]]]
     return pending
 

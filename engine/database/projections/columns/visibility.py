@@ -20,12 +20,13 @@ from engine.database.journal.journal import JournalError
 from engine.database.projections.columns.array_file import Arrays, capacity_for
 from engine.database.projections.columns.grouped_rows import GroupedRows
 from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, isin_sorted, unite
-from engine.model.commands import Principal
+from engine.model.commands import CONSOLIDATION_ID, Principal
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFolded, VersionsErased
 from engine.model.local_time import MAX_CLOCK_SKEW
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState
+from memql.catalog.catalog import RULE_KIND, RUN_KIND
 from memql.types.plain_nodes import PLAIN_KIND
 
 Numbers: TypeAlias = NDArray[np.int64]
@@ -164,6 +165,8 @@ class Columns:
         self.count, self._columns = table.count, table.arrays
         self._erased_versions = np.flatnonzero(self.column("erased"))
         self.erased_dense_ids: set[int] = set(self._erased_versions.tolist())
+        self.has_copies = False
+        """Whether this is a partition, whose shared items are read-only copies."""
         self.erasure_count = 0
         """Records since the start that erased content: caches must not hold it any longer."""
         self.last_begin = int(self.column("exists_from").max())
@@ -198,6 +201,19 @@ class Columns:
 
     def are_of_kinds(self, versions: Numbers, kinds: Iterable[str]) -> Mask:
         return isin_codes(self.column("kind").take(versions), self.find_codes(kinds))
+
+    def are_copies(self, versions: Numbers) -> Mask:
+        """Return which of these versions a partition has copied from its home, as `is_shared` says of one item."""
+        if not self.has_copies:
+            return np.zeros(len(versions), np.bool_)
+        is_instruction = self.column("owner")[versions] == self.codes.get(CONSOLIDATION_ID, -1)
+        is_instruction &= ~self.are_of_kinds(versions, [RUN_KIND])
+        is_copy: Mask = (self.column("domain")[versions] == _ORGANIZATION) | is_instruction
+        return is_copy | self.are_of_kinds(versions, [RULE_KIND])
+
+    def remove_copies(self, versions: Numbers) -> Numbers:
+        """Return those of the versions that this journal writes. Workers leave the others to the home."""
+        return versions[~self.are_copies(versions)] if self.has_copies else versions
 
     def find_versions(self, role: Literal["owner", "author"], name: str, count: int | None = None) -> Numbers:
         """Return all versions with this owner or author, ascending; with `count`, only those before it."""

@@ -24,6 +24,7 @@ from engine.database.write.decide.decision import Decision, DecisionView
 from engine.database.write.decide.external_keys import check_restored_keys
 from engine.database.write.decide.fact_validity import reopen_unlinked_facts
 from engine.database.write.decide.own_items import check_own_items
+from engine.database.write.decide.placement import check_placement
 from engine.database.write.decide.sentence_removals import check_sentence, remove_statements, went_with_statement
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.catalog_commands import (
@@ -71,8 +72,10 @@ from engine.model.commands import (
     UnblockSharer,
 )
 from engine.model.document_commands import PutDocument, RemoveDocument
+from engine.model.events import DependentsFollowed, ItemRecorded, ItemRetired
 from engine.model.record_format import SkippedEvent
 from engine.runtime.refusals import RefusedError
+from memql.catalog.partitions import HOME
 from memql.errors import Refusal
 
 
@@ -102,6 +105,10 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
                 view, events, [*sources, *memories], principal, kept, withdraws=is_rereading or is_undoing
             )
             decision = replace(decision, events=(*events, *changes))
+            if principal.admin and view.catalog.partitions and view.catalog.partition == HOME:
+                changed = (event.root for event in changes if isinstance(event, ItemRecorded | ItemRetired))
+                followed = DependentsFollowed(tuple(dict.fromkeys([*sources, *memories, *changed])))
+                decision = replace(decision, events=(*decision.events, followed))
         if is_undoing:
             decision = replace(decision, events=(*decision.events, *reopen_unlinked_facts(view, decision.events)))
         check_restored_keys(view, decision.events, "valid_to")
@@ -216,7 +223,9 @@ def _record_use(view: DecisionView, command: RecordUse, principal: Principal) ->
     for change in command.relations:
         with suppress(RefusedError):  # An end of it was forgotten or erased since it was cited.
             if isinstance(change, Relate):
-                staged_view.add_events(relations.create_relation(staged_view, change, principal).events)
+                events = relations.create_relation(staged_view, change, principal).events
             else:
-                staged_view.add_events(relations.revise_relation(staged_view, change, principal).events)
+                events = relations.revise_relation(staged_view, change, principal).events
+            if not check_placement(staged_view, change, events):  # A partition doesn't link two copies.
+                staged_view.add_events(events)
     return Decision(tuple(staged_view.events))

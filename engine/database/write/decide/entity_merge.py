@@ -2,6 +2,8 @@
 name: what refers to the old entity then refers to the new one, which gets its names as aliases."""
 
 import re
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from engine.database.write.decide import facts, items
@@ -11,6 +13,7 @@ from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import Link, Principal, RememberFact, ReviseItem, SupersedeItem
 from engine.model.events import ItemRetired, RelationRecorded, RelationRetired
 from engine.model.item_names import normalize_name
+from engine.model.partitions import is_shared
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
@@ -38,9 +41,32 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
         return decision
     staged_view = StagedView(view, decision.events)
     _add_aliases(staged_view, old, new, principal)
-    relations = [relation for relation in view.relations_at(old.root) if relation.kind not in _OWN_RELATIONS]
+    relations = _list_moving_relations(view, old)
     if len(relations) > view.limits.merged_relations:
         raise RefusedError(over_limit("merged_relations", view.limits.merged_relations, len(relations), "id"))
+    _move_relations(staged_view, relations, old, new, principal, is_duplicate=command.is_duplicate)
+    return Decision(tuple(staged_view.events), decision.ids)
+
+
+def _list_moving_relations(view: DecisionView, old: ItemState) -> list[RelationState]:
+    return [relation for relation in view.relations_at(old.root) if relation.kind not in _OWN_RELATIONS]
+
+
+def move_private_relations(view: StagedView, old: ItemState, new: ItemState, principal: Principal) -> None:
+    """Add the changes of a partition's own items for a merge of two entities at home. What can't be moved stays with
+    the old entity, since the copy of a record can't be refused."""
+    for relation in _list_moving_relations(view, old):
+        if not all(is_shared(view.item_by_root(end)) for end in (relation.source, relation.target)):
+            with suppress(RefusedError):
+                moved = StagedView(view)
+                _move_relations(moved, [relation], old, new, principal, is_duplicate=False)
+                view.add_events(moved.events)
+
+
+def _move_relations(
+    view: StagedView, relations: Sequence[RelationState], old: ItemState, new: ItemState, principal: Principal, *,
+    is_duplicate: bool,
+) -> None:  # fmt: skip
     for relation in relations:
         other = view.item_by_root(relation.source if relation.target == old.root else relation.target)
         is_seen_by_others = other.owner != new.owner or other.domain == old.domain == "organization"
@@ -48,10 +74,9 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
             continue  # Whoever reads that item can't see the new entity.
         if relation.kind == "SUBJECT" and relation.target == old.root:
             if not (other.retired or other.erased):  # A forgotten fact would be recorded anew.
-                _move_fact(staged_view, other, None if command.is_duplicate else old, new, principal)
+                _move_fact(view, other, None if is_duplicate else old, new, principal)
         else:
-            _move_relation(staged_view, relation, old.root, new.root)
-    return Decision(tuple(staged_view.events), decision.ids)
+            _move_relation(view, relation, old.root, new.root)
 
 
 def _add_aliases(view: StagedView, old: ItemState, new: ItemState, principal: Principal) -> None:

@@ -49,7 +49,7 @@ def decide_erasure(view: DecisionView, data: StoredItems, command: EraseItem, re
     principal = request.principal
     check_reason(view, command.reason)
     plan = plan_erasure(data, command, principal, view.limits.erased_items)
-    events = list(_create_events(view, data, plan, command.reason or ""))
+    events = list(create_events(view, data, plan, command.reason or ""))
     removed, memories, kept = remove_statements(view, events, request.removals, principal)
     events += removed
     events += follow_sources(view, events, memories, principal, kept) if memories else ()
@@ -83,7 +83,8 @@ def _check_selection(data: StoredItems, command: EraseItem, principal: Principal
     raise RefusedError(Refusal(Reason.NOT_FOUND, (Problem("NOTHING_SELECTED", message, place, hint),)))
 
 
-def _create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, reason: str) -> Iterator[Event]:
+def create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, reason: str) -> Iterator[Event]:
+    """Yield the events that carry out a plan."""
     # Once its key is erased, only this relation lets a repeated request name what is left of an item.
     for row, (earlier, later) in enumerate(plan.unreached_lives.items(), view.next_row):
         yield RelationRecorded(

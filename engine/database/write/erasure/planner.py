@@ -7,7 +7,7 @@ the texts that name them (`entity_content`), and what one statement wrote follow
 items are considered, whoever sees them. Anything else that the principal may not erase stays, and the plan says so.
 """
 
-from collections.abc import Iterator, Mapping, Set
+from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import replace
 from functools import partial
 
@@ -35,6 +35,7 @@ from engine.database.write.erasure.stored_items import StoredItems, remaining_ro
 from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.key_scopes import item_scope
+from engine.model.partitions import is_shared
 from engine.model.pleas import read_erased_ids
 from engine.model.state import NEVER, ItemState
 from engine.model.tracked_items import is_tracked
@@ -62,6 +63,21 @@ def plan_erasure(
     if (command.id or command.ids) and principal.id != RETENTION_ID:
         planner.retain_copies(np.concatenate([selected, selection.erased_before]))
     return planner.create_plan()
+
+
+def plan_consequences(
+    data: StoredItems, roots: Numbers, reduced: Sequence[ReducedItem], principal: Principal
+) -> ErasurePlan:
+    """Return what a partition erases of its own items when its home has erased some items and reduced others."""
+    planner = _Planner(data, principal, ErasureSelection(roots, roots[:0], roots[:0], frozenset(), {}))
+    planner.erase_selected(roots, keep_mentioned_entities=False)
+    planner.erase_derived(np.concatenate([roots, planner.erase_answers_from(reduced)]))
+    plan = planner.create_plan()
+    return replace(
+        plan,
+        erased=[each for each in plan.erased if not is_shared(each.item)],
+        reduced=[each for each in plan.reduced if not is_shared(each.item)],
+    )
 
 
 def _add_erased_dependents(data: StoredItems, roots: Numbers) -> Numbers:
@@ -227,7 +243,13 @@ class _Planner:
 
     def _erase_answers(self, roots: Numbers) -> Numbers:
         """Erase the answers that may repeat these items, or what entities have lost so far. Return them."""
-        origins = find_quoting_answers(self._data, roots, filter(None, self._reduced.values()))
+        return self._erase_by_origin(find_quoting_answers(self._data, roots, filter(None, self._reduced.values())))
+
+    def erase_answers_from(self, reduced: Sequence[ReducedItem]) -> Numbers:
+        """Erase the answers that repeat what these items have lost. Return them."""
+        return self._erase_by_origin(find_quoting_answers(self._data, np.empty(0, np.int64), reduced))
+
+    def _erase_by_origin(self, origins: Mapping[int, int]) -> Numbers:
         answers = remaining_roots(np.array(list(origins), np.int64), self._is_erased)
         for root, item in self._data.items(answers).items():
             self._erase(ErasedItem(item, "derived", origins[root]))
@@ -243,7 +265,10 @@ class _Planner:
         return event is not None and event.kind == "Event" and bool(self._is_erased[event.root])
 
     def _may_erase(self, item: ItemState) -> bool:
-        return self._principal.can_erase(item.owner, item.domain)
+        return self._principal.can_erase(item.owner, item.domain) and not self._is_copy(item)
+
+    def _is_copy(self, item: ItemState) -> bool:
+        return self._data.columns.has_copies and is_shared(item)
 
     # Changes by proposals
 
@@ -286,7 +311,7 @@ class _Planner:
         erased_roots: list[int] = []
         for root in sorted(self._entities.keys() - self._reduced.keys() - self._erased.keys()):
             versions = self._data.index.read_versions(root)
-            if self._principal.is_end_user and not self._may_erase(versions[-1]):
+            if (self._principal.is_end_user and not self._may_erase(versions[-1])) or self._is_copy(versions[-1]):
                 self._reduced[root] = None  # It took nothing from what an end user wrote, and others read it.
                 continue
             find_names = partial(self._remaining_names.find, versions[-1])
@@ -322,7 +347,7 @@ class _Planner:
 
     def _written_relations(self) -> Iterator[tuple[int, int]]:
         """Yield the relations between remaining items that statements wrote for erased ones, each with one of these."""
-        for root in self._erased:
+        for root in (root for root, each in self._erased.items() if not self._is_copy(each.item)):
             record = self._data.statement_record(root)
             for event in record.events if record else ():
                 if not isinstance(event, RelationRecorded) or event.version > 1:

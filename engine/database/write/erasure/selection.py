@@ -65,7 +65,8 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
             earlier_lives = _EarlierLives(data).find(named_items)
         roots = np.array([*(item.root for item in named_items), *earlier_lives], np.int64)
     else:
-        scope, roots = data.columns.scope(data.columns.position, principal, None), _matching_roots(data, command)
+        scope = data.columns.scope(data.columns.position, principal, None)
+        roots = data.columns.remove_copies(_matching_roots(data, command))
         roots = roots[scope.last_known_versions(roots) > 0]
     events = data.stream_events(roots[data.are_of_kind(roots, "Stream")].tolist())
     roots = np.array(list(dict.fromkeys([*roots.tolist(), *events.tolist()])), np.int64)

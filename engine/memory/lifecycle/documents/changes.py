@@ -19,6 +19,9 @@ _DOCUMENT_COMMANDS = (PutDocument.__name__, RemoveDocument.__name__)
 def find_changed_documents(columns: Columns, record: Record) -> set[int]:
     """Return the streams of the documents that a record changes, or marks as outdated. A first version is left to the
     consolidation of its events."""
+    if record.is_copy:  # The home links its own documents. When it has, private ones may refer to them.
+        states = (event for event in record.events if isinstance(event, StateFolded))
+        return {root for event in states for root, position in event.set.get(LINKED_STATE, ()) if position}
     linked, streams = columns.state.get(LINKED_STATE, {}), set[int]()
     for event in record.events:
         if isinstance(event, StateFolded):

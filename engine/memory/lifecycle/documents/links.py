@@ -50,7 +50,8 @@ def update_links(context: StepContext, streams: Sequence[int]) -> InTurns[None]:
     index.is_loaded = True
     with context.read_view() as view:
         linker = _Linker(view, index)
-        memories = sorted({*linker.add_documents(streams), *linker.find_sources(streams)})
+        sources = np.array(sorted({*linker.add_documents(streams), *linker.find_sources(streams)}), np.int64)
+        memories = view.scope.columns.remove_copies(sources).tolist()
     for start in range(0, len(memories), _SECTIONS_PER_TURN):
         with context.read_view() as view:
             commands = list(_Linker(view, index).plan_links(memories[start : start + _SECTIONS_PER_TURN]))

@@ -76,7 +76,7 @@ def _search_events(context: StepContext, entities: Sequence[ItemState], position
         audience, reference = None if entity.domain == ORGANIZATION else entity.owner, to_entity_ref(entity)
         for name in (reference.name, *reference.aliases):
             hits = view.stores.texts.find_all_words(name, audience, MAX_EARLIER_TEXTS)
-            hits = hits[hits < view.scope.count]
+            hits = columns.remove_copies(hits[hits < view.scope.count])
             hits = hits[columns.are_of_kinds(hits, ["Event"]) & (columns.column("died")[hits] > view.position)]
             events.update(dense for dense in hits.tolist() if dense <= progress.get(int(streams[dense]), 0))
     return events

@@ -18,6 +18,7 @@ from engine.model.commands import Command, StateInput
 from engine.model.documents import is_section
 from engine.model.references import DOMAINS
 from engine.runtime.turns import InTurns, finish
+from engine.text.gazetteer import ORGANIZATION
 from memql.catalog.catalog import LINKED_STATE
 
 _DOCUMENTS_PER_TURN = 16
@@ -39,7 +40,10 @@ def update_changed_documents(context: StepContext, key: GroupKey) -> InTurns[Non
         for root, position in changes.copy().items()
         if (columns.names[owners[root]], DOMAINS[domains[root]]) == (key.owner, key.domain)
     }
-    yield from _update_documents(context, {root: int(progress.get(root, 0)) for root in own})
+    if columns.has_copies and key.domain == ORGANIZATION:
+        yield from _link_to_copies(context, sorted(own))
+    else:
+        yield from _update_documents(context, {root: int(progress.get(root, 0)) for root in own})
     for root in (root for root, position in own.items() if changes.get(root) == position):
         if (position := changes.pop(root)) != own[root]:  # It has changed again just now.
             changes.setdefault(root, position)
@@ -77,6 +81,18 @@ def _update_documents(context: StepContext, progress: dict[int, int]) -> InTurns
         write_commands(context, commands)
         write_state(context.tenant, [StateInput(id=id_, set={LINKED_STATE: position}) for id_ in ids])
         yield
+
+
+def _link_to_copies(context: StepContext, roots: Sequence[int]) -> InTurns[None]:
+    """Link the private documents of a partition to changed ones of the organization, and to their subjects."""
+    columns = context.tenant.columns
+    documents = np.array(list(columns.state.get(LINKED_STATE, {})), np.int64)
+    if not (len(columns.remove_copies(documents)) or context.state.link_index.is_loaded):
+        return
+    yield from update_links(context, roots)
+    with context.read_view() as view:
+        subjects = view.last_known_items(np.unique(view.expand(roots, "out", ["ABOUT"]).ends))
+    yield from link_earlier_sections(context, [each for each in subjects if each.kind == "Entity"], view.position)
 
 
 def _link_subjects(context: StepContext, roots: Sequence[int], position: int) -> InTurns[None]:

@@ -79,6 +79,7 @@ def find_groups_of(view: ReadView, roots: Collection[int]) -> list[GroupKey]:
 
 def _count_by_group(view: ReadView, versions: Numbers, min_count: int) -> list[GroupKey]:
     columns = view.scope.columns
+    versions = columns.remove_copies(versions)
     numbers = columns.column("owner")[versions].astype(np.int64) * len(DOMAINS) + columns.column("domain")[versions]
     numbers, counts = np.unique(numbers, return_counts=True)
     pairs = (divmod(number, len(DOMAINS)) for number in numbers[counts >= min_count].tolist())

@@ -28,7 +28,7 @@ def plan_links(view: ReadView, table: NameTable, roots: Numbers) -> Iterator[Com
     """Yield the commands after which these memories mention the nodes that they name. What people have linked or
     unlinked stays so. The view is that of all owners and valid times."""
     versions = view.scope.visible_versions(roots)
-    versions = versions[versions > 0]
+    versions = view.scope.columns.remove_copies(versions[versions > 0])
     finder, links = NodeFinder(view, table, replace(view.scope, valid_at=view.now)), _read_links(view, roots)
     for memory, is_fiction in zip(view.items(versions), tell_fiction(view, versions).tolist(), strict=True):
         if memory.erased:

@@ -72,7 +72,7 @@ def _select_versions(
     limit = result if isinstance(result, Refusal) else None
     if limit and not (versions and limit.reason is Reason.LIMIT):
         raise RefusedError(limit)
-    return RuleSelection(np.fromiter(versions, np.int64), limit)
+    return RuleSelection(view.scope.columns.remove_copies(np.fromiter(versions, np.int64)), limit)
 
 
 def _read_dense_ids(execution: QueryExecution, plan: Operator, columns: Sequence[Variable]) -> Iterator[list[int]]:
@@ -100,7 +100,7 @@ def _find_forgotten_items(tenant: TenantInterface, rule: RetentionRule, last_pos
     with tenant.read_view(rule.principal) as view:
         columns = view.scope.columns
         died, first_position = columns.column("died", view.scope.count), columns.column("born")[view.root_of(rule.id)]
-        versions = np.flatnonzero((died > first_position) & (died <= last_position))
+        versions = columns.remove_copies(np.flatnonzero((died > first_position) & (died <= last_position)))
         versions = np.setdiff1d(versions, np.array(list(columns.erased_dense_ids), np.int64))
         versions = versions[view.scope.last_known_versions(columns.column("root")[versions]) == versions]
         forgotten, positions = set(versions.tolist()), np.unique(died[versions]).tolist()

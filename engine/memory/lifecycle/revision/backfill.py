@@ -87,7 +87,7 @@ def _list_next_events(tenant: TenantInterface, after: str | None) -> tuple[list[
         last_event = view.index.item(after) if after else None
         if after and (last_event is None or last_event.kind != "Event"):
             raise RefusedError(not_found("event", after[:80], "after"))
-        dense_ids = np.flatnonzero(view.scope.visible_of_kinds("Event"))
+        dense_ids = view.scope.columns.remove_copies(np.flatnonzero(view.scope.visible_of_kinds("Event")))
         dense_ids = dense_ids[dense_ids > (last_event.dense if last_event else 0)]
         return view.items(dense_ids[: view.limits.consolidation_events].tolist()), len(dense_ids)
 

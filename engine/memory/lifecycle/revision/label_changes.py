@@ -48,7 +48,7 @@ def find_outdated_streams(tenant: TenantInterface, key: GroupKey | None = None) 
         versions = versions[columns.column("domain")[versions] == DOMAINS.index(key.domain)]
     else:
         versions = np.flatnonzero(scope.visible_of_kinds("Stream"))
-    born = columns.column("born")
+    born, versions = columns.column("born"), columns.remove_copies(versions)
     return [
         root
         for dense, root in zip(versions.tolist(), columns.column("root")[versions].tolist(), strict=True)

@@ -92,7 +92,7 @@ class AttachmentWorker(RetryingWorker):
     def _find_tagged(self, view: ReadView) -> Numbers:
         """Return the further memories that may have tags. Few have, and the column spares reading the others."""
         memories: Numbers = np.flatnonzero(view.scope.visible_of_kinds("Memory")[self._last_dense + 1 :])
-        memories += self._last_dense + 1
+        memories = view.scope.columns.remove_copies(memories + self._last_dense + 1)
         column = view.properties.get_column("tags", view.scope.count, len(memories), view.index, lambda: None)
         return memories[np.flatnonzero(column.type_codes[memories])] if column else memories
 

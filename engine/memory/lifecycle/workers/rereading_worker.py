@@ -77,5 +77,5 @@ def _list_events(view: ReadView) -> Numbers:
     if not older or view.catalog.is_redeclared("Memory", ANNOTATION_PROPERTY):
         return np.empty(0, np.int64)
     end = next((run.dense for run in runs if run.dense > older[-1].dense), None)
-    events = np.flatnonzero(view.scope.visible_of_kinds("Event")[:end])
+    events = view.scope.columns.remove_copies(np.flatnonzero(view.scope.visible_of_kinds("Event")[:end]))
     return events[events > read_annotated_through(view)]

@@ -113,7 +113,9 @@ class VectorWorker(Worker):
         options = ReadOptions(at_least=self._tenant.position, valid_at=None, stores=("vectors",))
         with self._tenant.read_view(WORKER, options) as view:
             kinds = [kind.name for kind in view.catalog.kinds.values() if kind.name not in _WITHOUT_VECTORS]
-            dense_ids: Numbers = np.flatnonzero(view.scope.visible_of_kinds(*kinds, PLAIN_KIND))
+            dense_ids = view.scope.columns.remove_copies(
+                np.flatnonzero(view.scope.visible_of_kinds(*kinds, PLAIN_KIND))
+            )
             missing = view.stores.vectors.find_missing(self._embedder.model, dense_ids[dense_ids > self._last_dense])
             if view.stores.vectors.position < view.position:
                 return True  # A rebuild has just cleared the store, so vectors only seem to be missing.
@@ -142,7 +144,7 @@ class VectorWorker(Worker):
         runs = view.items(np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND)))
         older = [run for run in runs if run.properties.get("steps_version") in range(_FIRST_STEPS_WITH_SENTENCES)]
         end = next((run.dense for run in runs if not older or run.dense > older[-1].dense), None)
-        memories = np.flatnonzero(view.scope.visible_of_kinds("Memory")[:end])
+        memories = view.scope.columns.remove_copies(np.flatnonzero(view.scope.visible_of_kinds("Memory")[:end]))
         memories = memories[(memories > self._last_dense) & (view.scope.columns.column("stream")[memories] > 0)]
         return view.stores.vectors.find_missing(self._embedder.model + SENTENCES, memories)
 

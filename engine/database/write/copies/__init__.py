@@ -1,0 +1,1 @@
+"""The copies that the partitions of a tenant have of the records of its home."""

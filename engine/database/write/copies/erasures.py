@@ -1,0 +1,48 @@
+"""Repeat an erasure of the home in a partition, whose private items may quote what it erases."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from engine.database.write.decide.decision import DecisionView
+from engine.database.write.decide.staged_view import StagedView
+from engine.database.write.erasure.decision import create_events
+from engine.database.write.erasure.plan import ReducedItem
+from engine.database.write.erasure.planner import plan_consequences
+from engine.database.write.erasure.stored_items import StoredItems
+from engine.model.events import Event, ItemErased, RelationsErased, VersionsErased
+from engine.model.home_records import COPIER
+from engine.model.state import ItemState
+
+
+def complete_erasure(view: DecisionView, data: StoredItems, events: Sequence[Event]) -> list[Event]:
+    """Return the home's events with the positions at which this journal has their content, and then those that erase
+    what private items have taken from it. `view` is the state before them."""
+    result = StagedView(view, events)
+    roots = np.array([event.root for event in events if isinstance(event, ItemErased)], np.int64)
+    reduced = [_describe_reduction(result, data, event) for event in events if isinstance(event, VersionsErased)]
+    plan = plan_consequences(data, roots, reduced, COPIER)
+    erased_relations = [root for event in events if isinstance(event, RelationsErased) for root in event.roots]
+    plan = replace(plan, relations=np.union1d(plan.relations, np.array(erased_relations, np.int64)))
+    copied = (
+        replace(event, positions=view.content_positions(event.root))
+        if isinstance(event, ItemErased | VersionsErased)
+        else event
+        for event in events
+        if not isinstance(event, RelationsErased)
+    )
+    return [*copied, *create_events(result, data, plan, "")]
+
+
+def _describe_reduction(result: DecisionView, data: StoredItems, event: VersionsErased) -> ReducedItem:
+    """Return what an item of the home loses, from its erased versions and the one that it has afterwards."""
+    item = result.item_by_root(event.root)
+    erased_values = {value for version in data.index.items(event.versions).values() for value in _list_texts(version)}
+    lost_values = tuple(sorted(erased_values - set(_list_texts(item))))
+    return ReducedItem(item, event.versions, lost_values, item.properties, item.labels, item.root)
+
+
+def _list_texts(version: ItemState) -> Iterator[str]:
+    for value in version.properties.values():
+        yield from (each for each in (value if isinstance(value, list) else [value]) if isinstance(each, str) and each)

@@ -1,0 +1,61 @@
+"""The journals of a partitioned tenant: their names, their first records, and the map that they share.
+
+The home has the tenant's name. A partition is a tenant of its own under that name with a dot and its number, which no
+client can name.
+"""
+
+import re
+from contextlib import closing, suppress
+from pathlib import Path
+
+from engine.database.journal.catalog_loader import load_catalog
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import JOURNAL_READ_ERRORS, JournalError
+from engine.database.journal.recovery import JournalDamage, open_journal
+from engine.database.journal.replication import follow_log
+from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
+from engine.model.events import Event, RecordCopied, declare_partition
+from engine.model.home_records import COPIER
+from engine.model.record_format import GENESIS, Record, encode_record
+from engine.runtime.clock import Clock
+from engine.runtime.durable_files import create_directory
+from memql.catalog.partitions import HOME, Partition, PartitionMap
+
+PARTITION_NAME = re.compile(r"([a-z0-9][a-z0-9_-]{0,62})\.(0|[1-9][0-9]{0,2})\Z")
+
+
+def name_journal(tenant: str, partition: Partition) -> str:
+    return tenant if partition == HOME else f"{tenant}.{partition}"
+
+
+def parse_journal_name(name: str) -> tuple[str, Partition]:
+    """Return the tenant to which a journal belongs, and its partition. A tenant without partitions is its own home."""
+    match = PARTITION_NAME.match(name)
+    return (match[1], int(match[2])) if match else (name, HOME)
+
+
+def create_journal(
+    directory: Path, partitions: PartitionMap, partition: Partition, clock: Clock, uid: bytes | None = None
+) -> None:
+    """Create one journal of a new partitioned tenant. Raise `JournalError` or `OSError` if the disk fails."""
+    create_directory(directory)
+    opened_journal = open_journal(directory, clock, uid)
+    if isinstance(opened_journal, JournalDamage):
+        raise JournalError(str(opened_journal))
+    events: list[Event] = [declare_partition(partitions, partition)]
+    events += () if partition == HOME else [RecordCopied(1)]
+    record = Record(1, clock.now(), COPIER.id, "PartitionTenant", tuple(events))
+    with closing(opened_journal[0]) as journal:
+        follow_log(journal, [encode_record(record, GENESIS, clock.entropy)])
+
+
+def read_partition_map(root: Path, tenant: str) -> PartitionMap | None:
+    """Return the map of a tenant whose journals are in the directory `root`; None if it has no partitions. Any process
+    may call this. Each journal has the map, so a damaged one takes no others with it. Raise `JournalError` if none can
+    be read."""
+    if not ((root / name_journal(tenant, 0)).exists() and (root / tenant).exists()):
+        return None
+    for directory in (root / tenant, *sorted(root.glob(f"{tenant}.*"))):
+        with suppress(*JOURNAL_READ_ERRORS), closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+            return load_catalog(ItemIndex(db)).partitions
+    raise JournalError(f"no journal of the tenant `{tenant}` can be read")
