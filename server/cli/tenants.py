@@ -12,6 +12,27 @@ if TYPE_CHECKING:
     from server.cli.connection import Client
 
 TenantName = Annotated[str, typer.Argument(metavar="NAME", help="Name of the tenant.")]
+PARTITIONS_HELP = "Divide the users among N partitions, so that as many cores can serve them."
+GroupSeparator = Annotated[
+    str | None,
+    typer.Option(
+        "--group-separator",
+        metavar="CHARACTER",
+        help="Users whose IDs are equal up to this character live in one partition, and can share with each other.",
+    ),
+]
+Groups = Annotated[
+    list[str] | None,
+    typer.Option("--group", metavar="NAME=USER,…", help="Put these users into one such group. Can be repeated."),
+]
+
+
+def parse_groups(options: list[str] | None) -> list[tuple[str, list[str]]]:
+    """Return the name and the users of each `--group`. Exit if one lacks either."""
+    groups = [(name, users.split(",")) for name, _, users in (each.partition("=") for each in options or ())]
+    if not all(name and all(users) for name, users in groups):
+        exit_with_problems(["--group needs a name and users, such as --group family=ada,ben"], ExitCode.USAGE)
+    return groups
 
 
 def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "table") -> None:
@@ -28,16 +49,26 @@ def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "t
     print_rows([{**row, "bytes": int(row["bytes"])} for row in rows], output_format)
 
 
-def create_tenant(connection: ConnectionOptions, name: TenantName) -> None:
+def create_tenant(
+    connection: ConnectionOptions,
+    name: TenantName,
+    partitions: Annotated[int | None, typer.Option("--partitions", metavar="N", help=PARTITIONS_HELP)] = None,
+    group_separator: GroupSeparator = None,
+    groups: Groups = None,
+) -> None:
     """Create an empty tenant.
 
     Only the default tenant exists from the beginning. To create others when something is written to them, set
     create_tenants.
 
     [bold]memql tenants create team[/bold]
+    [bold]memql tenants create shop --partitions 8[/bold]
     """
     selection = "... on CreateTenantPayload { created }"
-    payload = connection.run("tenants create", lambda client: client.mutate("createTenant", selection, {"name": name}))
+    named_groups = [{"name": group, "users": users} for group, users in parse_groups(groups)]
+    fields = {"name": name, "partitions": partitions, "groupSeparator": group_separator, "groups": named_groups or None}
+    input_ = {field: value for field, value in fields.items() if value is not None}
+    payload = connection.run("tenants create", lambda client: client.mutate("createTenant", selection, input_))
     typer.echo(f"{name} is created" if payload["created"] else f"{name} exists already")
 
 

@@ -17,6 +17,7 @@ from engine.runtime.clock import Clock, ClusterClock
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import OpenedLog
+from memql.catalog.partitions import PartitionMap
 from memql.errors import Refusal, conflict, not_found, unavailable
 from server.cluster.etcd import Condition, Delete, Etcd, EtcdError, Get, KeyValue, Operation, Put, prefix_end
 from server.cluster.keys import DELETED, ClusterKeys, encode_number
@@ -129,6 +130,12 @@ class ClusterTenants:
             return ETCD_UNAVAILABLE
         except RefusedError as error:
             return error.refusal
+
+    def create_partitioned(self, name: str, partitions: PartitionMap, clock: Clock) -> bool | Refusal:
+        raise NotImplementedError
+
+    def find_partitions(self, name: str) -> PartitionMap | Refusal | None:
+        return None
 
     def _create(self, name: str, uid: bytes) -> bool:
         """Create a tenant with an empty archive. Return False if it exists already."""

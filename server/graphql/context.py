@@ -20,6 +20,7 @@ from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.commands import Command, Principal, RecordEvents
+from engine.model.partitions import MisplacedWrite
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
@@ -28,6 +29,7 @@ from engine.runtime.cancellation import Cancellation, current_cancellation, star
 from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantSummary
 from engine.tenant.tenant import Tenant
+from memql.catalog.partitions import HOME
 from memql.compiler import Store
 from memql.errors import Reason, Refusal, unavailable
 from server.auth.api_keys import KeyStore
@@ -40,6 +42,7 @@ from server.graphql.context_queue import Ticket
 from server.graphql.policy.deadline import Deadline
 from server.graphql.tenant_access import MaintenanceWork, TenantAccess
 from server.graphql.types.errors import RefusalError
+from server.partitions.routing import Route
 
 T = TypeVar("T")
 
@@ -64,13 +67,16 @@ class Context:
         limits: RequestLimits,
         rankings: RankingCache,
         copy: Tenant | None = None,
+        route: Route | None = None,
     ) -> None:
-        """`copy` is an acquired copy of the tenant, if the client accepts older data."""
+        """`copy` is an acquired copy of the tenant, if the client accepts older data. `route` says which journal of a
+        partitioned tenant the request uses."""
         self.identity = identity
         self.principal = identity.principal
         self.rankings = rankings
         self.tenants = tenants
         self.tenant_name = tenant_name
+        self.route = route or Route(tenant_name)
         self.limits = limits
         self.write_budget = WriteBudget(tenants.registry.limits.write_bytes)
         self.is_metered = True
@@ -92,6 +98,8 @@ class Context:
         """Whether the operation must be repeated by the owner of the tenant: another node of the cluster got the tenant
         just now, or the copy of this one does not suffice. From then on it is refused here, even if the tenant comes
         back: its later mutations would be carried out twice."""
+        self.next_route = self.route
+        """Where it is repeated: in another journal of a partitioned tenant if its write belongs there."""
         self._has_effects = self._is_writer = False
         self._started_at = time.perf_counter()
         self._tenant = copy
@@ -127,7 +135,34 @@ class Context:
         if result is NOT_OWNER:
             self._has_effects = had_effects
             self._notice_move(result)
+        return await self._finish_write(tenant, result, had_effects=had_effects) if self.route.partitions else result
+
+    async def _finish_write(self, tenant: Tenant, result: T | Refusal, *, had_effects: bool) -> T | Refusal:
+        """Complete a write to a partitioned tenant: have it repeated in its own journal, or else copied from the home.
+        `result` may be a list with the result of each write of a batch."""
+        results = result if isinstance(result, list) else [result]
+        places = {each.partition if isinstance(each, MisplacedWrite) else None for each in results}
+        if len(places) == 1 and (place := places.pop()) is not None:
+            self._has_effects = had_effects or self.write_budget.spent > 0
+            if not (self._has_effects or self.route.is_fixed):
+                self.is_misplaced, self.next_route = True, self.route.to(place)
+            return result
+        if self.route.partition != HOME or isinstance(result, Refusal):
+            return result
+        if refusal := await self._run_to_end(self.tenants.copier.publish(tenant)):
+            message = f"this was written, but not all partitions have it yet: {refusal.problems[0].message}"
+            hint = "they get it by themselves; to wait for that, retry with the same idempotency key"
+            return unavailable("OUTCOME_UNKNOWN", message, hint, is_temporary=refusal.is_temporary)
         return result
+
+    async def find_unpurged_places(self) -> tuple[str, ...]:
+        """Wait until no file holds content that was erased from this journal, or from its copies in the partitions.
+        Return where it may be left."""
+        places = await self.run_on_tenant(Tenant.find_unpurged_places)
+        places = ("files",) if isinstance(places, Refusal) else places
+        if self.route.partitions and self.route.partition == HOME:
+            places += await self.tenants.copier.find_unpurged_places(self.tenant_name, self.route.partitions)
+        return places
 
     def _mark_writer(self, tenant: Tenant) -> None:
         """Let the tenant stay on this node until the end of the request, if possible."""
@@ -161,7 +196,7 @@ class Context:
         """Admit a request for a context, and note that the caller is chatting. Raise `RefusalError` if the server is
         overloaded."""
         ticket = self.tenants.contexts.admit((self.tenant_name, self.principal.id, text))
-        self.tenants.registry.priorities.note_chat(self.tenant_name, (self.principal.id, *self.principal.owners))
+        self.tenants.registry.priorities.note_chat(self.route.journal, (self.principal.id, *self.principal.owners))
         return ticket
 
     async def read(
@@ -254,11 +289,18 @@ class Context:
             return tenant or options
         try:
             awaited = self._find_awaited_events(tenant, only_own=only_own or self.awaits_own_events)
-            progress = tenant.readiness.memory_progress(
-                options.at_least or tenant.position, options.wait_ms, awaited, skips_mentions=options.skips_mentions
-            )
+            route, includes_home = self.route, not only_own and (awaited is None or awaited.includes_organization)
             with self.deadline.paused() if self.deadline else nullcontext():
+                if route.partitions and route.partition != HOME and includes_home:
+                    copier = self.tenants.copier
+                    await copier.wait_for_home(route.tenant, route.partitions, route.partition, options.wait_ms)
+                progress = tenant.readiness.memory_progress(
+                    options.at_least or tenant.position, options.wait_ms, awaited, skips_mentions=options.skips_mentions
+                )
                 await progress.wait()
+                is_home = route.partitions and route.partition == HOME
+                if is_home and (refusal := await self._run_to_end(self.tenants.copier.publish(tenant))):
+                    return refusal
         except RefusedError as error:
             self._notice_move(error.refusal)
             return error.refusal
@@ -313,6 +355,7 @@ class Context:
         tenant = await self.get_tenant(for_write=for_write)
         if isinstance(tenant, Refusal):
             return tenant
+        had_effects = self._has_effects
         if for_write:
             self._mark_writer(tenant)
             self._has_effects = True
@@ -321,6 +364,8 @@ class Context:
         except RefusedError as error:
             result = error.refusal
         self._notice_move(result)
+        if for_write and self.route.partitions:
+            return await self._finish_write(tenant, result, had_effects=had_effects)
         return result
 
     async def run_on_keys(self, work: Callable[[KeyStore], T | Refusal]) -> T | Refusal:
@@ -372,14 +417,14 @@ class Context:
     def _find_open_tenant(self) -> Tenant | None:
         """Return the tenant if it is open. While this request opens it, nothing else may acquire it for the request."""
         if self._tenant is None and not self._open_lock.locked():
-            self._tenant = self.tenants.acquire_if_open(self.tenant_name)
+            self._tenant = self.tenants.acquire_if_open(self.route.journal)
         return self._tenant
 
     async def _open_tenant(self, for_write: bool) -> Tenant | Refusal:
-        tenant = await self.tenants.acquire(self.tenant_name, for_write=for_write)
+        tenant = await self.tenants.acquire(self.route.journal, for_write=for_write)
         if isinstance(tenant, Tenant):
             self._tenant = tenant
-        elif tenant.reason is Reason.NOT_FOUND:
+        elif tenant.reason is Reason.NOT_FOUND and self.route.partition == HOME:
             return self.tenants.unknown_tenant(self.tenant_name, self.identity)
         elif tenant is NOT_OWNER:
             self.is_misplaced = not self._has_effects

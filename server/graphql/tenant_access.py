@@ -8,9 +8,11 @@ from typing import Any, TypeAlias, TypeVar
 
 from graphql import DocumentNode
 
+from engine.tenant.partition_journals import parse_journal_name
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
-from engine.tenant.tenant_source import check_tenant_name
+from engine.tenant.tenant_source import check_journal_name, check_tenant_name
+from memql.catalog.partitions import PartitionMap
 from memql.errors import Problem, Reason, Refusal, suggest_name, unavailable
 from server.auth.accounts import AccountStore
 from server.auth.api_keys import KeyStore
@@ -20,6 +22,8 @@ from server.config.import_limits import ImportLimits
 from server.config.request_limits import RequestLimits
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.context_queue import LOCAL_CONCURRENCY, ContextQueue
+from server.partitions.copier import HomeCopier
+from server.partitions.peers import Peers
 from server.processes.server_process import ProcessEndedError, ServerProcess
 from server.webhooks.dispatcher import WebhookDispatcher
 
@@ -65,6 +69,8 @@ class TenantAccess:
         self.list_app_documents: Callable[[Tenant], Awaitable[list[DocumentNode]]] = _list_no_documents
         """Returns the documents of the known clients of a tenant's typed API."""
         self.contexts = ContextQueue(registry.priorities, registry.clock, RequestLimits(), LOCAL_CONCURRENCY)
+        self.peers = Peers(registry)
+        self.copier = HomeCopier(self.peers)
         self._default = default
         self._create_tenants = create_tenants
 
@@ -100,6 +106,13 @@ class TenantAccess:
             return source.find_owner(name)
         return None if self.registry.is_owned(name) else await asyncio.to_thread(source.find_owner, name)
 
+    async def find_partitions(self, name: str) -> PartitionMap | Refusal | None:
+        """Return how a tenant is partitioned; None if it isn't."""
+        source = self.registry.source
+        if self.cluster is None or source.is_owner_known(name):
+            return source.find_partitions(name)
+        return await asyncio.to_thread(source.find_partitions, name)
+
     def refresh_owners(self) -> None:
         """Let `find_owner` soon have newer data, since a request has found it outdated."""
         if self.cluster:
@@ -116,16 +129,22 @@ class TenantAccess:
 
     def delete(self, name: str) -> Refusal | None:
         """Delete a tenant with its API keys and accounts. These come first: none may give access to a later tenant of
-        this name, even after a crash."""
+        this name, even after a crash. The home of a partitioned one comes last, so that a deletion can be repeated."""
+        if refusal := check_tenant_name(name):
+            return refusal
         if self.accounts and self.exists(name) and (refusal := self.accounts.delete_tenant_accounts(name)):
             return refusal
         if self.keys and self.exists(name) and (refusal := self.keys.delete_tenant_keys(name)):
             return refusal
+        partitions = [each for each in self.registry.names() if each != name and parse_journal_name(each)[0] == name]
+        for journal in sorted(partitions, reverse=True):
+            if refusal := self.maintain(journal, partial(_delete_journal, journal)):
+                return refusal
         return self.registry.delete(name)
 
     def maintain(self, name: str, work: "MaintenanceWork[T]") -> T | Refusal:
         """Run `work`, which may close the tenant `name`, in the process of this server that has the tenant."""
-        if self.process and not check_tenant_name(name) and (owner := self.process.tenants.assign_owner(name)):
+        if self.process and not check_journal_name(name) and (owner := self.process.tenants.assign_owner(name)):
             try:
                 return self.process.call(owner, partial(_maintain, name, work))
             except ProcessEndedError:
@@ -139,12 +158,16 @@ class TenantAccess:
     def unknown_tenant(self, name: str, identity: Identity) -> Refusal:
         """Return the refusal for a tenant that does not exist. Callers with access to all tenants learn which do."""
         if identity.tenant is None:
-            names = self.registry.names()
+            names = self.registry.tenant_names()
             existing = f"the tenants are {', '.join(names[:_MAX_LISTED_TENANTS])}." if names else "there is none yet."
             hint = f"{suggest_name(name, names) or existing} To create it: memql tenants create {name}"
         else:
             hint = "ask an administrator of the server to create it"
         return Refusal(Reason.NOT_FOUND, (Problem("NOT_FOUND", f"there is no tenant `{name}`", "tenant", hint),))
+
+
+def _delete_journal(name: str, tenants: TenantAccess) -> Refusal | None:
+    return tenants.registry.delete(name)
 
 
 async def _list_no_documents(tenant: Tenant) -> list[DocumentNode]:

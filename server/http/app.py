@@ -54,12 +54,14 @@ from server.http.graphql_http import Endpoint
 from server.http.health import livez, readyz
 from server.http.mcp_http import McpEndpoint
 from server.http.metrics import MetricsEndpoint, RequestStatistics
+from server.http.peer_calls import PEERS_PATH, PeerCalls
 from server.http.request_spans import TRACED_PATHS, trace_request
 from server.http.resource_metadata import create_metadata_routes
 from server.http.responses import error_response
 from server.http.rest.mount import create_rest_routes
 from server.http.rest.paths import find_prefix
 from server.http.sign_in import create_sign_in_routes
+from server.partitions.routing import PARTITION_HEADER
 from server.processes.server_process import ServerProcess
 from server.webhooks.dispatcher import WebhookDispatcher
 from server.webhooks.outbox import Outbox
@@ -108,6 +110,8 @@ def make_app(
     authenticator = Authenticator(settings.auth, keys, clock, key_requirement=key_requirement)
     endpoint = Endpoint(tenants, authenticator, settings.tenant, settings.requests, schema)
 
+    peer_calls = PeerCalls(tenants.peers, endpoint.forwarder, keys.database)
+
     tenants.accounts = authenticator.accounts
     sign_in_routes = create_sign_in_routes(
         authenticator, endpoint.credentials, clock, settings, in_cluster=cluster is not None, in_process=in_process
@@ -134,11 +138,14 @@ def make_app(
             log.warning(problem.message, hint=problem.hint)
         if settings.webhook_destinations and not in_process:
             webhooks.start()
+        tenants.copier.start()
         try:
             yield
         finally:
             await webhooks.close()
             await endpoint.streams.close(0)
+            await tenants.copier.close()
+            await tenants.peers.close()
             await endpoint.forwarder.close()
             end_requests(registry.embedder, registry.extractor, *registry.attachment_readers)
             if app.state.closed_tenants:
@@ -151,6 +158,7 @@ def make_app(
             *(route(path, endpoint) for path in (MAIN_PATH, APP_PATH) for route in (Route, WebSocketRoute)),
             Route("/mcp", McpEndpoint(endpoint, settings), methods=["POST"]),
             *create_metadata_routes(settings),
+            Route(PEERS_PATH, peer_calls.respond, methods=["POST"]),
             Route("/livez", livez),
             Route("/readyz", readyz),
             Route("/metrics", metrics.respond),
@@ -174,7 +182,7 @@ def make_app(
             allow_headers=[
                 "authorization", "content-type", "x-request-id", TENANT_HEADER, PRINCIPAL_HEADER, STALENESS_HEADER,
                 END_USER_HEADER, "mcp-protocol-version", "mcp-method", "mcp-name", "traceparent", "tracestate",
-                "x-api-key", "mem0-user-id", "x-mem0-client", "x-mem0-source",
+                "x-api-key", "mem0-user-id", "x-mem0-client", "x-mem0-source", PARTITION_HEADER,
             ],
             expose_headers=["x-request-id", "retry-after", "www-authenticate"],
         )  # fmt: skip

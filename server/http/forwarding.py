@@ -7,7 +7,7 @@ no node can have executed it, or if it only reads.
 
 import asyncio
 import math
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from contextlib import aclosing
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -17,8 +17,9 @@ from graphql import OperationType
 from starlette.requests import HTTPConnection, Request
 from starlette.responses import Response
 
-from engine.runtime.cancellation import current_cancellation
+from engine.runtime.cancellation import Cancellation, current_cancellation
 from engine.runtime.clock import Clock
+from engine.tenant.partition_journals import parse_journal_name
 from engine.tenant.tenant import Tenant
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, read_principal
 from server.auth.identity import Identity
@@ -35,6 +36,7 @@ from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_sse import EVENT_STREAM, MOVING, POSITION
 from server.http.request_spans import create_trace_headers
 from server.http.responses import InvalidRequestError, error_response
+from server.partitions.routing import Route
 
 if TYPE_CHECKING:
     from server.http.http_protocol import HttpProtocol
@@ -71,6 +73,7 @@ class _ForwardedRequest(NamedTuple):
     query: bytes
     content: bytes
     path: str
+    is_repeatable: bool = False
 
 
 def find_endpoint(connection: HTTPConnection) -> str:
@@ -93,13 +96,14 @@ class RequestForwarder:
 
         return NodeClient(self._tenants.settings.settings.cluster.certificate_authority)
 
-    async def pass_connection(self, request: Request, tenant: str) -> bool:
+    async def pass_connection(self, request: Request, route: Route) -> bool:
         """Pass the connection of a request to the process of this server that has the tenant. Return False if that is
-        this one, if the server has no others, or if the request has to be forwarded."""
+        this one, if the server has no others, or if the request has to be forwarded: the next one on the connection may
+        be for a user of another partition."""
         connection: HttpProtocol | None = getattr(request.state, "connection", None)
-        if connection is None or NODE_HEADER in request.headers:
+        if connection is None or NODE_HEADER in request.headers or route.partitions:
             return False
-        owner = await self._tenants.find_owner(tenant)
+        owner = await self._tenants.find_owner(route.tenant)
         return owner is not None and connection.pass_on(owner)
 
     def acquire_copy(self, request: Request, tenant: str) -> Tenant | None:
@@ -115,10 +119,13 @@ class RequestForwarder:
             return None
         return self._tenants.acquire_copy(tenant, max_staleness)
 
-    async def forward(self, request: Request, identity: Identity, tenant: str) -> Response | None:
-        """Return the response of the node that has the tenant; None if this one must respond."""
-        request_id, addressee = request.state.request_id, request.headers.get(NODE_HEADER)
-        if addressee == "local" or (owner := await self._tenants.find_owner(tenant)) is None:
+    async def forward(
+        self, request: Request, identity: Identity, route: Route, addressee: str | None
+    ) -> Response | None:
+        """Return the response of the node that has the journal; None if this one must respond. `addressee` is the value
+        of `NODE_HEADER`."""
+        request_id = request.state.request_id
+        if addressee == "local" or (owner := await self._tenants.find_owner(route.journal)) is None:
             return None
         if addressee:
             self._tenants.refresh_owners()  # The other node may know more than this one.
@@ -127,11 +134,11 @@ class RequestForwarder:
         headers |= create_caller_headers(
             identity, request.headers.get("authorization"), read_principal(request.headers)
         )
-        headers["x-request-id"] = request_id
+        headers |= {"x-request-id": request_id, **route.headers}
         query, content = request.scope["query_string"], await request.body()
         forwarded = _ForwardedRequest(request.method, headers, query, content, find_endpoint(request))
         try:
-            response = await self._request_owner(tenant, owner, forwarded)
+            response = await self._request_owner(route.journal, owner, forwarded)
         except TimeoutError:
             return error_response(503, "NOT_OWNER", "no node of the cluster has this tenant; retry later", request_id)
         except OwnerLostError:
@@ -142,7 +149,7 @@ class RequestForwarder:
     async def open_stream(self, operation: Operation, caller: Caller, after: str | None) -> "NodeResponse | None":
         """Run an operation with many messages on the node that has its tenant; None if it is this one. With `after`, it
         resumes there. Raises `OwnerLostError`."""
-        if (owner := await self._tenants.find_owner(caller.tenant)) is None:
+        if (owner := await self._tenants.find_owner(caller.route.journal)) is None:
             return None
         body = {
             "query": operation.document,
@@ -151,20 +158,31 @@ class RequestForwarder:
             "extensions": operation.extensions,
         }
         headers = {"accept": EVENT_STREAM, "content-type": "application/json", "x-request-id": caller.request_id}
-        headers |= dict(caller.headers) | ({AFTER_HEADER: after} if after else {})
+        headers |= dict(caller.headers) | caller.route.headers | ({AFTER_HEADER: after} if after else {})
         content = orjson.dumps({name: value for name, value in body.items() if value is not None})
         request = _ForwardedRequest("POST", headers, b"", content, caller.path)
         try:
-            return await self._request_owner(caller.tenant, owner, request)
+            return await self._request_owner(caller.route.journal, owner, request)
         except TimeoutError:
             raise OwnerLostError from None
+
+    async def call_owner(
+        self, journal: str, path: str, create_headers: Callable[[], Awaitable[Mapping[str, str]]], content: bytes
+    ) -> "NodeResponse | None":
+        """Send a request that may be executed twice to the node that has a journal; None if it is this one. Raises
+        `TimeoutError` if there is no owner."""
+        if (owner := await self._tenants.find_owner(journal)) is None:
+            return None
+        request = _ForwardedRequest("POST", await create_headers(), b"", content, path, is_repeatable=True)
+        with Cancellation().activate():  # What a write has begun is completed after its client has gone.
+            return await self._request_owner(journal, owner, request)
 
     async def _request_owner(self, tenant: str, owner: str | None, request: _ForwardedRequest) -> "NodeResponse | None":
         """Send a request to the node that has the tenant, and repeat it if another one has it meanwhile. Return the
         response, completely unless it is an event stream; None if this node has the tenant. Raises `TimeoutError` if
         there is no owner, and `OwnerLostError` if a request that may write could have been executed."""
-        headers = {**request.headers, **create_trace_headers(), TENANT_HEADER: tenant, NODE_HEADER: "owner"}
-        request = request._replace(headers=headers)
+        headers = {**request.headers, **create_trace_headers(), NODE_HEADER: "owner"}
+        request = request._replace(headers=headers | {TENANT_HEADER: parse_journal_name(tenant)[0]})
         deadline, delay, problem = self._clock.monotonic() + _MAX_SECONDS, _MIN_RETRY_SECONDS, ""
         while owner is not None:
             if owner:
@@ -175,7 +193,8 @@ class RequestForwarder:
                 except ConnectionRefusedError as error:
                     problem = str(error)
                 except ConnectionResetError:
-                    if request.method != "GET" and not reads_only(request.content, self._documents):
+                    is_repeatable = request.is_repeatable or request.method == "GET"
+                    if not (is_repeatable or reads_only(request.content, self._documents)):
                         raise OwnerLostError from None
             if self._clock.monotonic() > deadline:
                 log.warning("no node responds for a tenant", tenant=tenant, owner=owner, problem=problem)
@@ -189,7 +208,7 @@ class RequestForwarder:
         """Return the response of the owner. Raises what `NodeClient.send` does, also if the tenant gets another owner
         before that."""
         self._client = self._client or self._create_client()
-        method, headers, query, content, path = request
+        method, headers, query, content, path, _ = request
         task = asyncio.create_task(self._client.send(owner + path, method, headers, query, content))
         try:
             while not (await asyncio.wait([task], timeout=_CHECK_SECONDS))[0]:

@@ -10,12 +10,14 @@ import asyncio
 import hashlib
 from collections.abc import AsyncGenerator, Iterator, Mapping
 from contextlib import aclosing, contextmanager
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
 import orjson
 import structlog
 from cross_web import HTTPException
+from starlette.datastructures import Headers
 from starlette.requests import ClientDisconnect, Request
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
@@ -30,6 +32,9 @@ from strawberry.types.graphql import OperationType
 
 from engine.runtime import tracing
 from engine.runtime.cancellation import Cancellation, current_cancellation
+from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.tenant_source import check_tenant_name
+from memql.catalog.partitions import HOME
 from memql.errors import Problem, Reason, Refusal
 from server.auth.credential_expiry import CredentialMonitor, EndReason
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, act_as, read_principal
@@ -70,6 +75,7 @@ from server.http.graphql_ws import Connection
 from server.http.request_body import BodyLimiter, BodyLimitError, RequestBody
 from server.http.responses import InvalidRequestError, error_response, refusal_response
 from server.json_errors import find_json_problem
+from server.partitions.routing import PARTITION_HEADER, Route, choose_route
 
 GRAPHQL_JSON = "application/graphql-response+json"
 _MOVE_SECONDS = 0.02
@@ -163,7 +169,12 @@ class Endpoint(GraphQL[Context, None]):
         if (encoding := request.headers.get("content-encoding", "identity").lower()) != "identity":
             message = f"a body with the Content-Encoding {encoding[:40]} is not supported; send it uncompressed"
             raise InvalidRequestError(415, "UNSUPPORTED_ENCODING", message)
-        if await self.forwarder.pass_connection(request, tenant):
+        route = await self._find_route(identity, tenant, _read_partition(request.headers))
+        if isinstance(route, Refusal):
+            if route.reason is Reason.INVALID:
+                raise InvalidRequestError(400, route.problems[0].code, str(route))
+            return refusal_response(route, request.state.request_id)
+        if await self.forwarder.pass_connection(request, route):
             request.state.is_passed_on = True
             raise ClientDisconnect
         addressee = request.headers.get(NODE_HEADER)
@@ -172,11 +183,11 @@ class Endpoint(GraphQL[Context, None]):
             raise InvalidRequestError(405, "GET_NOT_ALLOWED", message)
         if not addressee and await self._expects_events(request, identity):
             return await self._stream_events(request, identity, tenant)
-        copy = self.forwarder.acquire_copy(request, tenant)
-        while copy or (response := await self.forwarder.forward(request, identity, tenant)) is None:
+        copy = self.forwarder.acquire_copy(request, route.journal)
+        while copy or (response := await self.forwarder.forward(request, identity, route, addressee)) is None:
             if not copy and await self._expects_events(request, identity):
                 return await self._stream_events(request, identity, tenant)
-            context = Context(self._tenants, tenant, identity, self._limits, self._rankings, copy)
+            context = Context(self._tenants, tenant, identity, self._limits, self._rankings, copy, route)
             try:
                 response = await self._run_operation(request, context)
             except asyncio.CancelledError:
@@ -190,9 +201,18 @@ class Endpoint(GraphQL[Context, None]):
                 if request.method == "GET":
                     return _add_cache_headers(request, response, is_trusted=await self._is_trusted_query(request))
                 return response
-            await asyncio.sleep(0 if copy else _MOVE_SECONDS)
+            if context.next_route != route:  # Whichever node has sent the request here, this one sends it on.
+                route, addressee = context.next_route, None
+            elif not copy:
+                await asyncio.sleep(_MOVE_SECONDS)
             copy = None
         return response
+
+    async def _find_route(self, identity: Identity, tenant: str, partition: str | None) -> Route | Refusal:
+        partitions = await self._tenants.find_partitions(tenant)
+        if isinstance(partitions, Refusal):
+            return partitions
+        return choose_route(tenant, partitions, identity.principal, partition)
 
     def _resolve_tenant(self, identity: Identity, requested: str | None) -> str | Refusal:
         """Return the requested tenant, else that of the caller, else the default.
@@ -203,6 +223,8 @@ class Endpoint(GraphQL[Context, None]):
         structlog.contextvars.bind_contextvars(principal=identity.principal.id, tenant=tenant)
         if identity.tenant not in (None, tenant):
             return _WRONG_TENANT
+        if parse_journal_name(tenant)[1] != HOME and (refusal := check_tenant_name(tenant)):
+            return refusal
         tracing.annotate({"memql.tenant": tenant})
         return tenant
 
@@ -229,9 +251,10 @@ class Endpoint(GraphQL[Context, None]):
             raise HTTPException(405, "event streams are requested by POST")
         operation, is_node = await self._parse_operation(request), NODE_HEADER in request.headers
         headers = create_caller_headers(identity, request.headers.get("authorization"), read_principal(request.headers))
-        caller = Caller(identity, tenant, request.state.request_id, headers, is_node, find_endpoint(request))
+        partition = _read_partition(request.headers)
+        caller = Caller(identity, tenant, request.state.request_id, headers, is_node, find_endpoint(request), partition)
         after = request.headers.get(AFTER_HEADER) if is_node else None
-        messages = self.streams.run(operation, caller, after) if is_node else self.run_operation(operation, caller)
+        messages = self.run_operation(operation, caller, after)
 
         def end_message(reason: EndReason) -> str:
             extensions = {"code": reason.code, "requestId": caller.request_id}
@@ -258,8 +281,8 @@ class Endpoint(GraphQL[Context, None]):
     ) -> Caller | Refusal:
         """Authenticate a WebSocket by the payload of connection_init.
 
-        The payload may contain `authorization` ("Bearer …"), `tenant` and `principal`. Missing values are taken from
-        the HTTP headers.
+        The payload may contain `authorization` ("Bearer …"), `tenant`, `principal` and `partition`. Missing values are
+        taken from the HTTP headers.
         """
         credentials = {str(name).lower(): value for name, value in payload.items() if isinstance(value, str)}
         principal = credentials.get("principal", read_principal(socket.headers))
@@ -276,24 +299,49 @@ class Endpoint(GraphQL[Context, None]):
             return identity
         authorization = credentials.get("authorization", socket.headers.get("authorization"))
         headers = create_caller_headers(identity, authorization, principal)
-        return Caller(identity, tenant, socket.state.request_id, headers, path=find_endpoint(socket))
+        partition = credentials.get("partition", _read_partition(socket.headers))
+        return Caller(identity, tenant, socket.state.request_id, headers, False, find_endpoint(socket), partition)
 
-    async def run_operation(self, operation: Operation, caller: Caller) -> AsyncGenerator[StreamMessage, None]:
-        """Yield the messages of an operation from the node that has its tenant. If another node takes over, a
-        subscription goes on there behind the last message. Raises `OwnerLostError` if that is not possible."""
-        after: str | None = None
+    async def run_operation(
+        self, operation: Operation, caller: Caller, after: str | None = None
+    ) -> AsyncGenerator[StreamMessage, None]:
+        """Yield the messages of an operation, for which a subscription may resume at `after`. Raises `OwnerLostError`
+        if the node with its tenant is lost, and no other can go on."""
+        route = await self._find_route(caller.identity, caller.tenant, caller.partition)
+        if isinstance(route, Refusal):
+            yield self._create_refusal_message(route, caller)
+            return
+        async with aclosing(self.run_in_journal(operation, replace(caller, chosen_route=route), after)) as messages:
+            async for message in messages:
+                yield message
+
+    def _create_refusal_message(self, refusal: Refusal, caller: Caller) -> StreamMessage:
+        body = self._format_result(PreExecutionError(None, [RefusalError(refusal)]), caller.request_id)
+        return StreamMessage(orjson.dumps(body).decode(), orjson.dumps(body["errors"]).decode())
+
+    async def run_in_journal(
+        self, operation: Operation, caller: Caller, after: str | None = None
+    ) -> AsyncGenerator[StreamMessage, None]:
+        """Yield the messages of an operation from the node that has the journal of the caller's route. If another node
+        takes over, a subscription goes on there behind the last message. For a caller that is a node, the operation
+        runs here, and that node sees to it."""
         is_local = caller.path != APP_PATH and watches_cluster(operation, caller, self.schema.documents)
         while True:
-            response = None if is_local else await self.forwarder.open_stream(operation, caller, after)
+            response = (
+                None if is_local or caller.is_node else await self.forwarder.open_stream(operation, caller, after)
+            )
             is_remote, closing = response is not None, self.streams.closing
             messages = read_messages(response, closing) if response else self.streams.run(operation, caller, after)
             try:
                 async with aclosing(messages):
                     async for message in messages:
                         after = message.cursor or after
-                        if message.is_moving:
+                        if message.next_route not in (None, caller.route):
+                            caller = replace(caller, chosen_route=message.next_route, is_node=False)
                             break
-                        if message.text:
+                        if message.is_moving and not caller.is_node:
+                            break
+                        if message.text or caller.is_node:
                             yield message
                     else:
                         if is_remote and after and closing.is_set():
@@ -432,6 +480,12 @@ _FIELD_TYPES = {
 """The fields of a request, with their types and the names of these in errors."""
 
 
+def _read_partition(headers: Headers) -> str | None:
+    """Return the value of `PARTITION_HEADER`, which may have a user's ID in UTF-8."""
+    value = headers.get(PARTITION_HEADER)
+    return value and value.encode("latin-1").decode(errors="replace")
+
+
 def _resolve_document(operation: dict[str, Any]) -> dict[str, Any]:
     resolved = resolve_document_id(operation)
     if isinstance(resolved, str):
@@ -444,7 +498,8 @@ def _add_cache_headers(request: Request, response: Response, *, is_trusted: bool
 
     Other queries come by GET only because that is a client's default, which should leave no memories on a disk.
     """
-    response.headers["vary"] = f"Accept, Authorization, {TENANT_HEADER}, {PRINCIPAL_HEADER}, {END_USER_HEADER}"
+    varying = "Accept", "Authorization", TENANT_HEADER, PRINCIPAL_HEADER, END_USER_HEADER, PARTITION_HEADER
+    response.headers["vary"] = ", ".join(varying)
     response.headers["cache-control"] = "private, no-cache"
     if not is_trusted or response.status_code != 200 or b'"errors":' in bytes(response.body):
         response.headers["cache-control"] = "no-store"

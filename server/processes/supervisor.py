@@ -22,6 +22,8 @@ from typing import Any, NoReturn
 import structlog
 
 from engine.runtime.clock import ClusterClock
+from engine.tenant.partition_journals import parse_journal_name
+from memql.catalog.partitions import HOME
 from server.config.settings import Settings
 from server.processes.budgets import divide_budgets
 from server.processes.server_process import ProcessSockets, ServerProcess
@@ -103,16 +105,25 @@ class Supervisor:
         signal.raise_signal(self._stop_signals[0])
 
     def _assign_tenant(self, connection: socket.socket) -> None:
-        """Tell a process the number of the one with a tenant: the one with the fewest, if nobody has it yet."""
+        """Tell a process the number of the one with a tenant."""
         with suppress(ConnectionError):
             if name := connection.recv(100).decode():
-                if name not in self._owners:
-                    self._owners[name] = min(self._slots, key=lambda slot: slot.tenant_count)
-                    self._owners[name].tenant_count += 1
-                connection.send(str(self._owners[name].number).encode())
+                connection.send(str(self._find_slot(name).number).encode())
                 return
         self._selector.unregister(connection)  # The process has ended.
         connection.close()
+
+    def _find_slot(self, name: str) -> _Slot:
+        """Return the process with a journal. A tenant goes to the one with the fewest. Its partitions go to the
+        following ones in turn, so that they are spread evenly in whichever order they are used."""
+        if name not in self._owners:
+            tenant, partition = parse_journal_name(name)
+            if partition == HOME:
+                self._owners[name] = min(self._slots, key=lambda slot: slot.tenant_count)
+            else:
+                self._owners[name] = self._slots[(self._find_slot(tenant).number + 1 + partition) % len(self._slots)]
+            self._owners[name].tenant_count += 1
+        return self._owners[name]
 
     def _handle_signals(self, numbers: bytes) -> None:
         for number in numbers:

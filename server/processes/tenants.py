@@ -5,7 +5,7 @@ from pathlib import Path
 
 from engine.database.journal.record_log import NOT_OWNER
 from engine.runtime.clock import Clock
-from engine.tenant.tenant_source import TENANT_NAME, LocalTenants, OpenedLog
+from engine.tenant.tenant_source import LocalTenants, OpenedLog, is_journal_name
 
 
 class ProcessTenants(LocalTenants):
@@ -21,7 +21,7 @@ class ProcessTenants(LocalTenants):
         if name in self._owners:
             return self._owners[name]
         # A name gets a process when a tenant has it: otherwise requests could fill the memory with names.
-        return self.assign_owner(name) if TENANT_NAME.match(name) and self.check_exists(name) is None else None
+        return self.assign_owner(name) if is_journal_name(name) and self.check_exists(name) is None else None
 
     def is_owner_known(self, name: str) -> bool:
         return name in self._owners

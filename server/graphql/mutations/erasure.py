@@ -7,7 +7,6 @@ import strawberry
 from engine.database.projections.graph.allocator import is_new_memory_cleared
 from engine.database.read.read_options import ReadOptions
 from engine.model import record_format
-from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from memql.types.values import iso
 from server.graphql.context import Context, ResolverInfo
@@ -65,7 +64,8 @@ class ErasePayload(Receipt):
     )
     unpurged_places: list[str] = field(
         "Where the content may be left: `files`; `evidence`, copies of damaged files that only an operator can delete; "
-        "in a cluster, `archive` and the names of other nodes. Empty if `waitUntilPurged` is false."
+        "in a cluster, `archive` and the names of other nodes. Those of a copy begin with its partition. Empty if "
+        "`waitUntilPurged` is false."
     )
     may_leave_fragments: bool = field(
         "Whether fragments of the content may be in a graph's file even if it is `purged`, since the server's "
@@ -98,11 +98,7 @@ async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
     receipt = await context.write(command, input_.idempotency_key)
     if isinstance(receipt, Refusal):
         return locate_in_selection(receipt)
-    places: tuple[str, ...] | Refusal = ()
-    if input_.wait_until_purged:
-        places = await context.run_on_tenant(Tenant.find_unpurged_places)
-    if isinstance(places, Refusal):
-        places = ("files",)
+    places = await context.find_unpurged_places() if input_.wait_until_purged else ()
     remaining: Any = None
     remaining_fields = [requested for requested in fields if requested.name == "remaining"]
     if remaining_fields or key:

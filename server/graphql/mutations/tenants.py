@@ -1,6 +1,7 @@
 """The mutations that maintain tenants while the server runs. All except `rebuildStores` need an administrator of all
 tenants."""
 
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -9,9 +10,11 @@ import structlog
 
 from engine.database.journal.recovery import LossRecovery
 from engine.database.projections.stores import STORES
+from engine.runtime.clock import create_ulid
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_tenant_name
-from memql.errors import Refusal, invalid, suggest_name
+from memql.catalog.partitions import MAX_PARTITIONS, PartitionMap, create_partition_map
+from memql.errors import Refusal, conflict, invalid, suggest_name
 from server.graphql.context import ResolverInfo
 from server.graphql.mutations.field import create_mutation
 from server.graphql.tenant_access import TenantAccess
@@ -21,9 +24,23 @@ from server.graphql.types.scalars import Position
 log = structlog.get_logger("memql")
 
 
+@strawberry.input(description="Users who live in the same partition, and so can share with each other.")
+class UserGroupInput:
+    name: str = field("Name of the group.")
+    users: list[str] = field("IDs of its users.")
+
+
 @strawberry.input(description="A tenant to create.")
 class CreateTenantInput:
     name: str = field("Name of the tenant: up to 63 lower-case letters, digits, - and _.")
+    partitions: int | None = optional_field(
+        f"Divides its users among so many partitions, up to {MAX_PARTITIONS}, which different processes or nodes serve."
+    )
+    group_separator: str | None = optional_field(
+        "With `partitions`: users whose IDs are equal up to this character are one group, such as `acme/ada` and "
+        "`acme/ben`."
+    )
+    groups: list[UserGroupInput] | None = optional_field("With `partitions`: further groups of users.")
 
 
 @strawberry.type(description="A tenant that was created, or that existed already.")
@@ -83,8 +100,17 @@ class RebuildStoresPayload:
 # The work on tenants, as functions that another process can run.
 
 
-def _create(name: str, tenants: TenantAccess) -> bool | Refusal:
-    return tenants.registry.create(name)
+def _create(name: str, partitions: PartitionMap | None, tenants: TenantAccess) -> bool | Refusal:
+    is_created = tenants.registry.create(name, partitions)
+    if is_created is not False or partitions is None:
+        return is_created
+    existing = tenants.registry.source.find_partitions(name)
+    if isinstance(existing, Refusal):
+        return existing
+    if existing and replace(existing, id=partitions.id) == partitions:
+        return False
+    message = f"tenant `{name}` exists with other partitions or groups"
+    return conflict("TENANT_EXISTS", message, "partitions", "change them with `memql tenants split`")
 
 
 def _delete(name: str, tenants: TenantAccess) -> Refusal | None:
@@ -100,9 +126,20 @@ def _recover(name: str, actor: str, tenants: TenantAccess) -> LossRecovery | Ref
 
 
 async def _create_tenant(info: ResolverInfo, input_: CreateTenantInput) -> Any:
-    name = input_.name
-    created = await info.context.maintain(name, partial(_create, name))
+    name, partitions = input_.name, _read_partitions(input_, create_ulid(info.context.tenants.registry.clock))
+    if isinstance(partitions, Refusal):
+        return partitions
+    created = await info.context.maintain(name, partial(_create, name, partitions))
     return created if isinstance(created, Refusal) else CreateTenantPayload(name=name, created=created)
+
+
+def _read_partitions(input_: CreateTenantInput, id_: str) -> PartitionMap | Refusal | None:
+    groups = [(group.name, group.users) for group in input_.groups or ()]
+    if input_.partitions is not None:
+        return create_partition_map(id_, input_.partitions, input_.group_separator or "", groups)
+    if groups or input_.group_separator:
+        return invalid("MISSING", "only a tenant with partitions has groups", "partitions", "give their number")
+    return None
 
 
 async def _delete_tenant(info: ResolverInfo, input_: DeleteTenantInput) -> Any:

@@ -71,10 +71,14 @@ def read_options(
         position = None if as_of.position is strawberry.UNSET else as_of.position
     elif after is not None:
         position = Position(after.position)
+    session_position = context.session_position
+    if at_least and context.route.partitions:
+        # It may be that of another journal, whose acknowledged writes this one has. A session's is never too high.
+        session_position, at_least = max(session_position, at_least), None
     reads_current_data = at_least is None and as_of is None and after is None
     return ReadOptions(
         position, time, "now" if valid_at is None else valid_at,
-        at_least=at_least or 0, session_position=context.session_position if reads_current_data else None,
+        at_least=at_least or 0, session_position=session_position if reads_current_data else None,
         wait_for_memories=wait_for_memories,
     )  # fmt: skip
 

@@ -133,13 +133,19 @@ class Operations:
 )
 class TenantSummary:
     name: str = field("Name of the tenant, as in the header `X-MemQL-Tenant`.")
-    position: Position = field("Position of the last journal record; 0 if there is none.")
+    position: Position = field("Position of the last journal record, with partitions that of its home; 0 for none.")
     bytes: float = field("Size on disk, in bytes.")
+    partitions: int = field("Number of its partitions; 0 if it has none.")
 
 
 async def _list_tenants(info: ResolverInfo) -> list[TenantSummary]:
     summaries = await info.context.list_tenants()
-    return [TenantSummary(name=each.name, position=Position(each.position), bytes=each.size) for each in summaries]
+    return [
+        TenantSummary(
+            name=each.name, position=Position(each.position), bytes=each.size, partitions=each.partition_count
+        )
+        for each in summaries
+    ]
 
 
 TENANTS = strawberry.field(

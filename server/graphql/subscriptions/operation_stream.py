@@ -41,6 +41,7 @@ from server.graphql.subscriptions.channels import (
 )
 from server.graphql.tenant_access import TenantAccess
 from server.graphql.types.errors import RefusalError
+from server.partitions.routing import Route
 
 log = structlog.get_logger(__name__)
 
@@ -69,7 +70,7 @@ class Operation:
 class Caller:
     """The identity and the tenant of a connection, with the connection's request id. `headers` are those by which
     another node can authenticate it. `is_node` is True if another node has forwarded the operation. `path` is the
-    endpoint that it has called."""
+    endpoint that it has called. `partition` is the value of its `PARTITION_HEADER`."""
 
     identity: Identity
     tenant: str
@@ -77,6 +78,13 @@ class Caller:
     headers: Mapping[str, str] = field(default_factory=dict)
     is_node: bool = False
     path: str = MAIN_PATH
+    partition: str | None = None
+    chosen_route: Route | None = None
+    """Each operation of a connection gets one, since the tenant may be created after the connection."""
+
+    @property
+    def route(self) -> Route:
+        return self.chosen_route or Route(self.tenant)
 
 
 FindSchema: TypeAlias = Callable[[Context, str], Awaitable[BaseSchema | Refusal]]
@@ -90,13 +98,14 @@ class StreamMessage:
     """One message as JSON. `errors` is set if the operation was rejected before it started.
 
     In a cluster, another node may have to continue the operation. It resumes behind `cursor`, which may also come
-    without a text. The message that asks for it `is_moving`.
+    without a text. The message that asks for it `is_moving`. With `next_route`, it is repeated in another journal.
     """
 
     text: str
     errors: str = ""
     cursor: str | None = None
     is_moving: bool = False
+    next_route: Route | None = None
 
 
 class StreamContext(Context):
@@ -116,7 +125,9 @@ class StreamContext(Context):
         part: Literal["initial", "live", "final"],
         after: str | None = None,
     ) -> None:
-        super().__init__(streams.tenants, caller.tenant, caller.identity, streams.limits, streams.rankings)
+        super().__init__(
+            streams.tenants, caller.tenant, caller.identity, streams.limits, streams.rankings, None, caller.route
+        )
         self.part = part
         self.after = after
         """Cursor from which the operation resumes, whatever its arguments say."""
@@ -212,7 +223,7 @@ class OperationStreams:
 
     def count_by_name(self, tenant: str) -> Counter[tuple[str, str | None]]:
         """Return the number of running operations of a tenant by principal and name."""
-        contexts = (context for context in list(self._open_contexts) if context.tenant_name == tenant)
+        contexts = (context for context in list(self._open_contexts) if context.route.journal == tenant)
         return Counter((context.principal.id, context.operation.name) for context in contexts)
 
     @property
@@ -249,7 +260,7 @@ class OperationStreams:
             async for message in results:
                 yield message
         if context.is_misplaced:
-            yield StreamMessage("", cursor=context.after, is_moving=True)
+            yield StreamMessage("", cursor=context.after, is_moving=True, next_route=context.next_route)
             return
         if (listener := context.listener) is None:
             return
@@ -294,7 +305,9 @@ class OperationStreams:
 
     async def _is_moving(self, caller: Caller) -> bool:
         """Return whether another node can continue the operations on a tenant that was closed."""
-        return caller.is_node or (not self.is_closing and await self.tenants.find_owner(caller.tenant) is not None)
+        return caller.is_node or (
+            not self.is_closing and await self.tenants.find_owner(caller.route.journal) is not None
+        )
 
     async def _results(self, context: StreamContext) -> AsyncGenerator[StreamMessage, None]:
         """Execute the operation in this context and yield its messages."""
@@ -424,4 +437,12 @@ def _channel_key(operation: Operation, caller: Caller, info: GraphQLResolveInfo[
     # Everything that decides what is visible. The API key, the session and their expiry do not.
     identity = replace(caller.identity, key="", expires_at=None, session_id=None)
     shows_position = SESSION_POSITION in (operation.extensions or {})
-    return caller.tenant, info.schema, identity, operation.document, operation.name, variables_json, shows_position
+    return (
+        caller.route.journal,
+        info.schema,
+        identity,
+        operation.document,
+        operation.name,
+        variables_json,
+        shows_position,
+    )

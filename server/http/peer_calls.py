@@ -1,0 +1,52 @@
+"""The route by which the processes of a server, or the nodes of a cluster, call each other for partitioned tenants.
+
+A call has no user behind it. It is authenticated by a key that is derived from the secret which all of them share.
+"""
+
+import asyncio
+import hmac
+
+from starlette.requests import Request
+from starlette.responses import Response
+
+from engine.runtime.refusals import RefusedError, unwrap
+from server.auth.credential_database import CredentialDatabase
+from server.http.forwarding import RequestForwarder
+from server.http.responses import error_response
+from server.partitions.peers import Peers
+
+PEERS_PATH = "/partitions/calls"
+_KEY_HEADER = "X-MemQL-Peer"
+
+
+class PeerCalls:
+    """Sends the calls of `peers`, and receives those of others."""
+
+    def __init__(self, peers: Peers, forwarder: RequestForwarder, credentials: CredentialDatabase) -> None:
+        self._peers, self._forwarder, self._credentials = peers, forwarder, credentials
+        self._key = ""
+        peers.send = self._send
+
+    async def _load_key(self) -> str:
+        self._key = self._key or unwrap(await asyncio.to_thread(self._credentials.derive_key, "partitions")).hex()
+        return self._key
+
+    async def _send(self, journal: str, body: bytes) -> bytes | None:
+        async def create_headers() -> dict[str, str]:
+            return {_KEY_HEADER: await self._load_key(), "content-type": "application/json"}
+
+        response = await self._forwarder.call_owner(journal, PEERS_PATH, create_headers, body)
+        if response and response.status != 200:
+            raise TimeoutError  # It has failed, or has a release without partitions.
+        return response and response.content
+
+    async def respond(self, request: Request) -> Response:
+        key = request.headers.get(_KEY_HEADER, "")
+        try:
+            is_peer = bool(key) and hmac.compare_digest(key.encode(), (await self._load_key()).encode())
+        except RefusedError:
+            is_peer = False
+        if not is_peer:
+            message = "only the processes and nodes of this server use this route"
+            return error_response(403, "FORBIDDEN", message, request.state.request_id)
+        return Response(await self._peers.respond(await request.body()), media_type="application/json")

@@ -1,0 +1,58 @@
+"""Partitioned tenants on a server that a test has opened."""
+
+import itertools
+import uuid
+from contextlib import contextmanager
+
+import httpx
+
+import memql
+from engine.tenant.copy_check import find_differing_copies
+from engine.tenant.partition_journals import read_partition_map
+from memql.catalog.partitions import PartitionMap
+from tests.harness.waiting import wait_until
+
+CREATE = """mutation ($input: CreateTenantInput!) {
+    createTenant(input: $input) { ... on CreateTenantPayload { created } ... on Error { problems { code } } }
+}"""
+_DELETE = "mutation ($name: String!) { deleteTenant(input: {name: $name}) { __typename } }"
+
+
+def name_users(count, prefix="user"):
+    """Return an ID for a user of each partition, in their order."""
+    partitions = PartitionMap("", count)
+    names = (f"{prefix}{number}" for number in itertools.count())
+    return [next(name for name in names if partitions.partition_of(name) == number) for number in range(count)]
+
+
+@contextmanager
+def open_tenant(server, partitions=4, **fields):
+    """Yield the administrator's client of a new tenant, whose `tenant_name` is its name. With None, it has no
+    partitions."""
+    name = f"test-{uuid.uuid4().hex}"
+    result = server.graphql(CREATE, {"input": {"name": name, "partitions": partitions, **fields}})
+    assert result["createTenant"] == {"created": True}
+    with memql.open(server.path, tenant=name) as database:
+        database.tenant_name = name
+        yield database
+    assert server.graphql(_DELETE, {"name": name})["deleteTenant"]["__typename"] == "DeleteTenantPayload"
+
+
+def post(db, query, variables=None, *, partition=None, key=None, headers=None):
+    """Return the body of the response to an operation of the administrator, or of whoever has the key."""
+    key = key or (db.path / "admin.key").read_text().strip()
+    headers = {"authorization": f"Bearer {key}", "x-memql-tenant": db.tenant_name, **(headers or {})}
+    headers |= {} if partition is None else {"x-memql-partition": str(partition)}
+    body = {"query": query, "variables": variables or {}}
+    url = db.url.removesuffix("/graphql")
+    return httpx.post(f"{url}/graphql", json=body, headers=headers, timeout=60, trust_env=False).json()
+
+
+def list_differing_copies(data, tenant):
+    root = data / "tenants"
+    numbers = range(read_partition_map(root, tenant).count)
+    return [id_ for number in numbers for id_ in find_differing_copies(root / tenant, root / f"{tenant}.{number}")]
+
+
+def wait_until_copies_agree(db):
+    wait_until(lambda: not list_differing_copies(db.path, db.tenant_name))
