@@ -5,6 +5,7 @@ client can name.
 """
 
 import re
+import zlib
 from contextlib import closing, suppress
 from pathlib import Path
 
@@ -34,12 +35,17 @@ def parse_journal_name(name: str) -> tuple[str, Partition]:
     return (match[1], int(match[2])) if match else (name, HOME)
 
 
-def create_journal(
-    directory: Path, partitions: PartitionMap, partition: Partition, clock: Clock, uid: bytes | None = None
-) -> None:
+def create_uid(partitions: PartitionMap, partition: Partition, clock: Clock) -> bytes:
+    """Return the uid for a new journal. A cluster takes the shard from its first four bytes, so these are consecutive
+    within a tenant: random ones would put some partitions into the same shard, and so on the same node."""
+    number = zlib.crc32(partitions.id.encode()) // 2 + partitions.partitions.index(partition)
+    return number.to_bytes(4, "big") + clock.entropy(12)
+
+
+def create_journal(directory: Path, partitions: PartitionMap, partition: Partition, clock: Clock) -> None:
     """Create one journal of a new partitioned tenant. Raise `JournalError` or `OSError` if the disk fails."""
     create_directory(directory)
-    opened_journal = open_journal(directory, clock, uid)
+    opened_journal = open_journal(directory, clock, create_uid(partitions, partition, clock))
     if isinstance(opened_journal, JournalDamage):
         raise JournalError(str(opened_journal))
     events: list[Event] = [declare_partition(partitions, partition)]

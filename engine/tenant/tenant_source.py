@@ -54,8 +54,11 @@ class TenantSource(Protocol):
         ...
 
     def find_partitions(self, name: str) -> PartitionMap | Refusal | None:
-        """Return how a tenant is partitioned; None if it isn't, or doesn't exist. This is quick whenever
-        `is_owner_known` is true."""
+        """Return how a tenant is partitioned; None if it isn't, or doesn't exist."""
+        ...
+
+    def are_partitions_known(self, name: str) -> bool:
+        """Return whether `find_partitions` need not ask another process now."""
         ...
 
     def find_owner(self, name: str) -> str | None:
@@ -138,6 +141,9 @@ class LocalTenants:
             except JournalError as error:
                 return unavailable("JOURNAL_DAMAGED", str(error), f"memql verify --tenant {name}")
         return self._maps[name][1]
+
+    def are_partitions_known(self, name: str) -> bool:
+        return True
 
     def find_owner(self, name: str) -> None:
         return None

@@ -5,6 +5,7 @@ partition. The organization's items and the catalog are written at home, and cop
 """
 
 import hashlib
+import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
@@ -12,8 +13,8 @@ from typing import Literal, TypeAlias
 from memql.errors import Refusal, invalid
 
 MAX_PARTITIONS = 256
-MAX_GROUPED_USERS = 100_000
-"""Users that are put into groups by name. Every journal and every process has the list."""
+MAX_GROUP_BYTES = 1_000_000
+"""Size of the list of users and their groups. Every process has it, and a cluster keeps it in one key of etcd."""
 
 HOME: Literal["home"] = "home"
 Partition: TypeAlias = int | Literal["home"]
@@ -71,9 +72,9 @@ def create_partition_map(
             if by_user.setdefault(user, name) != name:
                 message = f"`{user[:80]}` is in the groups `{by_user[user][:80]}` and `{name[:80]}`"
                 return invalid("INVALID_VALUE", message, f"groups[{index}].users", "make them one group")
-    if len(by_user) > MAX_GROUPED_USERS:
-        message, hint = f"more than {MAX_GROUPED_USERS:,} users are in groups", "group them by a separator in their IDs"
-        return invalid("LIMIT_EXCEEDED", message, "groups", hint)
+    if len(json.dumps(by_user)) > MAX_GROUP_BYTES:
+        message = f"the list of groups is longer than {MAX_GROUP_BYTES:,} bytes"
+        return invalid("LIMIT_EXCEEDED", message, "groups", "group the users by a separator in their IDs")
     return PartitionMap(id_, count, separator, by_user)
 
 

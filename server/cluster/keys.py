@@ -10,6 +10,8 @@
 | `pin/<shard>` | the node that owns the shard whenever it runs and is not drained |
 | `handover/<shard>` | the next owner of the shard, and the tenants that it opens before; with the lease of the owner |
 | `tenant/<name>` | uid of the tenant |
+| `map/<name>` | how a tenant is partitioned, with the uid of its home. Each partition is a `tenant/<name>.<number>` |
+| `partition/<shard>/<name>` | empty: the shard has this partition, so it is busier than others |
 | `log/<uid>/<position>` | records from that position, encrypted, with the epoch of their owner |
 | `part/<uid>/<position>/<digest>/<offset>` | a part of a large batch |
 | `archive` | the id of the archive |
@@ -94,6 +96,17 @@ class ClusterKeys:
         """The common prefix of all tenants."""
         return self._key("tenant", "")
 
+    def partition_map(self, name: str) -> bytes:
+        return self._key("map", name)
+
+    @cached_property
+    def partitions(self) -> bytes:
+        """The common prefix of the partitions of all tenants."""
+        return self._key("partition", "")
+
+    def partition(self, uid: bytes, name: str) -> bytes:
+        return self.partitions + encode_number(self.shard_of(uid)) + b"/" + name.encode()
+
     @cached_property
     def logs(self) -> bytes:
         """The common prefix of the records of all tenants."""
@@ -161,7 +174,7 @@ class ClusterKeys:
         return self._key("trimmed", uid.hex())
 
     def shard_of(self, uid: bytes) -> int:
-        """Return the shard of a tenant. Uids are random."""
+        """Return the shard of a tenant. Uids are random, except that those of its partitions follow it."""
         return int.from_bytes(uid[:4], "big") % self.shard_count
 
 

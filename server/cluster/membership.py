@@ -11,7 +11,7 @@ An owner gives a shard directly to the next one, which opens its tenants before.
 ones finish.
 """
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence, Set
 from dataclasses import dataclass
 
 from engine.runtime.clock import ClusterClock
@@ -145,6 +145,8 @@ class Membership:
         """The node that owns each shard, as of the last update."""
         self.pins: Mapping[int, str] = {}
         """The node to which an operator has moved some shards, as of the last update."""
+        self.busy_shards: Set[int] = frozenset()
+        """The shards with partitions, as of the last update."""
         self._has_successor = False
         """Whether another node can take over shards, as of the last update."""
         self.handovers: Mapping[int, Handover] = {}
@@ -200,7 +202,9 @@ class Membership:
         if lease is None or not lease.is_valid():
             return
         prefixes = self._keys.nodes, self._keys.owners, self._keys.drains, self._keys.handovers, self._keys.pins
-        state = self._etcd.transact((), tuple(Get(prefix, prefix_end(prefix)) for prefix in prefixes))
+        state = self._etcd.transact((), tuple(Get(it, prefix_end(it)) for it in (*prefixes, self._keys.partitions)))
+        partitions = (pair.key.removeprefix(self._keys.partitions) for pair in state.responses[5])
+        self.busy_shards = {int(each.partition(b"/")[0], 16) for each in partitions}
         nodes = {pair.key.removeprefix(self._keys.nodes).decode(): pair for pair in state.responses[0]}
         owners = {int(pair.key.removeprefix(self._keys.owners), 16): pair for pair in state.responses[1]}
         drained_nodes = {pair.key.removeprefix(self._keys.drains).decode() for pair in state.responses[2]}
@@ -220,7 +224,7 @@ class Membership:
             self.urls = {**self.urls, self._node: self._url}
         # If all nodes are drained, they keep their shards.
         serving_nodes = leases.keys() - drained_nodes or leases.keys()
-        placement = place_shards(serving_nodes, self.owners, self.pins, self._keys.shard_count)
+        placement = place_shards(serving_nodes, self.owners, self.pins, self._keys.shard_count, self.busy_shards)
         self._release(placement, leases)
         self._claim([shard for shard, node in placement.items() if node == self._node and shard not in owners], lease)
 

@@ -2,8 +2,11 @@
 
 import shutil
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import orjson
 
 from engine.database.backup.segments import split_segments
 from engine.database.backup.storage import BackupStorage
@@ -15,9 +18,10 @@ from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, fin
 from engine.model.record_format import GENESIS, RecordDamage
 from engine.runtime.clock import Clock, ClusterClock
 from engine.runtime.refusals import RefusedError
+from engine.tenant.partition_journals import create_journal, name_journal, parse_journal_name
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import OpenedLog
-from memql.catalog.partitions import PartitionMap
+from memql.catalog.partitions import HOME, Partition, PartitionMap
 from memql.errors import Refusal, conflict, not_found, unavailable
 from server.cluster.etcd import Condition, Delete, Etcd, EtcdError, Get, KeyValue, Operation, Put, prefix_end
 from server.cluster.keys import DELETED, ClusterKeys, encode_number
@@ -62,6 +66,8 @@ class ClusterTenants:
         """Where content may be left that was erased from tenants of this node."""
         self._uids: dict[str, tuple[bytes, float]] = {}
         """The uid of each tenant that this node has used, and until when it is certain."""
+        self._maps: dict[str, tuple[bytes, PartitionMap | None]] = {}
+        """The partitions of each tenant that this node has used, after its uid. They never change for that."""
         self._open_logs: dict[str, ClusterLog] = {}
 
     def names(self) -> list[str]:
@@ -106,6 +112,22 @@ class ClusterTenants:
             return ""
         return self.membership.find_other_owner(self.keys.shard_of(uid)) if uid else None
 
+    def find_partitions(self, name: str) -> PartitionMap | None:
+        """Without etcd, a tenant that is new to this node seems to have none. No request reaches its home meanwhile."""
+        with suppress(EtcdError):
+            if (uid := self._find_uid(name)) is None:
+                self._maps.pop(name, None)
+            elif uid != self._maps.get(name, (b"", None))[0]:
+                pairs = self.etcd.transact((), (Get(self.keys.partition_map(name)),)).responses[0]
+                fields = orjson.loads(pairs[0].value) if pairs else {}
+                self._maps[name] = uid, PartitionMap(**fields["map"]) if fields.get("home") == uid.hex() else None
+        return self._maps.get(name, (b"", None))[1]
+
+    def are_partitions_known(self, name: str) -> bool:
+        log = self._open_logs.get(name)
+        is_uid_known = (log is not None and not log.journal.is_closed) or self.is_owner_known(name)
+        return is_uid_known and name in self._maps and self._maps[name][0] == self._find_uid(name)
+
     def is_owner_known(self, name: str) -> bool:
         _, valid_until = self._uids.get(name, (b"", 0))
         return self.clock.monotonic() + _UID_SECONDS / 10 < valid_until  # It must not expire before `find_owner`.
@@ -132,10 +154,14 @@ class ClusterTenants:
             return error.refusal
 
     def create_partitioned(self, name: str, partitions: PartitionMap, clock: Clock) -> bool | Refusal:
-        raise NotImplementedError
-
-    def find_partitions(self, name: str) -> PartitionMap | Refusal | None:
-        return None
+        if (missing := self.check_exists(name)) is None or missing is ETCD_UNAVAILABLE:
+            return missing or False
+        with TemporaryDirectory() as folder:
+            directories = {partition: Path(folder, str(partition)) for partition in partitions.partitions}
+            for partition, directory in directories.items():
+                create_journal(directory, partitions, partition, clock)
+            refusal = self.add_partitioned(name, partitions, directories)
+        return True if refusal is None else refusal.problems[0].code != "TENANT_EXISTS" and refusal
 
     def _create(self, name: str, uid: bytes) -> bool:
         """Create a tenant with an empty archive. Return False if it exists already."""
@@ -155,7 +181,52 @@ class ClusterTenants:
         self.archive.delete(uid)
         return False
 
-    def add(self, name: str, directory: Path) -> Refusal | None:
+    def add_partitioned(
+        self, name: str, partitions: PartitionMap, directories: Mapping[Partition, Path]
+    ) -> Refusal | None:
+        """Create a tenant from the closed journals of its home and partitions, like `add`. It exists once the home is
+        added, which comes last. The next attempt for this name ends an earlier one, and deletes what that has left."""
+        home_key, map_key = self.keys.tenants + name.encode(), self.keys.partition_map(name)
+        value = orjson.dumps({"home": (read_uid(directories[HOME]) or b"").hex(), "map": partitions})
+        try:
+            if refusal := check_log_format(self.etcd, self.keys):
+                return refusal
+            if (replacement := self._plan_replacement(name)) is None:
+                return _tenant_exists(name)
+            prefix = home_key + b"."
+            start = self.etcd.transact(tuple(replacement[0]), (Put(map_key, value), Get(prefix, prefix_end(prefix))))
+            if not start.succeeded:
+                return _tenant_exists(name)
+            is_latest = Condition(map_key, start.revision, "changed")
+            for pair in start.responses[-1]:
+                deletions = self._list_deletions(pair.value, pair.key.removeprefix(self.keys.tenants).decode())
+                self.etcd.transact((is_latest,), (Delete(pair.key), *deletions))
+        except EtcdError:
+            return ETCD_UNAVAILABLE
+        for partition in reversed(partitions.partitions):
+            if refusal := self.add(name_journal(name, partition), directories[partition], is_latest):
+                return refusal
+        self._uids.pop(name, None)
+        return None
+
+    def _plan_replacement(self, name: str) -> tuple[list[Condition], list[Operation]] | None:
+        """Return the conditions under which a name is free or has a tenant without records, and the operations that end
+        this one. Return None if it has records."""
+        key = self.keys.tenants + name.encode()
+        if not (existing := self.etcd.transact((), (Get(key),)).responses[0]):
+            return [Condition(key, 0)], []
+        uid, mark_key = existing[0].value, self.keys.trim_mark(existing[0].value)
+        marks = self.etcd.transact((), (Get(mark_key),)).responses[0]
+        if not marks or TrimMark.decode(marks).position:
+            return None
+        conditions = [
+            Condition(key, existing[0].changed, "changed"),
+            Condition(mark_key, marks[0].changed, "changed"),
+            Condition(self.keys.log(uid) + encode_number(1), 0),
+        ]
+        return conditions, self._list_deletions(uid, name)
+
+    def add(self, name: str, directory: Path, *further_conditions: Condition) -> Refusal | None:
         """Create a tenant with the records of a closed journal. It replaces a tenant of that name without records."""
         uid = read_uid(directory)
         assert uid, "the journal was just written"
@@ -164,20 +235,12 @@ class ClusterTenants:
             if refusal := check_log_format(self.etcd, self.keys):
                 return refusal
             self._identify_archive()
-            key = self.keys.tenants + name.encode()
-            existing = self.etcd.transact((), (Get(key),)).responses[0]
-            conditions, operations = [Condition(key, 0)], list[Operation]()
-            for pair in existing:
-                mark_key = self.keys.trim_mark(pair.value)
-                marks = self.etcd.transact((), (Get(mark_key),)).responses[0]
-                if not marks or TrimMark.decode(marks).position:
-                    return _tenant_exists(name)
-                conditions = [
-                    Condition(key, pair.changed, "changed"),
-                    Condition(mark_key, marks[0].changed, "changed"),
-                    Condition(self.keys.log(pair.value) + encode_number(1), 0),
-                ]
-                operations = self._list_deletions(pair.value, name)
+            if (replacement := self._plan_replacement(name)) is None:
+                return _tenant_exists(name)
+            key, (conditions, operations) = self.keys.tenants + name.encode(), replacement
+            conditions += further_conditions
+            if parse_journal_name(name)[1] != HOME:
+                operations.append(Put(self.keys.partition(uid, name), b""))
             mark = self._archive_journal(uid, name, directory)
             return None if self._register(key, uid, mark, conditions, *operations) else _tenant_exists(name)
         except EtcdError:
@@ -216,7 +279,7 @@ class ClusterTenants:
             if not pairs:
                 return not_found("tenant", name, "tenant")
             uid = pairs[0].value
-            operations = Delete(key), *self._list_deletions(uid, name)
+            operations = Delete(key), Delete(self.keys.partition_map(name)), *self._list_deletions(uid, name)
             self.etcd.transact((Condition(key, pairs[0].changed, "changed"),), operations)
             self._uids.pop(name, None)
             self._wait_for_deletion(uid)
@@ -227,7 +290,12 @@ class ClusterTenants:
     def _list_deletions(self, uid: bytes, name: str) -> list[Operation]:
         """Return the operations that end a tenant, apart from its name."""
         keys = self.keys
-        deleted_keys = keys.trim_mark(uid), keys.webhooks(uid, name), keys.deadline(uid, name)
+        deleted_keys = (
+            keys.trim_mark(uid),
+            keys.webhooks(uid, name),
+            keys.deadline(uid, name),
+            keys.partition(uid, name),
+        )
         return [*map(Delete, deleted_keys), Put(keys.purge(uid), DELETED)]
 
     def _wait_for_deletion(self, uid: bytes) -> None:
@@ -265,7 +333,7 @@ class ClusterTenants:
         position = 0
         try:
             uid = self._find_uid(name)
-            if uid is None:
+            if uid is None and parse_journal_name(name)[1] == HOME:
                 self._create_here(name)
                 uid = self._find_uid(name)
             tail = self.open_tail(uid) if uid else None

@@ -51,6 +51,12 @@ SESSION_POSITION = "atLeast"
 response then has the extension `position`, to be sent with the next request."""
 _TURN_EVENTS = 8
 """Events of one write beyond which it counts as a part of an import, and lets contexts go first."""
+_OTHER_PARTITIONS = unavailable(
+    "PARTITION_DIFFERS",
+    "the tenant was replaced just now, or some of its partitions are missing",
+    "retry in a moment; if that fails, run `memql verify`",
+    is_temporary=True,
+)
 
 
 class Context:
@@ -418,12 +424,14 @@ class Context:
         """Return the tenant if it is open. While this request opens it, nothing else may acquire it for the request."""
         if self._tenant is None and not self._open_lock.locked():
             self._tenant = self.tenants.acquire_if_open(self.route.journal)
-        return self._tenant
+        return self._tenant if self._tenant and self.route.fits(self._tenant.catalog.partitions) else None
 
     async def _open_tenant(self, for_write: bool) -> Tenant | Refusal:
-        tenant = await self.tenants.acquire(self.route.journal, for_write=for_write)
+        tenant = self._tenant or await self.tenants.acquire(self.route.journal, for_write=for_write)
         if isinstance(tenant, Tenant):
             self._tenant = tenant
+            if not self.route.fits(tenant.catalog.partitions):
+                return _OTHER_PARTITIONS
         elif tenant.reason is Reason.NOT_FOUND and self.route.partition == HOME:
             return self.tenants.unknown_tenant(self.tenant_name, self.identity)
         elif tenant is NOT_OWNER:

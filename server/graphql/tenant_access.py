@@ -109,7 +109,7 @@ class TenantAccess:
     async def find_partitions(self, name: str) -> PartitionMap | Refusal | None:
         """Return how a tenant is partitioned; None if it isn't."""
         source = self.registry.source
-        if self.cluster is None or source.is_owner_known(name):
+        if source.are_partitions_known(name):
             return source.find_partitions(name)
         return await asyncio.to_thread(source.find_partitions, name)
 

@@ -28,6 +28,10 @@ class Route:
     def journal(self) -> str:
         return name_journal(self.tenant, self.partition)
 
+    def fits(self, partitions: PartitionMap | None) -> bool:
+        """Return whether it was chosen by the map that the journal has. Otherwise that may lack the caller's items."""
+        return (self.partitions and self.partitions.id) == (partitions and partitions.id)
+
     def to(self, partition: Partition) -> Self:
         return replace(self, partition=partition, is_fixed=True)
 

@@ -56,12 +56,13 @@ class Follower:
 
     def _find_followed_shards(self, nodes: set[str], owner_of: Mapping[int, KeyValue]) -> set[int]:
         """Return the shards that this node would claim if their owner was gone."""
-        node, shard_count = self._tenants.membership.node, self._tenants.keys.shard_count
+        membership, shard_count = self._tenants.membership, self._tenants.keys.shard_count
+        node, pins, busy_shards = membership.node, membership.pins, membership.busy_shards
         owners = {shard: pair.value.decode() for shard, pair in owner_of.items()}
         followed_shards = set[int]()
         for owner in set(owners.values()) - {node}:
             remaining = {shard: other for shard, other in owners.items() if other != owner}
-            placement = place_shards({*nodes, node} - {owner}, remaining, self._tenants.membership.pins, shard_count)
+            placement = place_shards({*nodes, node} - {owner}, remaining, pins, shard_count, busy_shards)
             followed_shards |= {shard for shard, it in owners.items() if it == owner and placement[shard] == node}
         return followed_shards
 

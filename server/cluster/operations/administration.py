@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Sequence
 
 import orjson
 
-from engine.tenant.tenant_source import check_tenant_name
+from engine.tenant.tenant_source import check_journal_name
 from memql.errors import Problem, Reason, Refusal, conflict, not_found, suggest_name
 from server.cluster.etcd import Delete, EtcdError, Get, KeyValue, Put, prefix_end
 from server.cluster.keys import encode_number
@@ -117,7 +117,7 @@ class EtcdAdministration:
         return placements
 
     def move_tenant(self, name: str, node: str | None) -> Refusal | None:
-        if refusal := check_tenant_name(name):
+        if refusal := check_journal_name(name):
             return refusal
         try:
             uids = self._etcd.transact((), (Get(self._keys.tenants + name.encode()),)).responses[0]

@@ -1,11 +1,15 @@
 """Let the nodes of a cluster, its etcd, its archive and the connections between them fail, while clients use it.
 
     python -m tests.soak.cluster_faults [--seconds 60] [--seed 1] [--only 'node killed'] [--no-fence | --no-guard]
+    python -m tests.soak.cluster_faults --partitions 4
 
 No acknowledged write may be lost or doubled, no read may be older than a write that was acknowledged before it, and
 subscriptions must send each memory once. With `--no-fence`, nodes write without the condition that they are still the
 owner. With `--no-guard`, they answer from data that may be outdated. The run must notice either, and return 1. It then
 causes only the fault that reveals it.
+
+With `--partitions`, users chat in one partitioned tenant, whose documents change and are erased. Afterwards its copies
+must agree, no file may have an erased word, and a backup from the middle of the run must restore.
 """
 
 import argparse
@@ -17,11 +21,14 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from itertools import chain
 from statistics import median
 
 from tests.soak.cluster_faults.clients import REFUSALS, TENANTS, Clients
 from tests.soak.cluster_faults.faults import FAULTS
 from tests.soak.cluster_faults.node import BROKEN_RULE
+from tests.soak.cluster_faults.partition_files import find_erased_words, list_differing_copies
+from tests.soak.cluster_faults.partitioned import TENANT, PartitionedClients
 from tests.soak.cluster_faults.proxied_cluster import LEASE_SECONDS, ProxiedCluster, run_cluster
 
 REVEALING_FAULTS = {"fence": "node paused", "guard": "node cut off from etcd"}
@@ -41,8 +48,9 @@ class FaultStatistics:
 
 
 async def cause_faults(
-    cluster: ProxiedCluster, clients: Clients, names: list[str], seconds: float, min_fault_seconds: float
-) -> Mapping[str, FaultStatistics]:
+    cluster: ProxiedCluster, clients: Clients | PartitionedClients, names: list[str], seconds: float,
+    min_fault_seconds: float,
+) -> Mapping[str, FaultStatistics]:  # fmt: skip
     """Cause one fault after another, all of them equally often."""
     statistics, end = defaultdict[str, FaultStatistics](FaultStatistics), time.monotonic() + seconds
     remaining_names: list[str] = []
@@ -54,7 +62,7 @@ async def cause_faults(
         async with FAULTS[name](cluster):
             await asyncio.sleep(cluster.random.uniform(min_fault_seconds, MAX_FAULT_SECONDS))
         await asyncio.sleep(2)
-        statistics[name].pauses.append(max(clients.find_pause(tenant, started_at) for tenant in TENANTS))
+        statistics[name].pauses.append(clients.find_longest_pause(started_at))
         statistics[name].codes += clients.codes - codes
         print(
             f"{name}: {statistics[name].pauses[-1]:.1f} s, {dict(clients.codes - codes)}", file=sys.stderr, flush=True
@@ -99,18 +107,38 @@ async def find_violations(clients: Clients) -> bool:
     return bool(results.total() or clients.stale_count)
 
 
+async def find_partition_violations(cluster: ProxiedCluster, clients: PartitionedClients) -> bool:
+    is_broken = await clients.find_violations()
+    differing_ids = await list_differing_copies(cluster)
+    files = find_erased_words(cluster, chain.from_iterable(clients.erasures.values()))
+    print(f"copies that differ {len(differing_ids)} files with erased words {len(files)}", *differing_ids, *files)
+    return is_broken or bool(differing_ids or files)
+
+
+async def create_clients(cluster: ProxiedCluster, options: argparse.Namespace) -> Clients | PartitionedClients:
+    if not options.partitions:
+        cluster.tenants = list(TENANTS)
+        return Clients(cluster.choose_url, random.Random(options.seed))
+    await cluster.administer("createTenant", f'name: "{TENANT}", partitions: {options.partitions}')
+    cluster.tenants = [TENANT, *(f"{TENANT}.{number}" for number in range(options.partitions))]
+    return PartitionedClients(cluster.choose_url, random.Random(options.seed), options.partitions)
+
+
 async def run(options: argparse.Namespace) -> int:
     names = options.only or list(FAULTS)
     # A broken rule shows only after another node has taken over.
     min_fault_seconds = MAX_FAULT_SECONDS if options.broken_rule else LEASE_SECONDS / 2
     async with run_cluster(random.Random(options.seed)) as cluster:
-        clients = Clients(cluster.choose_url, random.Random(options.seed))
+        clients = await create_clients(cluster, options)
         await clients.start()
         try:
             print_statistics(await cause_faults(cluster, clients, names, options.seconds, min_fault_seconds))
             async with asyncio.timeout(FINAL_SECONDS):
                 await clients.stop()
-                is_broken = await find_violations(clients)
+                if isinstance(clients, Clients):
+                    is_broken = await find_violations(clients)
+                else:
+                    is_broken = await find_partition_violations(cluster, clients)
         except TimeoutError:
             print("the clients can't finish")
             is_broken = True
@@ -126,6 +154,7 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=60)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--only", action="append", choices=FAULTS, help="cause only this fault; may be repeated")
+    parser.add_argument("--partitions", type=int, help="use one tenant with so many partitions")
     rules = parser.add_mutually_exclusive_group()
     for rule in ("fence", "guard"):
         rules.add_argument(f"--no-{rule}", dest="broken_rule", action="store_const", const=rule)

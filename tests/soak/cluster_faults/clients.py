@@ -177,10 +177,10 @@ class Clients:
             self.read_count += 1
             self.stale_count += result["memories"]["totalCount"] < minimum
 
-    def find_pause(self, tenant: str, start: float) -> float:
-        """Return the longest time since `start` in which no write to a tenant was acknowledged."""
-        times = [each for each in self.histories[tenant].acknowledged_at if each > start]
-        return max(after - before for before, after in pairwise([start, *times, time.monotonic()]))
+    def find_longest_pause(self, start: float) -> float:
+        """Return the longest time since `start` in which no write to some tenant was acknowledged."""
+        times = ([each for each in history.acknowledged_at if each > start] for history in self.histories.values())
+        return max(after - before for each in times for before, after in pairwise([start, *each, time.monotonic()]))
 
     async def stop(self) -> None:
         """Let all clients finish their current requests."""

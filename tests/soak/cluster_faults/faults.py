@@ -7,7 +7,6 @@ import signal
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 
-from tests.soak.cluster_faults.clients import TENANTS
 from tests.soak.cluster_faults.node import SLOW_ARCHIVE_FILE
 from tests.soak.cluster_faults.proxied_cluster import ETCD_QUOTA, LEASE_SECONDS, ProxiedCluster
 
@@ -61,7 +60,7 @@ async def drain_node(cluster: ProxiedCluster) -> AsyncIterator[None]:
 
 @asynccontextmanager
 async def move_tenant(cluster: ProxiedCluster) -> AsyncIterator[None]:
-    tenant = cluster.random.choice(TENANTS)
+    tenant = cluster.random.choice(cluster.tenants)
     await cluster.administer("moveTenant", f'name: "{tenant}", node: "{cluster.choose_node().name}"')
     yield
     await cluster.administer("moveTenant", f'name: "{tenant}"')

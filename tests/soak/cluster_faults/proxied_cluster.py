@@ -90,6 +90,8 @@ class ProxiedCluster:
         """The proxies through which the other members reach each member of etcd."""
         self.random = chance
         self.nodes: list[ProxiedNode] = []
+        self.tenants: list[str] = []
+        """The journals that clients use."""
         self.guest: ProxiedNode
         """A node that joins now and then."""
         self._remaining_nodes: list[ProxiedNode] = []

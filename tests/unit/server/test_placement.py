@@ -2,6 +2,7 @@
 
 from collections import Counter
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -48,3 +49,17 @@ def test_shards_of_a_missing_node_are_distributed() -> None:
 
 def test_cluster_without_nodes_has_no_placement() -> None:
     assert place_shards((), {}, {}, 64) == {}
+
+
+@pytest.mark.parametrize("node_count", [2, 3, 4])
+def test_partitions_are_spread_however_the_nodes_have_joined(node_count):
+    busy_shards, owners = set(range(20, 28)), {}
+    nodes = [f"node-{number}" for number in range(node_count)]
+    for count in range(1, node_count + 1):
+        owners = place_shards(nodes[:count], owners, {}, 64)
+    owners = place_shards(nodes, owners, {}, 64, busy_shards)
+    assert {sum(owners[shard] == node for shard in busy_shards) for node in nodes} <= {
+        8 // node_count,
+        -(-8 // node_count),
+    }
+    assert place_shards(nodes, owners, {}, 64, busy_shards) == owners
