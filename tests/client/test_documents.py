@@ -123,3 +123,10 @@ def test_a_removed_document_can_be_put_again(memql_db, ann, put):
 def test_a_memory_can_be_the_organizations(memql_db, ann):
     memql_db.remember("The shop closes at six.", domain="organization")
     assert ann.query("MATCH (m:Memory) RETURN m.text AS text")[0]["text"] == "The shop closes at six."
+
+
+def test_payload_has_the_document_if_only_its_plain_fields_are_selected(memql_db):
+    operation = """mutation {
+        putDocument(input: {key: "a", text: "Hi"}) { ... on PutDocumentPayload { document { key } } }
+    }"""
+    assert memql_db.graphql(operation) == {"putDocument": {"document": {"key": "a"}}}

@@ -117,14 +117,15 @@ async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocu
     if isinstance(outcome := await context.run_on_tenant(write, for_write=not input_.dry_run), Refusal):
         return outcome
     receipt, events, section_count, notices = outcome
-    fields = nested_fields(requested_fields(info._raw_info), "document")
+    selected = [each for each in requested_fields(info._raw_info) if each.name == "document"]
+    fields = nested_fields(selected, "document")
 
     def read_document(builder: ResponseBuilder) -> Document | None:
         stream = builder.view.index.item(receipt.ids[0])
         streams = builder.view.last_known_items([stream.root] if stream and not stream.erased else [])
         if streams and (missing := section_count - len(find_sections(builder.view, streams[0]))) > 0:
             notices.append(f"{missing:,} of {section_count:,} sections stay forgotten until their text changes")
-        return create_document(builder.view, streams[0], fields) if streams and fields else None
+        return create_document(builder.view, streams[0], fields) if streams and selected else None
 
     document = await context.read(read_document, ReadOptions(as_of=receipt.position)) if receipt.ids else None
     added = sum(isinstance(event, ItemRecorded) and event.kind == "Event" for event in events)
