@@ -76,7 +76,10 @@ async def act_as(
     if Scope.WRITE in scopes:
         role = Role.USER if is_end_user else Role.MEMBER
     user = Principal(principal, is_end_user=is_end_user)
-    return replace(identity, principal=user, scopes=scopes, role=role, kind=PrincipalKind.USER)
+    is_delegated = identity.is_delegated or principal != caller.id
+    return replace(
+        identity, principal=user, scopes=scopes, role=role, kind=PrincipalKind.USER, is_delegated=is_delegated
+    )
 
 
 async def _check_end_user(identity: Identity, principal: str, tenant: str, keys: KeyStore | None) -> Refusal | None:

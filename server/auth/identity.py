@@ -66,6 +66,7 @@ class Identity:
     never). `key` identifies the caller in rate limits and quotas. `scopes` are those of the `role`, or some of them.
     `session_id` is set if the caller signed in from a browser, and `credentials` are those that it used then.
     `login_id` is set after a password or single sign-on, and `account` is the name that belongs to the password.
+    `is_delegated`: the credentials are those of somebody who acts for this principal, and perhaps for many others.
     """
 
     principal: Principal
@@ -79,6 +80,7 @@ class Identity:
     credentials: str = field(default="", repr=False, compare=False)
     login_id: str | None = field(default=None, compare=False)
     account: str | None = field(default=None, compare=False)
+    is_delegated: bool = field(default=False, compare=False)
 
     @property
     def credential_ids(self) -> frozenset[str]:

@@ -56,6 +56,11 @@ class Cluster(Protocol):
         """The webhooks of all tenants."""
         ...
 
+    @property
+    def node_count(self) -> int:
+        """The nodes that own shards, as of the last look."""
+        ...
+
     def refresh_owners(self) -> None:
         """Read who owns the shards within moments, instead of at the usual time. Never waits."""
         ...

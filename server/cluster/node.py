@@ -184,6 +184,10 @@ class ClusterNode:
             self._logged_state = state
         self._last_state = state
 
+    @property
+    def node_count(self) -> int:
+        return len(set(self._membership.owners.values()))
+
     def refresh_owners(self) -> None:
         self._is_update_requested.set()
 

@@ -198,7 +198,14 @@ class AdmissionControl(SchemaExtension):
             return []
         if not is_rate_limited(identity, self._limits):
             return []
-        exceeded = self._rates.spend(identity.key, context.tenant_name if isinstance(context, Context) else "", cost)
+        if isinstance(context, Context):
+            count = context.tenants.count_servers(context.route.partitions)
+            exceeded = self._rates.spend(
+                identity.key, context.tenant_name, cost, caller_servers=count if identity.is_delegated else 1,
+                tenant_servers=count,
+            )  # fmt: skip
+        else:
+            exceeded = self._rates.spend(identity.key, "", cost)
         if exceeded is None:
             return []
         setting, maximum, wait_ms = exceeded

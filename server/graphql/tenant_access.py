@@ -113,6 +113,13 @@ class TenantAccess:
             return source.find_partitions(name)
         return await asyncio.to_thread(source.find_partitions, name)
 
+    def count_servers(self, partitions: PartitionMap | None) -> int:
+        """Return how many processes or nodes serve the users of a tenant."""
+        if partitions is None:
+            return 1
+        count = self.cluster.node_count if self.cluster else self.settings.settings.processes
+        return max(min(count, partitions.count), 1)
+
     def refresh_owners(self) -> None:
         """Let `find_owner` soon have newer data, since a request has found it outdated."""
         if self.cluster:

@@ -78,14 +78,19 @@ class CostRates:
         self._tenants = RateLimiter(limits.tenant_cost_per_minute)
         self._process = RateLimiter(limits.process_cost_per_minute)
 
-    def spend(self, caller: str, tenant: str, cost: int) -> ExceededRate | None:
+    def spend(
+        self, caller: str, tenant: str, cost: int, *, caller_servers: int = 1, tenant_servers: int = 1
+    ) -> ExceededRate | None:
         """Spend `cost` from each limit, up to the first that is exceeded. The narrowest comes first, so that what a
-        caller sends beyond its own limit uses up nothing of the others."""
-        for setting, limiter, key in (
-            ("cost_per_minute", self.principals, caller),
-            ("tenant_cost_per_minute", self._tenants, tenant),
-            ("process_cost_per_minute", self._process, ""),
+        caller sends beyond its own limit uses up nothing of the others.
+
+        If several processes serve the caller or the tenant, each has an equal share of that limit."""
+        for setting, limiter, key, server_count in (
+            ("cost_per_minute", self.principals, caller, caller_servers),
+            ("tenant_cost_per_minute", self._tenants, tenant, tenant_servers),
+            ("process_cost_per_minute", self._process, "", 1),
         ):
-            if wait_ms := limiter.spend(key, cost):
+            # An operation that fits into the limit must be able to run, even if it is larger than a share.
+            if wait_ms := limiter.spend(key, max(cost, min(cost * server_count, limiter.cost_per_minute // 2))):
                 return ExceededRate(setting, limiter.cost_per_minute, wait_ms)
         return None

@@ -86,7 +86,7 @@ class PartitionedClients:
                     assert code not in ("INTERNAL", "GRAPHQL_INVALID"), body
                 elif "problems" in body["data"]["result"]:
                     code = body["data"]["result"]["problems"][0]["code"]
-                    assert body["data"]["result"]["__typename"] == "UnavailableError", body
+                    assert body["data"]["result"]["__typename"] == "Unavailable", body
                 else:
                     return dict(body["data"]["result"])
             self.codes[code] += 1

@@ -1,0 +1,166 @@
+"""The number of partitions changes nothing for a user: the same steps give each the same items and contexts.
+
+The sentences are model-labelled.
+"""
+
+import re
+from contextlib import ExitStack
+
+import pytest
+from hypothesis import Phase, example, given, settings
+from hypothesis import strategies as st
+
+from tests.harness.example_counts import count_examples
+from tests.harness.partitions import list_differing_copies, name_users, open_tenant, post
+
+pytestmark = pytest.mark.slow
+
+USERS = [*name_users(4), name_users(4, "other")[1]]
+MESSAGES = (
+    "I live in Porto and work at Brightwell.", "I moved to Ghent last month.", "I am allergic to peanuts.",
+    "Remind me to renew my passport by 3 March 2031.", "I spent 40 euros on the Chai, and it was stale.",
+    "My sister Nora teaches chemistry.", "Please forget that I am allergic to peanuts.",
+    "The Quillon Depot lost my parcel again.", "I want to run a marathon next year.",
+)  # fmt: skip
+DOCUMENTS = (
+    "# Returns\n\nParcels go back to the Quillon Depot within 30 days.\n\n# Hours\n\nThe desk opens at nine.",
+    "# Returns\n\nParcels go back to the Marlow Depot within 14 days. See [the depots](b).",
+    "# Quillon Depot\n\nIlse Brandt manages the Quillon Depot. It is closed on Sundays.",
+)
+NOTES = ("The Chai is sold out until May", "Refunds take five days", "Brightwell gets a discount")
+QUESTIONS = (
+    "Where do I live?", "Who manages the depot that parcels go back to?", "What does the Chai cost?",
+    "What should I avoid eating?", "How long do refunds take?", "What do I have to do?",
+)  # fmt: skip
+TYPES = """type Product @node(domain: ORGANIZATION) @context(fields: ["price"]) { name: String! @name price: Float }"""
+_SETTLE = "{ position(waitForMemories: true) }"
+_ITEMS = """MATCH (n) WHERE NOT n:Insight
+    RETURN labels(n), n.domain, n.version, coalesce(n.text, n.content, n.title, n.name), n.valid_to IS NULL"""
+_RELATIONS = """MATCH (a)-[r]->(b) WHERE NOT (a:Insight OR b:Insight OR type(r) IN ['RETRIEVED_WITH', 'CITED_WITH'])
+    RETURN coalesce(a.text, a.content, a.title, a.name), type(r), coalesce(b.text, b.content, b.title, b.name)"""
+"""Themes and the links of use are left out, since timers decide when they are written."""
+
+users, choices = st.sampled_from(USERS), st.integers(0, 9)
+steps = st.one_of(
+    st.tuples(st.just("say"), users, st.sampled_from(MESSAGES)),
+    st.tuples(st.just("say"), users, st.sampled_from(MESSAGES)),
+    st.tuples(st.just("answer"), users, st.sampled_from(QUESTIONS)),
+    st.tuples(st.sampled_from(["forget", "erase"]), users, choices),
+    st.tuples(st.just("put_own"), users, st.sampled_from(DOCUMENTS)),
+    st.tuples(st.just("put"), st.sampled_from("ab"), st.sampled_from(DOCUMENTS)),
+    st.tuples(st.sampled_from(["remove", "erase_document"]), st.sampled_from("ab")),
+    st.tuples(st.just("note"), st.sampled_from(NOTES)),
+    st.tuples(st.sampled_from(["correct_note", "forget_note", "erase_note"]), choices),
+    st.tuples(st.just("price"), st.integers(1, 3)),
+)
+
+
+class Application:
+    """Takes steps in one tenant, each to its end. An item is chosen by its place among those that there are."""
+
+    def __init__(self, db):
+        self.db, self._has_types = db, False
+
+    def take(self, name, *arguments):
+        getattr(self, name)(*arguments)
+        for user in USERS:
+            self.db.user(user).graphql(_SETTLE)
+
+    def _at_home(self, name, input_):
+        operation = f"mutation {{ {name}(input: {{{input_}}}) {{ ... on Error {{ message }} }} }}"
+        assert post(self.db, operation, partition="home") == {"data": {name: {}}}
+
+    def _list_notes(self, choice):
+        notes = self.db.user(USERS[0]).query("MATCH (m:Memory {category: 'note'}) RETURN m.id AS id ORDER BY m.id")
+        return [notes[choice % len(notes)]["id"]] if len(notes) else []
+
+    def _list_own(self, user, choice):
+        own = self.db.user(user).query("MATCH (m:Memory {domain: 'user'}) RETURN m.id AS id ORDER BY m.text, m.id")
+        return [own[choice % len(own)]["id"]] if len(own) else []
+
+    def say(self, user, text):
+        self.db.user(user, name="Ann").add(text, conversation="chat")
+
+    def answer(self, user, question):
+        self.db.user(user).context(question).answered("As it says [1]")
+
+    def forget(self, user, choice):
+        for id_ in self._list_own(user, choice):
+            self.db.user(user).forget(id_)
+
+    def erase(self, user, choice):
+        for id_ in self._list_own(user, choice):
+            self.db.user(user).erase([id_])
+
+    def put_own(self, user, text):
+        self.db.user(user).put_document("own", text)
+
+    def put(self, key, text):
+        self.db.put_document(key, text, domain="organization")
+
+    def _list_documents(self, key):
+        return [each for each in self.db.user(USERS[0]).documents(domain="organization") if each.key == key]
+
+    def remove(self, key):
+        for _ in self._list_documents(key):
+            self.db.remove_document(key, domain="organization")
+
+    def erase_document(self, key):
+        for document in self._list_documents(key):
+            self._at_home("erase", f'selection: {{ids: ["{document.id}"]}}')
+
+    def note(self, text):
+        self._at_home("remember", f'text: "{text}", category: "note", domain: ORGANIZATION')
+
+    def correct_note(self, choice):
+        for id_ in self._list_notes(choice):
+            self._at_home("correctItem", f'id: "{id_}", set: {{text: "Refunds take {choice + 2} days"}}')
+
+    def forget_note(self, choice):
+        for id_ in self._list_notes(choice):
+            self._at_home("forgetItem", f'id: "{id_}"')
+
+    def erase_note(self, choice):
+        for id_ in self._list_notes(choice):
+            self._at_home("erase", f'selection: {{ids: ["{id_}"]}}')
+
+    def price(self, price):
+        if not self._has_types:
+            self._has_types = self.db.apply_typedefs(TYPES) is not None
+        statement = f"MERGE (p:Product {{name: 'Chai', domain: 'organization'}}) SET p.price = {price}.5"
+        self._at_home("memqlWrite", f'statement: "{statement}"')
+
+    def observe(self, name):
+        """Return what a user sees, without IDs."""
+        user = self.db.user(name)
+        rows = {query: sorted(str(list(row.values())) for row in user.query(query)) for query in (_ITEMS, _RELATIONS)}
+        contexts = {question: _remove_ids(user.context(question).text) for question in QUESTIONS}
+        return rows | contexts | {"outdated": sorted(each.is_outdated for each in user.answers())}
+
+
+def _remove_ids(text):
+    return re.sub(r"\b[a-z]+_[0-9A-Z]{26}\b", "ID", text)
+
+
+# An example takes seconds, which rules out shrinking.
+@settings(max_examples=count_examples(4), phases=[Phase.explicit, Phase.generate], derandomize=True)
+@given(st.lists(steps, min_size=15, max_size=30))
+@example([
+    ("say", USERS[0], MESSAGES[0]), ("say", USERS[1], MESSAGES[4]), ("put_own", USERS[2], DOCUMENTS[1]),
+    ("put", "a", DOCUMENTS[0]), ("put", "b", DOCUMENTS[2]), ("say", USERS[3], MESSAGES[7]), ("price", 1),
+    ("note", NOTES[1]), ("answer", USERS[1], QUESTIONS[2]), ("answer", USERS[2], QUESTIONS[4]),
+    ("answer", USERS[3], QUESTIONS[1]), ("price", 2), ("correct_note", 0), ("say", USERS[0], MESSAGES[1]),
+    ("put", "a", DOCUMENTS[1]), ("erase_document", "b"), ("erase", USERS[0], 0),
+])  # fmt: skip
+@pytest.mark.timeout(600)
+def test_users_see_the_same_with_any_number_of_partitions(memql_server, history):
+    with ExitStack() as stack:
+        tenants = [Application(stack.enter_context(open_tenant(memql_server, count))) for count in (None, 1, 4)]
+        for step in history:
+            for application in tenants:
+                application.take(*step)
+        for user in USERS:
+            plain, one, four = (application.observe(user) for application in tenants)
+            assert four == one
+            assert four == plain
+        assert list_differing_copies(memql_server.path, tenants[2].db.tenant_name) == []
