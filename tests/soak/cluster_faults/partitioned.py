@@ -37,7 +37,7 @@ PUT = f"""mutation ($key: String!, $text: String!) {{ result: putDocument(input:
     key: $key, text: $text, domain: ORGANIZATION, idempotencyKey: $text
 }}) {{ {_RESULT} ... on PutDocumentPayload {{ document {{ id }} }} }} }}"""
 SECTIONS = """query ($word: String!) {
-    result: events(first: 5, where: {domain: {eq: ORGANIZATION}, content: {contains: $word}}) { nodes { id } }
+    result: events(first: 5, where: {domain: {eq: ORGANIZATION}, text: {contains: $word}}) { nodes { id } }
 }"""
 ANSWER = f"""mutation ($text: String!, $id: ID!) {{ result: recordAnswer(input: {{
     content: $text, givenItems: [{{id: $id, cited: true}}], idempotencyKey: $id
