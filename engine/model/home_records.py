@@ -9,7 +9,7 @@ from pydantic import GetPydanticSchema, SkipValidation
 from pydantic_core.core_schema import is_instance_schema
 
 from engine.model.commands import Command, Principal
-from engine.model.events import VectorRecorded
+from engine.model.events import RecordUndone, VectorRecorded
 from engine.model.record_format import Record, RecordDamage, StoredRecord, decode_record
 
 COPIER = Principal("memql:partitions", admin=True, is_end_user=True)
@@ -30,8 +30,9 @@ class CopyRecord(Command):
 
     @property
     def needs_committed_data(self) -> bool:
-        """Whether it is decided with what only committed records show: the positions of content and of vectors."""
-        return self.record.erases_content or any(isinstance(event, VectorRecorded) for event in self.record.events)
+        """Whether it is decided with what only committed records show, such as the positions of content."""
+        events = self.record.events
+        return self.record.erases_content or any(isinstance(event, VectorRecorded | RecordUndone) for event in events)
 
     @classmethod
     def from_json(cls, data: Mapping[str, Any]) -> Self:

@@ -152,8 +152,6 @@ class Tenant:
             journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits,
             self.mention_worker,
         )  # fmt: skip
-        if self.columns.has_copies:
-            self.show_copies()
         for worker in self._workers.values():
             worker.wake()
         if log.is_follower:
@@ -195,6 +193,8 @@ class Tenant:
         with suppress(RefusedError):  # It is in the log, and the tenant works without these counts.
             self.search_counts.apply_missed_erasures()
             self.search_counts.flush()
+        if self.columns.has_copies:
+            self.show_copies()
         self._lifecycle.resume()
 
     def _on_commit(self, records: Sequence[Record]) -> None:

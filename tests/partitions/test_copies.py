@@ -117,7 +117,8 @@ def test_private_conclusions_follow_what_an_administrator_forgets(memql_db, user
     position = post(memql_db, f'mutation {{ forgetItem(input: {{id: "{id_}"}}) {{ ... on Receipt {{ position }} }} }}')
     assert [user.memories() for user in users] == [[]] * 3
     mutate(memql_db, "undo", f"position: {position['data']['forgetItem']['position']}", partition="home")
-    assert [user.get(id_).text for user in users] == ["The canteen is closed in May"] * 3
+    texts = ["The canteen is closed in May", "Bring lunch in May"]
+    assert [[each.text for each in user.memories()] for user in users] == [texts] * 3
 
 
 def test_private_relations_follow_a_merge_of_entities(memql_db, users):

@@ -6,7 +6,8 @@ The sections of a document end as they do with a new version: what was derived f
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from typing import TypeAlias
 
 import numpy as np
@@ -102,6 +103,23 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
     _check_result(view, result, remaining_changes, principal)
     ids = tuple(event.id for event in result.events if isinstance(event, _ChangeEvent))
     return Decision((*result.events, *(RecordUndone(record.position) for record in records)), ids)
+
+
+def undo_private_changes(result: StagedView, data: StoredItems, positions: Sequence[int]) -> None:
+    """Add the events that take back what followed for a partition's own items from the copies at some positions, which
+    the home has undone. What has changed since stays as it is."""
+
+    def is_private(event: Event) -> bool:
+        if isinstance(event, RelationRecorded | RelationRetired):
+            ends = [data.relation_column(name)[event.row] for name in ("source", "target")]
+            return not data.columns.are_copies(np.array(ends)).all()
+        return isinstance(event, ItemRecorded | ItemRetired) and not data.columns.are_copies(np.array([event.root]))[0]
+
+    records = [replace(each, events=tuple(filter(is_private, each.events))) for each in map(data.record, positions)]
+    with suppress(RefusedError):  # A user has changed one of them in between.
+        for change in _read_changes(data, records).values():
+            if not (change.is_undone or any(_later_changes([change]))):
+                result.add_events([_restore(result, change, "")])
 
 
 def _find_types(record: Record) -> TypesDeclared | None:

@@ -12,6 +12,7 @@ from engine.database.write.decide.entity_merge import move_private_relations
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.recorded_vectors import VECTOR_POSITION
+from engine.database.write.undo import undo_private_changes
 from engine.model.events import (
     DependentsFollowed,
     Event,
@@ -20,6 +21,7 @@ from engine.model.events import (
     ItemRetired,
     LossAccepted,
     RecordCopied,
+    RecordUndone,
     RelationRecorded,
     StateFolded,
     TenantPartitioned,
@@ -52,6 +54,7 @@ def decide_copy(view: DecisionView, data: StoredItems, command: CopyRecord, posi
     if command.record.erases_content:
         events = complete_erasure(view, data, events)
     result = StagedView(view, events)
+    undo_private_changes(result, data, [event.position for event in events if isinstance(event, RecordUndone)])
     for old, new in _find_merged_entities(result, events):
         move_private_relations(result, result.item_by_root(old), result.item_by_root(new), COPIER)
     if sources := [root for event in events if isinstance(event, DependentsFollowed) for root in event.roots]:

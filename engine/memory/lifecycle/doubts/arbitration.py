@@ -212,7 +212,7 @@ def read_doubtful_pairs(tenant: TenantInterface, view: ReadView, after: int) -> 
         if len({(each.owner, each.domain) for each in items}) > 1 or not all(is_open(view, each) for each in items):
             continue
         record = tenant.record(position)
-        if record and record.actor == CONSOLIDATION_ID:
+        if record and record.actor == CONSOLIDATION_ID and not record.is_copy:
             pairs[pair.key] = replace(pair, link=pair.link or pairs.get(pair.key, pair).link)
     return sorted(pairs.values(), key=lambda pair: (pair.event.valid_from, pair.event.root))
 
