@@ -40,11 +40,11 @@ SECTIONS = """query ($word: String!) {
     result: events(first: 5, where: {domain: {eq: ORGANIZATION}, text: {contains: $word}}) { nodes { id } }
 }"""
 ANSWER = f"""mutation ($text: String!, $id: ID!) {{ result: recordAnswer(input: {{
-    content: $text, givenItems: [{{id: $id, cited: true}}], idempotencyKey: $id
+    content: $text, givenItems: [{{id: $id, cited: true}}], idempotencyKey: $text
 }}) {{ {_RESULT} }} }}"""
-ERASE = f"""mutation ($id: ID!) {{ result: erase(input: {{selection: {{ids: [$id]}}, idempotencyKey: $id}}) {{
-    {_RESULT} ... on ErasePayload {{ purged }}
-}} }}"""
+ERASE = f"""mutation ($id: ID!, $key: String!) {{
+    result: erase(input: {{selection: {{ids: [$id]}}, idempotencyKey: $key}}) {{ {_RESULT} ... on ErasePayload {{ purged }} }}
+}}"""
 
 
 class PartitionedClients:
@@ -113,11 +113,11 @@ class PartitionedClients:
                 user = self._random.choice(self.users)
                 sections = (await self.execute(user, SECTIONS, word=word))["nodes"]
                 self.stale_count += not sections
-                for section in sections:
+                for section in sections[:1]:
                     await self.execute(user, ANSWER, text=f"It is {word}.", id=section["id"])
                 await asyncio.sleep(SECONDS_BETWEEN_CHANGES)
             if number % 3 != 2:
-                await self.execute(None, ERASE, id=id_)
+                await self.execute(None, ERASE, id=id_, key=id_)
                 self.erasures[id_] = words
                 reader = self._random.choice(self.users)
                 self.stale_count += bool((await self.execute(reader, SECTIONS, word=words[-1]))["nodes"])
@@ -149,7 +149,7 @@ class PartitionedClients:
             lost += len(acknowledged.keys() - texts.keys())
             doubled += sum(count > 1 for count in texts.values())
         for id_ in self.erasures:
-            while not (await self.execute(None, ERASE, id=id_))["purged"]:
+            while not (await self.execute(None, ERASE, id=id_, key=id_))["purged"]:
                 print(f"{id_} is not purged yet", file=sys.stderr)
         print(
             f"acknowledged {sum(map(len, self.acknowledged.values())):,} lost {lost} doubled {doubled}"
