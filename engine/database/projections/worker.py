@@ -7,6 +7,7 @@ Erased content leaves the reads of a projection when the erasure is applied, and
 runs in steps, between which new records are applied.
 """
 
+import math
 from collections.abc import Callable, Set
 
 import structlog
@@ -16,7 +17,7 @@ from engine.database.journal.record_source import RecordSource
 from engine.database.projections.contract import Projection, ProjectionError
 from engine.limits import Limits
 from engine.runtime.clock import Clock
-from engine.runtime.worker import Worker, WorkerPhase, WorkerStatus
+from engine.runtime.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
 
 log = structlog.get_logger(__name__)
 
@@ -31,6 +32,8 @@ _MAX_GATHERED_RECORDS = 64
 """A store that is further behind applies its records at once."""
 _MAX_PURGE_DELAY = 60.0
 """Longest time in seconds that erased content waits for a purge."""
+_MIN_RETRY_DELAY, _MAX_RETRY_DELAY = 5.0, 600.0
+"""Seconds after which a failed rebuild is tried again, doubled each time."""
 _SEAL_DELAY_FACTOR = 10
 """While a projection catches up, it is sealed only after this many times `seal_records`."""
 
@@ -73,6 +76,8 @@ class ProjectionWorker(Worker):
         """The highest positions that somebody needs to be applied, and to be written."""
         self._is_gathering = False
         self._must_rebuild = False
+        self._retry_at, self._retry_delay = math.inf, 0.0
+        """From when a reader lets a failed rebuild begin again, and how long it was until then."""
         self._purge_delay = self._min_purge_delay = limits.purge_delay_ms / 1000
         self._purge_at: float | None = None
         """When the next purge is due, if the store has stale bytes."""
@@ -130,6 +135,9 @@ class ProjectionWorker(Worker):
     def _wait_for(self, is_done: Callable[[], bool], seconds: float) -> bool:
         deadline = self._clock.monotonic() + seconds
         self._is_needed = True
+        if self._phase is WorkerPhase.FAILED and self._clock.monotonic() >= self._retry_at:
+            self._retry_at = math.inf
+            self.rebuild()
         self.wake()
         while not is_done():
             remaining = deadline - self._clock.monotonic()
@@ -385,6 +393,7 @@ class ProjectionWorker(Worker):
             with self._condition:
                 if not self._must_rebuild:
                     self._phase = WorkerPhase.FOLLOWING
+            self._retry_delay = 0.0
             log.info("store rebuilt", store=self.projection.name, position=self.projection.position)
 
     def _start_rebuild(self) -> None:
@@ -398,7 +407,8 @@ class ProjectionWorker(Worker):
             self._phase = WorkerPhase.FOLLOWING
 
     def _handle_error(self, error: Exception) -> None:
-        """Schedule a rebuild after an error. If the rebuild fails too, reads are refused until `rebuild` is called."""
+        """Schedule a rebuild after an error. If that fails too, as on a full disk, reads are refused until a later
+        attempt succeeds."""
         is_expected = isinstance(error, ProjectionError)
         problem = str(error) if is_expected else type(error).__name__
         log.error(
@@ -412,6 +422,8 @@ class ProjectionWorker(Worker):
             # A rebuild that was requested during the failed step hasn't been tried yet.
             if self._phase is WorkerPhase.REBUILDING and not self._must_rebuild:
                 self._fail(f"the rebuild failed at position {self._applied_position + 1:,}")
+                self._retry_delay = increase_backoff(self._retry_delay, _MIN_RETRY_DELAY, _MAX_RETRY_DELAY)
+                self._retry_at = self._clock.monotonic() + self._retry_delay
                 return
             self._phase = WorkerPhase.REBUILDING
             self._must_rebuild = True

@@ -25,6 +25,7 @@ from engine.model.record_format import Receipt, Record
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
+from tests.harness.fake_clock import SkippingClock
 from tests.harness.store_searches import search_text
 from tests.harness.worlds.commands import ADMIN, CommandGenerator
 
@@ -276,6 +277,26 @@ def test_full_disk_loses_no_acknowledged_write(small_disk: Path) -> None:
     expected = read_stores(tenant)
     tenant.close()
     assert open_and_read_stores(small_disk / "t") == expected
+
+
+def test_failed_store_recovers_by_itself_once_it_can_be_written(tmp_path, monkeypatch) -> None:
+    clock = SkippingClock()
+    tenant = Tenant.open("t", tmp_path / "t", Environment(clock, LIMITS))
+
+    def search():
+        options = ReadOptions(stores=["texts"], at_least=tenant.position)
+        return tenant.read_sync(lambda view: search_text(view, "tea"), ADMIN, options)
+
+    def fail(records):
+        raise ProjectionError("the disk is full")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(tenant.stores.texts, "apply", fail)
+        tenant.write_sync(Remember(text="tea"), ADMIN)
+        assert search().problems[0].code == "STORE_FAILED"
+    clock.skipped_seconds += 60
+    assert [hit.item.properties["text"] for hit in search()] == ["tea"]
+    tenant.close()
 
 
 def test_requested_rebuild_survives_failure_of_an_earlier_write(tmp_path, monkeypatch) -> None:
