@@ -17,6 +17,7 @@ from engine.database.journal.commit_witness import WitnessFile, read_witness
 from engine.database.journal.salvage import WITNESS_FILE, connect_read_only
 from engine.runtime.clock import Clock
 from engine.runtime.refusals import RefusedError
+from engine.tenant.partition_backup import delete_retired_backups, order_journals
 from engine.tenant.tenant_source import LocalTenants
 from memql.errors import Refusal
 from server.auth.credential_database import KEYS_FILE
@@ -57,9 +58,12 @@ class ContinuousBackup:
         try:
             if changed or server_state != self._server_state:
                 with self._storage.lock(), ThreadPoolExecutor(_THREADS) as executor:
-                    failures += filter(None, executor.map(self._copy_tenant, changed, changed.values()))
+                    for name in changed:
+                        delete_retired_backups(folder / name, self._storage)
+                    for group in order_journals(changed):
+                        failures += filter(None, executor.map(self._copy_tenant, group, map(changed.pop, group)))
                     if server_state != self._server_state:
-                        back_up_server(self._data, names, self._storage)
+                        back_up_server(self._data, order_journals(names)[-1], self._storage)
                         self._server_state = server_state
         except RefusedError as error:
             failures.append(error.refusal)

@@ -5,7 +5,8 @@ client can name.
 """
 
 import re
-from contextlib import closing, suppress
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 from engine.database.journal.catalog_loader import load_catalog
@@ -32,6 +33,20 @@ def parse_journal_name(name: str) -> tuple[str, Partition]:
     """Return the tenant to which a journal belongs, and its partition. A tenant without partitions is its own home."""
     match = PARTITION_NAME.match(name)
     return (match[1], int(match[2])) if match else (name, HOME)
+
+
+def find_journals(root: Path, tenant: str) -> dict[str, Path]:
+    """Return the directories in `root` that have journals of a tenant, by name: the home, then each partition."""
+    names = (path.name for path in root.glob(f"{tenant}.*") if PARTITION_NAME.match(path.name))
+    ordered = (tenant, *sorted(names, key=lambda name: int(parse_journal_name(name)[1])))
+    return {name: root / name for name in ordered if (root / name).exists()}
+
+
+@contextmanager
+def read_index(directory: Path) -> Iterator[ItemIndex]:
+    """Provide the index of a journal for reading. Any process may do this. Raises `JOURNAL_READ_ERRORS`."""
+    with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+        yield ItemIndex(db)
 
 
 def create_journal(

@@ -6,22 +6,25 @@ The process must hold the directory's lock (`DirectoryLock`).
 import shutil
 import threading
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from engine.database.backup.erasures import find_erased_items, repeat_erasures
-from engine.database.backup.workspace import RestoreWorkspace, clean_up_restores
+from engine.database.backup.erasures import find_erased_items
+from engine.database.backup.workspace import RestoreWorkspace, clean_up_restores, place_journal
 from engine.database.journal.commit_witness import read_witness
+from engine.database.journal.journal import JOURNAL_READ_ERRORS
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.journal.recovery import EVIDENCE, JournalDamage, LossRecovery, accept_loss, find_newer_format
 from engine.database.journal.salvage import JOURNAL_FILE, WITNESS_FILE
 from engine.environment import Environment
 from engine.runtime.clock import Clock, create_ulid
 from engine.runtime.durable_files import create_directory, sync_directory
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partition_journals import find_journals, parse_journal_name
+from engine.tenant.partition_recovery import check_recovery
+from engine.tenant.partition_restore import copy_home, update_draft
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import (
     TRASH,
@@ -334,10 +337,19 @@ class TenantRegistry:
             shutil.rmtree(tenant.directory / EVIDENCE, ignore_errors=True)
             return not tenant.purge_files()
 
-    def restore(self, name: str, source: str, actor: str, *, replace: bool) -> Refusal | None:
+    def restore(
+        self,
+        name: str,
+        source: str,
+        actor: str,
+        *,
+        replace: bool,
+        retire: Callable[[str], Refusal | None] | None = None,
+    ) -> Refusal | None:
         """Put the tenant that was restored in its workspace into service. Without `replace`, there must be no data of
-        that name. Content that was erased in it, or in the tenant `source` of the backup, is erased again."""
-        if refusal := self.source.refuse_replacement():
+        that name. Content that was erased in it, or in the tenant `source` of the backup, is erased again.
+        `retire` calls `retire_partition` in the process that has a partition; by default that is this one."""
+        if refusal := check_tenant_name(name) or self.source.refuse_replacement():
             return refusal
         workspace = RestoreWorkspace(self.data_directory, name)
         with self.maintain(name) as refusal:
@@ -345,12 +357,33 @@ class TenantRegistry:
                 return refusal
             if not replace and (self.directory(name) / JOURNAL_FILE).exists() and self.read_position(name) != 0:
                 return refuse_replacement(name)
+            if workspace.incoming.exists():
+                message = f"an earlier restore of `{name}` was interrupted"
+                return conflict("RESTORE_RUNNING", message, "name", "restart the server, which finishes it")
             if workspace.tenant.exists():
-                erased_ids = {id_ for each in (name, source) for id_ in find_erased_items(self.directory(each))}
-                repeat_erasures(workspace.tenant, sorted(erased_ids), self._environment, actor)
-            if not workspace.install():
+                journals = find_journals(self._root, name) | find_journals(self._root, source)
+                self._repeat_erasures(workspace.tenant, journals.values(), actor)
+            partitions = workspace.list_current_partitions()
+            is_partitioned = bool(partitions) or place_journal(workspace.tenant, 0).exists()
+            if not (workspace.begin_switch() if is_partitioned else workspace.install()):
                 return conflict("NOTHING_TO_RESTORE", f"`{name}` was not restored yet", "name", "use `memql restore`")
+            if is_partitioned:
+                if refusal := next(filter(None, map(retire or self.retire_partition, partitions)), None):
+                    return refusal
+                # Their users could erase until now.
+                self._repeat_erasures(workspace.incoming, [workspace.outgoing / each for each in partitions], actor)
+                workspace.finish_switch()
         return None
+
+    def _repeat_erasures(self, draft: Path, journals: Iterable[Path], actor: str) -> None:
+        update_draft(draft, [id_ for each in journals for id_ in find_erased_items(each)], self._environment, actor)
+
+    def retire_partition(self, journal: str) -> Refusal | None:
+        """Close a partition of a tenant that is being replaced, and take it out of service."""
+        with self.maintain(journal) as refusal:
+            if not refusal:
+                RestoreWorkspace(self.data_directory, parse_journal_name(journal)[0]).retire(journal)
+            return refusal
 
     def recover(self, name: str, actor: str) -> LossRecovery | Refusal:
         """Continue with a damaged journal, without its unreadable records. `actor` accepts the loss."""
@@ -363,7 +396,13 @@ class TenantRegistry:
                 return not_found("tenant", name, "tenant")
             if newer_journal := find_newer_format(self.directory(name)):  # Its records would count as lost.
                 return newer_journal.to_refusal(name)
-            return accept_loss(self.directory(name), self.clock, actor)
+            if refusal := check_recovery(self._root, name):
+                return refusal
+            recovery = accept_loss(self.directory(name), self.clock, actor)
+            if (tenant := parse_journal_name(name)[0]) != name:
+                with suppress(*JOURNAL_READ_ERRORS):  # A damaged home sends its records once it is recovered.
+                    copy_home(self.directory(tenant), self.directory(name), self._environment)
+            return recovery
 
     @contextmanager
     def maintain(self, name: str) -> Iterator[Refusal | None]:

@@ -5,12 +5,16 @@ from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 
-from engine.database.backup.tenant_restore import RestoredJournal, RestoreSource, restore_journal
+import numpy as np
+
+from engine.database.backup.tenant_restore import RestoredJournal, RestoreSource
 from engine.database.journal.recovery import JournalDamage, ProgressCallback
+from engine.database.read.read_view import ReadView
 from engine.environment import Environment
 from engine.model.commands import Principal
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import WorkerPhase
+from engine.tenant.partition_restore import list_draft, restore_tenant
 from engine.tenant.tenant import Tenant
 from memql.errors import unavailable
 
@@ -32,14 +36,25 @@ def rehearse_restore(source: RestoreSource, environment: Environment, progress: 
     clock = environment.clock
     started_at = clock.monotonic()
     with tempfile.TemporaryDirectory(prefix="memql-rehearsal-") as folder:
-        journal = restore_journal(source, Path(folder), clock, _ACTOR.id, progress)
-        tenant = Tenant.open(source.tenant, Path(folder), environment)
-        if isinstance(tenant, JournalDamage):
-            raise RefusedError(tenant.to_refusal(source.tenant))
-        with closing(unwrap(tenant)) as restored:
-            while not restored.wait_for_stores(_POLL_SECONDS):
-                for status in (each for each in restored.statuses() if each.phase is WorkerPhase.FAILED):
-                    message = f"the store `{status.name}` of `{source.tenant}` could not be built: {status.problem}"
-                    raise RefusedError(unavailable("STORE_FAILED", message, "check the free space of TMPDIR"))
-            item_count = unwrap(restored.read_sync(lambda view: view.count(), _ACTOR))
-            return Rehearsal(journal, item_count, clock.monotonic() - started_at)
+        journal = restore_tenant(source, Path(folder), environment, _ACTOR.id, progress)
+        item_count = sum(
+            _read_journal(source.tenant, each, environment) for each in list_draft(Path(folder))[1].values()
+        )
+        return Rehearsal(journal, item_count, clock.monotonic() - started_at)
+
+
+def _read_journal(name: str, directory: Path, environment: Environment) -> int:
+    """Build the stores of a journal, and return the number of its items, without copies."""
+    tenant = Tenant.open(name, directory, environment)
+    if isinstance(tenant, JournalDamage):
+        raise RefusedError(tenant.to_refusal(name))
+    with closing(unwrap(tenant)) as restored:
+        while not restored.wait_for_stores(_POLL_SECONDS):
+            for status in (each for each in restored.statuses() if each.phase is WorkerPhase.FAILED):
+                message = f"the store `{status.name}` of `{name}` could not be built: {status.problem}"
+                raise RefusedError(unavailable("STORE_FAILED", message, "check the free space of TMPDIR"))
+        return unwrap(restored.read_sync(_count_own_items, _ACTOR))
+
+
+def _count_own_items(view: ReadView) -> int:
+    return len(view.scope.columns.remove_copies(np.flatnonzero(view.scope.visible_mask)))

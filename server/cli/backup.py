@@ -2,8 +2,9 @@
 
 import signal
 from contextlib import closing, suppress
+from pathlib import Path
 from queue import Empty, SimpleQueue
-from typing import TYPE_CHECKING, Annotated, NoReturn
+from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
@@ -49,10 +50,8 @@ def backup(
     """
     from engine.database.backup.backup_log import BackupEntry, log_backup
     from engine.database.backup.storage import open_storage
-    from engine.database.backup.tenant_backup import back_up_tenant
     from engine.runtime.clock import SystemClock
     from engine.runtime.refusals import RefusedError
-    from memql.errors import Refusal
     from server.auth.key_backup import back_up_server
 
     if every and tenant:
@@ -65,13 +64,8 @@ def backup(
             _back_up_continuously(options.settings, storage, every)
         with storage.lock():
             for name, directory in directories.items():
-                with show_progress(f"backing up {name}") as on_progress:
-                    result = back_up_tenant(directory, storage, name, clock, on_progress)
-                if isinstance(result, Refusal):
-                    typer.echo(f"memql: {result}", err=True)
-                else:
-                    log_backup(directory, BackupEntry(str(storage), result.position, clock.now()))
-                    rows.append({"tenant": name, "position": result.position, "new bytes": result.stored_bytes})
+                row = _back_up_tenant(directory, storage, is_in_cluster=bool(options.settings.cluster.etcd))
+                rows += [{"tenant": name} | row] if row else []
             back_up_server(options.settings.data, list(find_tenants(options.settings)), storage)
     except RefusedError as error:
         exit_with_problems(error.refusal.problems)
@@ -81,6 +75,38 @@ def backup(
     if tenant is None:
         log_backup(options.settings.data, BackupEntry(str(storage), 0, started_at))
     print_note("The settings and admin.key are not part of the backup.")
+
+
+def _back_up_tenant(home: Path, storage: "BackupStorage", *, is_in_cluster: bool) -> dict[str, Any] | None:
+    """Back up the journals of a tenant. Return the fields of its row; None if a failure was printed."""
+    from engine.database.backup.backup_log import BackupEntry, log_backup
+    from engine.database.backup.tenant_backup import back_up_tenant
+    from engine.runtime.clock import SystemClock
+    from engine.tenant.partition_backup import delete_retired_backups
+    from engine.tenant.partition_journals import find_journals
+    from engine.tenant.partition_recovery import find_missing_journals
+    from memql.errors import Refusal
+
+    journals, clock, stored_bytes, position = find_journals(home.parent, home.name), SystemClock(), 0, None
+    is_partitioned, missing = list(journals) != [home.name], ", ".join(find_missing_journals(home.parent, home.name))
+    if missing and not is_in_cluster:
+        typer.echo(f"memql: `{home.name}` was not backed up: {home.parent} lacks {missing}", err=True)
+        return None
+    delete_retired_backups(home, storage)
+    has_failed = False
+    for name, directory in reversed(journals.items()):  # Backed up last, the home has all that the others have copied.
+        with show_progress(f"backing up {name}") as on_progress:
+            is_copy = is_in_cluster and is_partitioned
+            result = back_up_tenant(directory, storage, name, clock, on_progress, may_be_behind=is_copy)
+        if isinstance(result, Refusal):
+            typer.echo(f"memql: {result}", err=True)
+            has_failed = True
+        else:
+            log_backup(directory, BackupEntry(str(storage), result.position, clock.now()))
+            stored_bytes, position = stored_bytes + result.stored_bytes, result.position if directory == home else None
+    if is_in_cluster and is_partitioned:
+        print_note(f"Other nodes may have {missing or 'more of ' + home.name}. Repeat this on each, the home's last.")
+    return None if has_failed else {"position": position, "new bytes": stored_bytes}
 
 
 def choose_place(place: str | None, settings: "Settings") -> str:

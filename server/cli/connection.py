@@ -68,6 +68,12 @@ class Client:
         else:
             self._http.headers["x-memql-tenant"] = tenant
 
+    def select_partition(self, partition: int | str | None) -> None:
+        """Send the following requests to one journal of a partitioned tenant; with None, let the server choose."""
+        self._position = 0
+        self._http.headers.pop("x-memql-partition", None)
+        self._http.headers.update({} if partition is None else {"x-memql-partition": str(partition)})
+
     def address_node(self) -> None:
         """Let the node of the cluster that gets the requests respond itself."""
         self._http.headers["x-memql-node"] = "local"

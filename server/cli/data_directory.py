@@ -50,11 +50,13 @@ def create_data_directory_above(settings: "Settings", model_directory: Path) -> 
 
 def find_tenants(settings: "Settings", tenant_name: str | None = None) -> dict[str, Path]:
     """Return the directories of all tenants by name, or of one tenant. Exit if there is none."""
-    from engine.tenant.tenant_source import TENANT_NAME
+    from engine.tenant.partition_journals import parse_journal_name
+    from engine.tenant.tenant_source import is_journal_name
 
     folder = settings.data / "tenants"
     paths = sorted(folder.iterdir()) if folder.is_dir() else []
-    directories = {path.name: path for path in paths if TENANT_NAME.match(path.name)}
+    names = (parse_journal_name(path.name)[0] for path in paths if is_journal_name(path.name))
+    directories = {name: folder / name for name in names}  # A node of a cluster may have only partitions of one.
     if not directories:
         exit_with_problems([f"there are no tenants in {settings.data}; choose another directory with --data"])
     if tenant_name is None:

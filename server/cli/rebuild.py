@@ -31,11 +31,16 @@ def rebuild(
 
     [bold]memql rebuild texts --tenant team[/bold]
     """
-    names = list(find_tenants(options.settings, tenant))
+    from engine.tenant.partition_journals import find_journals, parse_journal_name
+
+    homes = find_tenants(options.settings, tenant).values()
+    names = [name for home in homes for name in find_journals(home.parent, home.name)]
 
     async def rebuild_all(client: "Client") -> "Refusal | None":
         for name in names:
-            client.select_tenant(name)
+            tenant_name, partition = parse_journal_name(name)
+            client.select_tenant(tenant_name)
+            client.select_partition(partition if name != tenant_name or f"{name}.0" in names else None)
             payload = await client.mutate("rebuildStores", SELECTION, {"stores": stores or None})
             if not isinstance(payload, dict):
                 return payload

@@ -1,5 +1,6 @@
 """The command `memql recover`: continue with a damaged journal."""
 
+from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
@@ -31,20 +32,27 @@ def recover(
 
     [bold]memql recover --tenant team[/bold]
     """
+    from engine.tenant.partition_journals import find_journals
+
+    root = find_tenants(options.settings, tenant)[tenant].parent
+    for journal, directory in find_journals(root, tenant).items():
+        _recover_journal(options, tenant, journal, directory, accept_loss=accept_loss)
+
+
+def _recover_journal(options: DataOptions, tenant: str, journal: str, directory: Path, *, accept_loss: bool) -> None:
     from engine.database.journal import recovery
 
-    directory = find_tenants(options.settings, tenant)[tenant]
-    with show_progress(f"reading {tenant}") as on_progress:
+    with show_progress(f"reading {journal}") as on_progress:
         verification = recovery.verify_journal(directory, on_progress)
     if verification.is_intact:
         typer.echo(
-            f"{tenant} is sound: {verification.record_count:,} records up to position {verification.position:,}. "
+            f"{journal} is sound: {verification.record_count:,} records up to position {verification.position:,}. "
             "Nothing to do."
         )
         return
     if verification.journal_damage and verification.journal_damage.is_newer:
         exit_with_problems(verification.journal_damage.to_refusal(tenant).problems)
-    typer.echo(f"{tenant} is {format_verdict(verification)}")
+    typer.echo(f"{journal} is {format_verdict(verification)}")
     if not accept_loss:
         typer.echo(
             f"The readable part ends at position {verification.position:,}. Later records would be lost, damaged "
@@ -61,5 +69,5 @@ def recover(
     last_kept, last_lost, damaged = outcome["lastKept"], outcome["lastLost"], outcome["damagedPositions"]
     loss = f"positions {last_kept + 1:,} to {last_lost:,} are lost" if last_lost > last_kept else "no record is lost"
     lost_content = f"; content is lost at {', '.join(map(str, damaged))}" if damaged else ""
-    typer.echo(f"{tenant} continues from position {last_kept:,}: {loss}{lost_content}.")
+    typer.echo(f"{journal} continues from position {last_kept:,}: {loss}{lost_content}.")
     typer.echo(f"The evidence is in {outcome['evidence']}")

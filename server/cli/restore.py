@@ -95,7 +95,7 @@ def restore(
                     result = refuse_replacement(target)
                 else:
                     with show_progress(f"restoring {target}") as on_progress:
-                        write_journal = partial(_restore_journal, source, on_progress)
+                        write_journal = partial(_restore_tenant, options.settings, source, on_progress)
                         result = await install_tenant(
                             client, options.settings, target, source.tenant, write_journal, replace=replace
                         )
@@ -194,12 +194,21 @@ def _parse_end(as_of: str | None, *, is_single: bool) -> dict[str, int]:
     return {"last_time": time}
 
 
-def _restore_journal(source: "RestoreSource", on_progress: "ProgressCallback", draft: Path) -> "RestoredJournal":
-    from engine.database.backup.tenant_restore import restore_journal
+def _restore_tenant(
+    settings: "Settings", source: "RestoreSource", on_progress: "ProgressCallback", draft: Path
+) -> "RestoredJournal":
+    from engine.environment import Environment
     from engine.runtime.clock import SystemClock
+    from engine.tenant.partition_restore import restore_tenant
     from server.auth.identity import LOCAL
 
-    return restore_journal(source, draft, SystemClock(), LOCAL.principal.id, on_progress)
+    environment = Environment(SystemClock(), settings.limits)
+    journal = restore_tenant(source, draft, environment, LOCAL.principal.id, on_progress)
+    if journal.was_ahead:
+        print_note(
+            f"The backup of the home of {source.tenant} is older than that of some partitions, which end with it."
+        )
+    return journal
 
 
 async def install_tenant(

@@ -16,31 +16,38 @@ def verify(options: DataOptions, tenant: TenantFilter = None, output_format: For
     """Check the journals for damage. A server may be running.
 
     Reads every record and checks its hash. Changes nothing. If a record is damaged, its position is printed: see
-    [bold]memql recover[/bold].
+    [bold]memql recover[/bold]. Each partition has a row, and its copies are compared with the tenant's home.
 
     Exit codes: 0 no damage · 1 a journal could not be read · 3 damage was found.
 
     [bold]memql verify --tenant team[/bold]
     """
     from engine.database.journal import recovery
+    from engine.tenant.partition_journals import find_journals
+    from engine.tenant.partition_recovery import compare_with_home, find_missing_journals
 
-    rows, exit_code = [], ExitCode.OK
-    for name, directory in find_tenants(options.settings, tenant).items():
+    rows, exit_code, root = [], ExitCode.OK, options.settings.data / "tenants"
+    tenants, is_whole = find_tenants(options.settings, tenant), not options.settings.cluster.etcd
+    for name, directory in (journal for each in tenants for journal in find_journals(root, each).items()):
         with show_progress(f"reading {name}") as on_progress:
             verification = recovery.verify_journal(directory, on_progress)
+        difference = compare_with_home(root, name) if is_whole and verification.is_intact else None
         rows.append(
             {
                 "tenant": name,
                 "records": verification.record_count,
                 "position": verification.position,
                 "hash": verification.hash.hex()[:16],
-                "verdict": format_verdict(verification),
+                "verdict": f"damaged: {difference}" if difference else format_verdict(verification),
             }
         )
         if verification.journal_damage and verification.journal_damage.is_newer:
             exit_code = max(exit_code, ExitCode.FAILED)
-        elif not verification.is_intact:
+        elif difference or not verification.is_intact:
             exit_code = ExitCode.DAMAGE
+    for name in (name for each in tenants if is_whole for name in find_missing_journals(root, each)):
+        rows.append({"tenant": name, "records": 0, "position": 0, "hash": "", "verdict": "damaged: it is missing"})
+        exit_code = ExitCode.DAMAGE
     print_rows(rows, output_format)
     raise typer.Exit(exit_code)
 

@@ -1,6 +1,7 @@
 """Partitioned tenants on a server that a test has opened."""
 
 import itertools
+import json
 import uuid
 from contextlib import contextmanager
 
@@ -10,6 +11,7 @@ import memql
 from engine.tenant.copy_check import find_differing_copies
 from engine.tenant.partition_journals import read_partition_map
 from memql.catalog.partitions import PartitionMap
+from tests.harness.clients import backup_commands
 from tests.harness.waiting import wait_until
 
 CREATE = """mutation ($input: CreateTenantInput!) {
@@ -56,3 +58,38 @@ def list_differing_copies(data, tenant):
 
 def wait_until_copies_agree(db):
     wait_until(lambda: not list_differing_copies(db.path, db.tenant_name))
+
+
+USERS = name_users(2)
+
+
+class Shop:
+    """A tenant of a data directory, used through the command line."""
+
+    def __init__(self, data, tenant="shop"):
+        self.data, self.tenant = data, tenant
+
+    def run(self, *words):
+        result = backup_commands.run(*words, "--data", self.data)
+        assert result.exit_code == 0, (result.output, result.exception)
+        return result
+
+    def json(self, *words):
+        return json.loads(self.run(*words, "--format", "json").stdout)
+
+    def query(self, statement, user=None):
+        return self.json("query", statement, "--tenant", self.tenant, *(("--as", user) if user else ()))
+
+    def remember(self, text, user=None):
+        """Write a memory of a user, or else of the organization. Return its ID."""
+        domain = "user" if user else "organization"
+        self.query(f"CREATE (m:Memory {{text: '{text}', domain: '{domain}'}})", user)
+        return self.query(f"MATCH (m:Memory {{text: '{text}'}}) RETURN m.id AS id", user or USERS[0])["rows"][0]["id"]
+
+    def erase(self, id_, user=None):
+        self.run("erase", id_, "--yes", "--tenant", self.tenant, *(("--as", user) if user else ()))
+
+    def read_texts(self, users=USERS):
+        """Return the texts of the memories that each user sees."""
+        results = (self.query("MATCH (m:Memory) RETURN m.text AS text ORDER BY text", user) for user in users)
+        return [[row["text"] for row in result["rows"]] for result in results]

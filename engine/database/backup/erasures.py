@@ -1,8 +1,10 @@
 """Repeat erasures in a restored journal: content that was erased after the backup must not return."""
 
-from contextlib import closing, suppress
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
+from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS, JournalError
 from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
 from engine.database.journal.recovery import JournalDamage, open_journal
@@ -28,19 +30,26 @@ def find_erased_items(directory: Path) -> list[str]:
     return ids
 
 
-def repeat_erasures(directory: Path, ids: list[str], environment: Environment, actor: str) -> int:
-    """Erase these items in the journal of `directory`, if they have content there. Return how many had."""
+@contextmanager
+def open_committer(directory: Path, environment: Environment) -> Iterator[tuple[Committer, ItemIndex]]:
+    """Open a journal for writing, without its stores and workers. Raise `JournalError` if it is damaged."""
     journal_and_index = open_journal(directory, environment.clock)
     if isinstance(journal_and_index, JournalDamage):
         raise JournalError(str(journal_and_index))
     journal, index = journal_and_index
     with closing(journal):
-        remaining_ids = [id_ for id_ in ids if (item := index.item(id_)) and not item.erased]
-        if not remaining_ids:
-            return 0
         columns = Columns(index, journal.position)
         adjacency = Adjacency(index, columns, journal.position)
-        committer = Committer(journal, index, columns, adjacency, environment, lambda records: None)
+        yield Committer(journal, index, columns, adjacency, environment, lambda records: None), index
+
+
+def repeat_erasures(directory: Path, ids: list[str], environment: Environment, actor: str) -> int:
+    """Erase these items in the journal of `directory`, if they have content there. Return how many had."""
+    with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+        remaining_ids = [id_ for id_ in ids if (item := ItemIndex(db).item(id_)) and not item.erased]
+    if not remaining_ids:
+        return 0
+    with open_committer(directory, environment) as (committer, index):
         principal = Principal(actor, admin=True)
         count = len(remaining_ids)
         while remaining_ids:  # One command erases a limited number of items.

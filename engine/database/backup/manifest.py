@@ -20,7 +20,7 @@ from memql.errors import Refusal, conflict, unavailable
 
 FORMAT = 1
 """Version of the files of a backup."""
-SUFFIX = ".manifest"
+SUFFIX, TENANTS_FOLDER = ".manifest", "tenants"
 _NUMBERED_FILE = re.compile(r"/[0-9]+(\.[^/]*)?\Z")
 """Matches the files of a backup, and not those that other programs leave in its folders, such as `.DS_Store`."""
 
@@ -56,7 +56,7 @@ class Manifest:
 
 
 def tenant_folder(tenant: str) -> str:
-    return f"tenants/{tenant}"
+    return f"{TENANTS_FOLDER}/{tenant}"
 
 
 def read_manifest(storage: BackupStorage, tenant: str) -> Manifest | None:

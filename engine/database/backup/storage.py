@@ -40,6 +40,10 @@ class BackupStorage(Protocol):
         """Return the names of the files in a folder, in order; none if there is no such folder."""
         ...
 
+    def list_folders(self, folder: str) -> list[str]:
+        """Return the last part of the name of each folder in a folder that exists."""
+        ...
+
     def read(self, name: str) -> bytes | None:
         """Return the content of a file, or None if it does not exist."""
         ...
@@ -113,6 +117,10 @@ class DirectoryStorage:
             except FileNotFoundError:
                 return []
 
+    def list_folders(self, folder: str) -> list[str]:
+        with self._translate_errors():
+            return [path.name for path in (self._directory / folder).iterdir() if path.is_dir()]
+
     def read(self, name: str) -> bytes | None:
         with self._translate_errors():
             try:
@@ -179,6 +187,13 @@ class ObjectStorage:
 
         with self._translate_errors():
             return sorted(each["path"] for each in obstore.list_with_delimiter(self._store, folder)["objects"])
+
+    def list_folders(self, folder: str) -> list[str]:
+        import obstore
+
+        with self._translate_errors():
+            prefixes = obstore.list_with_delimiter(self._store, folder)["common_prefixes"]
+        return [prefix.rpartition("/")[2] for prefix in prefixes]
 
     def read(self, name: str) -> bytes | None:
         import obstore

@@ -39,10 +39,12 @@ def back_up_tenant(
     progress: ProgressCallback,
     *,
     is_inspected: bool = False,
+    may_be_behind: bool = False,
 ) -> TenantBackup | Refusal:
     """Add the records of the journal in `directory` that the backup does not have yet. Raises `StorageError`.
 
-    With `is_inspected`, a recent backup has found the journal intact, and only the copied records are checked.
+    With `is_inspected`, a recent backup has found the journal intact, and only the copied records are checked. With
+    `may_be_behind`, another node of a cluster may have added later records of this journal to the backup.
     """
     try:
         inspection = is_inspected or inspect_journal(directory)
@@ -55,6 +57,8 @@ def back_up_tenant(
             write_manifest(storage, tenant, replace(manifest, number=manifest.number + 1, as_of=clock.now()))
             return TenantBackup(0, 0)
         with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+            if may_be_behind and read_last_record(db)[0] < manifest.position:
+                return TenantBackup(manifest.position, 0)
             return _Writer(db, storage, tenant, clock).add_new_records(manifest, progress)
     except StorageError:
         raise

@@ -3,6 +3,10 @@
 `restoring/NAME` in the data directory contains `draft` while records are written, and `tenant` when it is complete. To
 replace a tenant, its directory is moved to `replaced` and `tenant` to its place. If a crash comes between, this is
 finished when the data directory is next opened.
+
+Partitions can't be replaced in one step. The new ones are in the folder `partitions` of the draft. Renaming `tenant` to
+`incoming` decides the switch, which is then always finished: the old journals are moved to `outgoing`, that is renamed
+to `retired`, and the new journals take their places. The home is the last to go, and the last to come.
 """
 
 import shutil
@@ -11,11 +15,17 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
-from engine.runtime.durable_files import sync_directory
+from engine.runtime.durable_files import create_directory, sync_directories, sync_directory
 from engine.runtime.refusals import RefusedError
+from memql.catalog.partitions import HOME, Partition
 from memql.errors import conflict
 
-_FOLDER = "restoring"
+_FOLDER, _PARTITIONS = "restoring", "partitions"
+
+
+def place_journal(draft: Path, partition: Partition) -> Path:
+    """Return the directory of one journal of the tenant in a draft."""
+    return draft if partition == HOME else draft / _PARTITIONS / str(partition)
 
 
 class RestoreWorkspace:
@@ -26,6 +36,8 @@ class RestoreWorkspace:
         self.draft = self.directory / "draft"
         self.tenant = self.directory / "tenant"
         self._replaced = self.directory / "replaced"
+        self.incoming, self.outgoing = self.directory / "incoming", self.directory / "outgoing"
+        self._retired = self.directory / "retired"
         self._place = data_directory / "tenants" / tenant
 
     @contextmanager
@@ -46,7 +58,7 @@ class RestoreWorkspace:
 
     def complete(self) -> None:
         """Declare the draft complete: from now on it can be put into service."""
-        sync_directory(self.draft)
+        sync_directories(self.draft)
         self.draft.rename(self.tenant)
 
     def install(self) -> bool:
@@ -70,8 +82,52 @@ class RestoreWorkspace:
         sync_directory(self.directory)
         return is_installed
 
+    # With partitions
+
+    def begin_switch(self) -> bool:
+        """Decide that the restored tenant replaces the current one. Return False if there is none."""
+        shutil.rmtree(self._retired, ignore_errors=True)
+        try:
+            self.tenant.rename(self.incoming)
+        except FileNotFoundError:
+            return False
+        sync_directory(self.directory)
+        return True
+
+    def list_current_partitions(self) -> list[str]:
+        """Return the names of the partitions in service. The first comes last: it shows that the tenant has any."""
+        names = (path.name for path in self._place.parent.glob(f"{self._place.name}.*") if path.suffix[1:].isdecimal())
+        return sorted(names, reverse=True)
+
+    def retire(self, journal: str) -> None:
+        """Take a closed journal out of service, after `begin_switch`."""
+        create_directory(self.outgoing)
+        if (directory := self._place.with_name(journal)).exists():
+            directory.rename(self.outgoing / journal)
+
+    def finish_switch(self) -> None:
+        """Put the journals into service, from wherever the switch has got to. The current ones must be closed."""
+        if not self._retired.exists():
+            for journal in (*self.list_current_partitions(), self._place.name):
+                self.retire(journal)
+            sync_directory(self._place.parent)
+            self.outgoing.rename(self._retired)
+            sync_directory(self.directory)
+        if (partitions := self.incoming / _PARTITIONS).exists():
+            for directory in list(partitions.iterdir()):
+                directory.rename(self._place.with_name(f"{self._place.name}.{directory.name}"))
+            sync_directory(self._place.parent)
+            partitions.rmdir()
+        self.incoming.rename(self._place)
+        sync_directory(self._place.parent)
+        sync_directory(self.directory)
+        shutil.rmtree(self._retired)
+        sync_directory(self.directory)
+
     def clean_up(self) -> None:
         """Finish an installation that a crash has interrupted, and delete what an interrupted restore has left."""
+        if self.incoming.exists():
+            self.finish_switch()
         if self._replaced.exists() and not self._place.exists():
             self._finish_installation()
         lock = DirectoryLock.acquire(self.directory, "memql serve")

@@ -271,6 +271,14 @@ def rebuild_journal(
     return last_kept, tuple(damaged_positions)
 
 
+def find_last_salvaged(directory: Path) -> int:
+    """Return the position of the last record that `rebuild_journal` keeps if a loss is accepted."""
+    try:
+        return max((entry[0].position for entry in _salvage_records(directory / JOURNAL_FILE, True)), default=0)
+    except JOURNAL_READ_ERRORS:
+        return 0
+
+
 def finish_replacement(directory: Path) -> None:
     """Put a rebuilt journal in the place of the old one, if a crash has prevented that."""
     if (directory / REPLACEMENT_FILE).exists():

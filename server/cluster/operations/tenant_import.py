@@ -4,7 +4,10 @@ from contextlib import closing
 from pathlib import Path
 
 from engine.database.backup.storage import open_storage
+from engine.database.journal.journal import connect
+from engine.database.journal.salvage import JOURNAL_FILE
 from engine.runtime.clock import SystemClock
+from engine.tenant.partition_restore import list_draft
 from memql.errors import Refusal, conflict
 from server.cluster.keys import ClusterKeys
 from server.cluster.membership import Membership
@@ -14,7 +17,7 @@ from server.config.settings import Settings
 
 
 def import_tenant(settings: Settings, name: str, source: str, directory: Path) -> Refusal | None:
-    """Add the tenant whose journal is in a directory. `source` is its name in the backup."""
+    """Add the tenant whose journals are in a directory. `source` is its name in the backup."""
     options, keys, clock = settings.cluster, ClusterKeys(settings.cluster.name), SystemClock()
     with closing(connect_to_etcd(options, clock)) as etcd:
         membership = Membership(etcd, keys, clock, "", "", options.lease_seconds)
@@ -22,4 +25,10 @@ def import_tenant(settings: Settings, name: str, source: str, directory: Path) -
         if source != name and tenants.check_exists(source) is None:
             message = f"the cluster has the tenant `{source}`: what was erased from it since the backup would return"
             return conflict("TENANT_EXISTS", message, "name", "restore the copy on a single server")
-        return tenants.add(name, directory)
+        partitions, directories = list_draft(directory)
+        if partitions is None:
+            return tenants.add(name, directory)
+        for journal, uid in zip(directories.values(), tenants.choose_uids(len(directories)), strict=True):
+            with closing(connect(journal / JOURNAL_FILE)) as db:  # The uid decides on the shard.
+                db.execute("UPDATE meta SET value = ? WHERE name = 'uid'", (uid,))
+        return tenants.add_partitioned(name, partitions, directories)

@@ -8,9 +8,10 @@ from typing import Any
 import strawberry
 import structlog
 
-from engine.database.journal.recovery import LossRecovery
+from engine.database.journal.recovery import LossRecovery, verify_journal
 from engine.database.projections.stores import STORES
 from engine.runtime.clock import create_ulid
+from engine.tenant.partition_journals import find_journals
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_tenant_name
 from memql.catalog.partitions import MAX_PARTITIONS, PartitionMap, create_partition_map
@@ -118,11 +119,28 @@ def _delete(name: str, tenants: TenantAccess) -> Refusal | None:
 
 
 def _restore(name: str, source: str, actor: str, replace: bool, tenants: TenantAccess) -> Refusal | None:
-    return tenants.registry.restore(name, source, actor, replace=replace)
+    def retire(journal: str) -> Refusal | None:
+        return tenants.maintain(journal, partial(_retire_partition, journal))
+
+    return tenants.registry.restore(name, source, actor, replace=replace, retire=retire)
+
+
+def _retire_partition(journal: str, tenants: TenantAccess) -> Refusal | None:
+    return tenants.registry.retire_partition(journal)
 
 
 def _recover(name: str, actor: str, tenants: TenantAccess) -> LossRecovery | Refusal:
-    return tenants.registry.recover(name, actor)
+    """Recover a tenant; of a partitioned one, the first journal that is damaged."""
+    if refusal := check_tenant_name(name):
+        return refusal
+    journals = find_journals(tenants.registry.directory(name).parent, name)
+    damaged = (journal for journal, directory in journals.items() if not verify_journal(directory).is_intact)
+    journal = next(damaged, name) if len(journals) > 1 else name
+    return tenants.maintain(journal, partial(_recover_journal, journal, actor))
+
+
+def _recover_journal(journal: str, actor: str, tenants: TenantAccess) -> LossRecovery | Refusal:
+    return tenants.registry.recover(journal, actor)
 
 
 async def _create_tenant(info: ResolverInfo, input_: CreateTenantInput) -> Any:

@@ -67,7 +67,7 @@ def renumber_event(event: Event, numbers: Renumbering) -> Event:
         return numbers.apply(event)
 
     def renumber(values: Mapping[str, Sequence[tuple[int, float]]]) -> dict[str, tuple[tuple[int, float], ...]]:
-        converters = {"consolidated": numbers.version, LINKED_STATE: numbers.position}
+        converters = {"consolidated": numbers.version, "community": numbers.version, LINKED_STATE: numbers.position}
         return {
             name: tuple(
                 (own_root, float(converters[name](int(value))) if name in converters else value)
