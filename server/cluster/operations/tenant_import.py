@@ -7,6 +7,7 @@ from engine.database.backup.storage import open_storage
 from engine.database.journal.journal import connect
 from engine.database.journal.salvage import JOURNAL_FILE
 from engine.runtime.clock import SystemClock
+from engine.tenant.partition_journals import create_uid
 from engine.tenant.partition_restore import list_draft
 from memql.errors import Refusal, conflict
 from server.cluster.keys import ClusterKeys
@@ -28,7 +29,7 @@ def import_tenant(settings: Settings, name: str, source: str, directory: Path) -
         partitions, directories = list_draft(directory)
         if partitions is None:
             return tenants.add(name, directory)
-        for journal, uid in zip(directories.values(), tenants.choose_uids(len(directories)), strict=True):
+        for partition, journal in directories.items():
             with closing(connect(journal / JOURNAL_FILE)) as db:  # The uid decides on the shard.
-                db.execute("UPDATE meta SET value = ? WHERE name = 'uid'", (uid,))
+                db.execute("UPDATE meta SET value = ? WHERE name = 'uid'", (create_uid(partitions, partition, clock),))
         return tenants.add_partitioned(name, partitions, directories)
