@@ -35,14 +35,14 @@ def find_differing_copies(home: Path, partition: Path) -> list[str]:
 
 def _list_shared_versions(index: ItemIndex) -> Iterator[tuple[str, int, *tuple[object, ...]]]:
     ids: dict[int, str] = {}
-    for numbers in _list_numbers(index, "items"):
+    for numbers in list_numbers(index, "items"):
         for _, it in sorted(index.items(numbers).items()):
             if is_shared(it):
                 ids[it.root] = it.id
                 place = it.kind, it.owner, it.domain, ids.get(it.stream)
                 content = it.erased, it.labels, properties_to_json(it.properties)
                 yield it.id, it.version, place, content, it.valid_from, it.valid_to, it.retired
-    for numbers in _list_numbers(index, "relations"):
+    for numbers in list_numbers(index, "relations"):
         for each in index.relations(numbers).values():
             if each.source in ids and each.target in ids:
                 ends, properties = (ids[each.source], ids[each.target]), properties_to_json(each.properties)
@@ -50,6 +50,7 @@ def _list_shared_versions(index: ItemIndex) -> Iterator[tuple[str, int, *tuple[o
                 yield each.id, each.version, each.kind, ends, each.weight, properties, times, each.retired
 
 
-def _list_numbers(index: ItemIndex, table: str) -> Iterator[range]:
+def list_numbers(index: ItemIndex, table: str) -> Iterator[range]:
+    """Return the numbers of all rows of `items` or `relations`, in ranges that can be read at once."""
     (count,) = index.db.execute(f"SELECT count(*) FROM {table}").fetchone()
     return (range(start, start + _ROWS_PER_READ) for start in range(1, count + 1, _ROWS_PER_READ))

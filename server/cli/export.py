@@ -86,9 +86,11 @@ def export(
 
 
 async def _read_export(
-    client: "Client", file: str, on_line: Callable[[dict[str, Any]], object], *, history: bool, vectors: bool
-) -> dict[str, Any]:
-    """Pass each line of an export to `on_line`, and return the first. Exit if the export is refused."""
+    client: "Client", file: str, on_line: Callable[[dict[str, Any]], object], *, history: bool, vectors: bool,
+    is_journal: bool = False,
+) -> dict[str, Any]:  # fmt: skip
+    """Pass each line of an export to `on_line`, and return the first. Exit if the export is refused. With `is_journal`,
+    the client has selected one journal of a partitioned tenant."""
     from memql.errors import Refusal
 
     header: dict[str, Any] = {}
@@ -101,10 +103,21 @@ async def _read_export(
                 exit_with_problems(response.problems)
             part = response["export"]
             header, cursor = header or part["lines"][0], part["endCursor"]
+            if header.get("partition") == "home" and not is_journal:  # The caller may see items of any partition.
+                break
             for line in part["lines"]:
                 on_line(line)
             on_progress(part["position"], part["lastPosition"])
-    return header
+        else:
+            return header
+
+    from server.cli.partitioned_export import read_all_journals
+
+    async def read_journal(partition: int | str, on_own_line: Callable[[dict[str, Any]], object]) -> None:
+        client.select_partition(partition)
+        await _read_export(client, file, on_own_line, history=history, vectors=vectors, is_journal=True)
+
+    return await read_all_journals(header, read_journal, on_line, vectors=vectors)
 
 
 async def _write_graph(client: "Client", file: str, labels: set[str]) -> None:

@@ -86,6 +86,7 @@ COMMANDS: tuple[tuple[str, str, str], ...] = (
     (MAINTENANCE, "restore", "restore.restore"),
     (MAINTENANCE, "tenants list", "tenants.list_tenants"),
     (MAINTENANCE, "tenants create", "tenants.create_tenant"),
+    (MAINTENANCE, "tenants split", "split.split_tenant"),
     (MAINTENANCE, "tenants delete", "tenants.delete_tenant"),
     (MAINTENANCE, "verify", "verify.verify"),
     (MAINTENANCE, "recover", "recover.recover"),
@@ -113,7 +114,7 @@ GROUPS = {
     "embedder": "Install, check and try the embedding model.",
     "parser": "Install and try the parser that finds facts.",
     "model": "Try the language model that finds facts.",
-    "tenants": "List, create and delete tenants.",
+    "tenants": "List, create, split and delete tenants.",
     "cluster": "Try and maintain a cluster: several servers with the same tenants.",
 }
 

@@ -11,6 +11,7 @@ from typing import Any, TypeAlias, get_args
 
 from engine.model.events import (
     CatalogSet,
+    DependentsFollowed,
     Event,
     IndexDeclared,
     IndexDropped,
@@ -22,6 +23,7 @@ from engine.model.events import (
     LossAccepted,
     PredicateDeclared,
     PropertyDeclared,
+    RecordCopied,
     RecordUndone,
     RelationKindDeclared,
     RelationRecorded,
@@ -30,6 +32,7 @@ from engine.model.events import (
     StateFolded,
     StatementExecuted,
     TenantConfigured,
+    TenantPartitioned,
     TypesDeclared,
     Vector,
     VectorRecorded,
@@ -40,6 +43,7 @@ from engine.model.references import DOMAINS
 from engine.runtime.refusals import RefusedError
 from engine.text.labels.labels import CONTENT_LABELS
 from memql.catalog.indexes import IndexType
+from memql.catalog.partitions import HOME
 from memql.catalog.tenant_settings import DEFAULT_LABELS
 from memql.errors import invalid, suggest_name
 from memql.types.temporal import InvalidTimeError
@@ -221,6 +225,7 @@ _ID, _REASON, _POSITIONS = Field("id", TEXT), Field("reason", TEXT, ""), Field("
 _REPLACED_BY = Field("by", ITEM, 0, "replacedBy")
 _VALIDITY = Field("valid_from", TIME), Field("valid_to", TIME, FOREVER)
 _DECLARED_PROPERTIES = Field("properties", DECLARED_PROPERTIES, ())
+_PARTITION = ValueFormat("a number or `home`", lambda data, find_root: data if data == HOME else int(data))
 _DESCRIPTION = Field("description", TEXT, "")
 
 CHANGES = (
@@ -273,6 +278,12 @@ CHANGES = (
         Field("ttl_since", TIME, 0), Field("labels_since", TIME, 0),
         *(Field(name, _LABELS, default) for name, default in DEFAULT_LABELS.items()),
     )),
+    ChangeFormat("partitioned", TenantPartitioned, (
+        Field("partition", _PARTITION), Field("map_id", TEXT, name="map"), Field("count", INTEGER),
+        Field("separator", TEXT, ""), Field("groups", PROPERTIES, {}),
+    )),
+    ChangeFormat("copied", RecordCopied, (Field("position", INTEGER),)),
+    ChangeFormat("followed", DependentsFollowed, (Field("roots", _list_of("a list of items", ITEM), name="ids"),)),
     ChangeFormat("loss", LossAccepted, (
         Field("kept", INTEGER, name="lastKept"), Field("lost", INTEGER, name="lastLost"),
         Field("spoiled", POSITIONS, (), "damagedPositions"),

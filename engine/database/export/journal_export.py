@@ -5,7 +5,7 @@ the time, the principal and the command of its record. The last line marks the e
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
 
 import numpy as np
@@ -19,6 +19,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.write.recorded_vectors import VECTOR_POSITION
 from engine.model.commands import RecordVectors
 from engine.model.events import (
+    DependentsFollowed,
     Event,
     ItemRecorded,
     ItemRetired,
@@ -50,12 +51,14 @@ class Export:
     contents: str
     select_event: EventSelection = lambda event: event
     has_vectors: bool = True
+    partition: Line = field(default_factory=dict)
+    """If it has one journal of a partitioned tenant, the fields of the header that say which."""
 
     @property
     def header(self) -> Line:
         return {
             "format": FORMAT, "version": VERSION, "position": self.position, "complete": self.is_complete,
-            "contents": self.contents,
+            "contents": self.contents, **self.partition,
         }  # fmt: skip
 
     def select_events(self, record: Record) -> Iterator[Event]:
@@ -78,6 +81,13 @@ class ExportPart:
 def create_export(view: ReadView, *, history: bool, vectors: bool) -> Export:
     """Return the export of what the principal of the view may see. Without `history`, it has only the current versions
     of items and relations. The view must show items whatever their valid time."""
+    export, catalog = _select_contents(view, history=history, vectors=vectors), view.catalog
+    if catalog.partitions is None:
+        return export
+    return replace(export, partition={"partition": catalog.partition, "partitions": catalog.partitions.count})
+
+
+def _select_contents(view: ReadView, *, history: bool, vectors: bool) -> Export:
     principal, position = view.scope.principal, view.position
     reader = "" if principal.admin else f" that `{principal.id}` may see"
     suffix = "" if vectors else ", without vectors"
@@ -149,6 +159,8 @@ def _find_ids(index: ItemIndex, events: Iterable[Event]) -> ExportedIds:
                 items.add(event.root)
             case StateFolded():
                 items |= {root for values in (event.set, event.add) for pairs in values.values() for root, _ in pairs}
+            case DependentsFollowed():
+                items |= {*event.roots}
             case RelationsErased():
                 relations |= {*event.roots}
             case VersionsErased():

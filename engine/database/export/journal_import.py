@@ -68,13 +68,17 @@ class InvalidLineError(Exception):
 
 
 def import_journal(
-    lines: Iterable[NumberedLine], directory: Path, clock: Clock, progress: ProgressCallback
+    lines: Iterable[NumberedLine], directory: Path, clock: Clock, progress: ProgressCallback, *, is_part: bool = False
 ) -> RestoredJournal:
-    """Write the journal to an empty directory. Raise `InvalidLineError` for the first line with an error."""
+    """Write the journal to an empty directory. Raise `InvalidLineError` for the first line with an error. With
+    `is_part`, it may be one journal of a partitioned tenant."""
     remaining_lines = iter(lines)
     line, header = next(remaining_lines, (1, {}))
     if problem := _check_header(header):
         raise InvalidLineError(line, problem)
+    if "partition" in header and not is_part:
+        message, hint = "it has only one journal of a partitioned tenant", "`memql export` writes the whole tenant"
+        raise InvalidLineError(line, Problem("PARTIAL_EXPORT", message, "partition", hint))
     with closing(create_journal(directory / JOURNAL_FILE, uid := clock.entropy(16))) as db:
         writer = _JournalWriter(db, clock, lambda position: progress(position, header["position"]))
         for record_lines in _group_records(remaining_lines):

@@ -6,7 +6,7 @@ and could not be erased, since headers never are. The texts of searches are not 
 
 import sqlite3
 import threading
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -17,6 +17,7 @@ import orjson
 import structlog
 from cachetools import TTLCache
 
+from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
 from engine.database.projections.columns.visibility import Columns, Numbers
 from engine.limits import Limits
 from engine.runtime.clock import Clock
@@ -250,6 +251,28 @@ class SearchCounts:
             message = f"`{FILE_NAME}`, the file with the counts of searches, can't be used"
             hint = "retry; if that fails, the log of the server has the reason"
             raise RefusedError(unavailable("SEARCH_COUNTS_UNAVAILABLE", message, hint)) from error
+
+
+def divide_counts(sources: Iterable[Path], partitions: Sequence[Path], partition_of: Callable[[str], int]) -> None:
+    """Copy the counts of closed journals to new partitions, each to that of its principal. All are directories."""
+    rows, are_erasures_applied = list[SearchCount](), True
+    for source in (each for each in sources if (each / FILE_NAME).exists()):
+        with closing(sqlite3.connect(source / FILE_NAME)) as db:
+            if (version := db.execute("PRAGMA user_version").fetchone()[0]) > FILE_FORMAT:
+                raise RefusedError(_newer_format(version))
+            rows += map(SearchCount._make, db.execute("SELECT * FROM searches") if version else ())
+            are_erasures_applied &= not version or _read_erased_count(db) == _count_erased_versions(source)
+    for number, directory in enumerate(partitions if rows else ()):
+        with closing(sqlite3.connect(directory / FILE_NAME)) as db, db:
+            db.executescript(_SCHEMA)
+            db.executemany(_ADD, (row for row in rows if partition_of(row.principal) == number))
+            erased_count = _count_erased_versions(directory) if are_erasures_applied else 0
+            db.execute("UPDATE applied_erasures SET version_count = ?", (erased_count,))
+
+
+def _count_erased_versions(directory: Path) -> int:
+    with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+        return int(db.execute("SELECT count(*) FROM items WHERE body IS NULL").fetchone()[0])
 
 
 def _newer_format(version: int) -> Refusal:

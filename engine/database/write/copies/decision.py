@@ -34,7 +34,7 @@ from memql.catalog.catalog import FICTION_STATE, LINKED_STATE
 from memql.errors import conflict
 
 COPY_OUT_OF_ORDER, COPY_DIFFERS = "COPY_OUT_OF_ORDER", "COPY_DIFFERS"
-_COPIED_STATE = frozenset(
+COPIED_STATE = frozenset(
     {
         "access_count", "accessed_at", "cite_count", "helpful_count", "wrong_count", "activation", "activated_at",
         "rank", "community", "noise", "ignored_sentences", "consolidated", FICTION_STATE, LINKED_STATE, WITHHELD_STATE,
@@ -75,7 +75,7 @@ def renumber_event(event: Event, numbers: Renumbering) -> Event:
                 if (own_root := numbers.version(root))
             )
             for name, pairs in values.items()
-            if name in _COPIED_STATE
+            if name in COPIED_STATE
         }
 
     return StateFolded(renumber(event.set), renumber(event.add))

@@ -1,0 +1,1 @@
+"""Split a tenant into partitions while it is offline."""

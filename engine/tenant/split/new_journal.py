@@ -1,0 +1,89 @@
+"""Write a journal from the records of others, and give state values its numbers."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing
+from itertools import chain
+from pathlib import Path
+
+from engine.database.journal.commit_witness import CommitWitness
+from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import create_journal, insert_records, require_intact
+from engine.database.journal.salvage import JOURNAL_FILE, WITNESS_FILE, walk_batches
+from engine.database.write.recorded_vectors import VECTOR_POSITION
+from engine.memory.lifecycle.runs import ANNOTATED_STATE
+from engine.memory.lifecycle.tracking.progress import POSITION_STATE
+from engine.memory.reads.profile_items import STATEMENTS_STATE
+from engine.model.events import StateFolded
+from engine.model.partitions import Renumbering
+from engine.model.pleas import OFF_RECORD_STATE
+from engine.model.record_format import GENESIS, Record, encode_record
+from engine.runtime.clock import Clock
+from engine.runtime.durable_files import create_directory
+from memql.catalog.catalog import LINKED_STATE, MENTION_STATE
+
+_DENSE_STATE = frozenset(
+    {"consolidated", "facts_read", "unread_after", "unread_through", "reread_through", "community", OFF_RECORD_STATE}
+)
+_POSITION_STATE = frozenset({VECTOR_POSITION, LINKED_STATE, POSITION_STATE, STATEMENTS_STATE, "revised_position"})
+JOURNAL_STATE = frozenset({ANNOTATED_STATE, *MENTION_STATE})
+"""The progress of a worker through a whole journal, whichever item has these values."""
+_TRANSACTION_BYTES = 2_000_000
+
+
+class NewJournal:
+    """A journal that is written in one go. It is complete after `finish`."""
+
+    def __init__(self, directory: Path, uid: bytes, clock: Clock) -> None:
+        create_directory(directory)
+        self._directory, self._uid, self._clock = directory, uid, clock
+        self.index = ItemIndex(create_journal(directory / JOURNAL_FILE, uid))
+        self.position, self.recorded_at, self._hash, self._pending_bytes = 0, 0, GENESIS, 0
+        self.index.db.execute("BEGIN IMMEDIATE")
+
+    def append(self, record: Record) -> None:
+        stored = encode_record(record, self._hash, self._clock.entropy)
+        if record.events or record.key:
+            self.index.apply(record, stored)
+        insert_records(self.index.db, [stored])
+        self.position, self.recorded_at, self._hash = record.position, record.recorded_at, stored.hash
+        self._pending_bytes += len(stored.header) + len(stored.frames)
+        if self._pending_bytes > _TRANSACTION_BYTES:
+            self.index.db.execute("COMMIT")
+            self.index.db.execute("BEGIN IMMEDIATE")
+            self._pending_bytes = 0
+
+    def finish(self) -> None:
+        self.index.db.execute("COMMIT")
+        with closing(CommitWitness(self._directory / WITNESS_FILE, self._uid)) as witness:
+            witness.advance(self.position, self.recorded_at, self._hash)
+
+    def close(self) -> None:
+        self.index.db.close()
+
+
+def read_records(index: ItemIndex) -> Iterator[Record]:
+    """Yield all records of a journal. Raise `JournalError` at one that is damaged."""
+    return (require_intact(entry)[1] for entry in chain.from_iterable(walk_batches(index.db)))
+
+
+def renumber_state(
+    event: StateFolded, numbers: Renumbering, last_version: Callable[[int], int], keeps: Callable[[str, int], bool]
+) -> list[StateFolded]:
+    """Return the values that `keeps` selects by name and root, with new numbers; nothing if there are none. A value may
+    mean "up to this version", so `last_version` returns the last one up to it that the new journal has."""
+
+    def convert(name: str, value: float) -> float:
+        if name in _DENSE_STATE or name in _POSITION_STATE:
+            return float((last_version if name in _DENSE_STATE else numbers.position)(int(value)))
+        return value
+
+    def select(values: Mapping[str, Sequence[tuple[int, float]]]) -> dict[str, tuple[tuple[int, float], ...]]:
+        selected = {
+            name: tuple((numbers.version(root), convert(name, value)) for root, value in pairs if keeps(name, root))
+            for name, pairs in values.items()
+            if name not in JOURNAL_STATE
+        }
+        return {name: pairs for name, pairs in selected.items() if pairs}
+
+    result = StateFolded(select(event.set), select(event.add))
+    return [result] if result.set or result.add else []
