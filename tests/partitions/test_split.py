@@ -9,6 +9,7 @@ import pytest
 
 from engine.database.read.search_counts import FILE_NAME as SEARCHES_FILE
 from engine.tenant.partition_journals import find_journals, read_index
+from memql.client import ForbiddenError
 from server.cli.options import ExitCode
 from server.webhooks.webhook import decode_webhooks
 from tests.harness.clients.backup_commands import run
@@ -53,6 +54,14 @@ def list_versions(shop):
     return set(read_rows(shop, "SELECT id, version FROM items UNION ALL SELECT id, version FROM relations"))
 
 
+def is_user(db, name):
+    try:
+        db.user(name).query("RETURN 1")
+    except ForbiddenError:  # It is a service, or the administrator.
+        return False
+    return True
+
+
 def read_views(db, names):
     """Return what each user has, and gets in a prompt."""
     return {
@@ -72,6 +81,7 @@ def test_stored_data_of_a_release_splits_whole_and_further(archive, tmp_path):
             mutate(db.user(row["owner"]), "revokeGrant", id=row["id"])
         derive_again(db)  # Later releases derive more.
         names = [row["name"] for row in db.query("MATCH (n) WHERE n.domain = 'user' RETURN DISTINCT n.owner AS name")]
+        names = [name for name in names if is_user(db, name)]
         views = read_views(db, names)
     for count in (2, 4):
         versions = list_versions(shop)
