@@ -25,15 +25,12 @@ from engine.model.partitions import Renumbering
 from engine.model.record_format import Record
 from engine.runtime.clock import Clock
 from engine.tenant.partition_journals import create_uid
-from engine.tenant.split.new_journal import JOURNAL_STATE, NewJournal, read_records, renumber_state
+from engine.tenant.split.new_journal import SPLIT_COMMAND, NewJournal, read_journal_state, read_records, renumber_state
 from engine.tenant.split.places import NOWHERE, RUNS, SHARED
 from engine.tenant.split.plan import SplitPlan
 from memql.catalog.partitions import HOME, Partition
 
-SPLIT_COMMAND = "SplitTenant"
 _ITEM_EVENTS = (ev.ItemRecorded, ev.ItemRetired, ev.ItemErased, ev.VersionsErased, ev.VectorRecorded)
-_FIRST_ITEM = "SELECT dense FROM items WHERE version = 1 AND body IS NOT NULL ORDER BY dense LIMIT 1"
-"""The item that has the progress of the mention worker."""
 
 
 def divide_journal(index: ItemIndex, plan: SplitPlan, draft: Path, clock: Clock, progress: ProgressCallback) -> int:
@@ -56,7 +53,7 @@ def divide_journal(index: ItemIndex, plan: SplitPlan, draft: Path, clock: Clock,
                 target.add(record, places - {NOWHERE} or {SHARED})
             progress(record.position, end)
         last = Record(end + 1, max(clock.now(), last_time + 1), COPIER.id, SPLIT_COMMAND, ())
-        state = _read_journal_state(index)
+        state = read_journal_state(index)
         for target in targets:
             target.add_last(last, state)
     return dropped_count
@@ -73,12 +70,6 @@ def _find_places(plan: SplitPlan, event: ev.Event) -> Iterator[int]:
         yield from (plan.item_places[root] for it in (*event.set.values(), *event.add.values()) for root, _ in it)
     elif isinstance(event, (*ev.DECLARATION_EVENTS, ev.LossAccepted)):
         yield SHARED
-
-
-def _read_journal_state(index: ItemIndex) -> dict[str, float]:
-    query = "SELECT max(value) FROM state WHERE name = ?1 AND (?2 OR root = (" + _FIRST_ITEM + "))"
-    rows = {it: index.db.execute(query, (index.find_code(it), it == ANNOTATED_STATE)) for it in sorted(JOURNAL_STATE)}
-    return {name: value for name, row in rows.items() if (value := row.fetchone()[0]) is not None}
 
 
 class _Target(NewJournal):
@@ -112,11 +103,9 @@ class _Target(NewJournal):
 
     def add_last(self, record: Record, state: dict[str, float]) -> None:
         """End the journal with the record of the split, from which the copying continues."""
-        if (holder := self.index.db.execute(_FIRST_ITEM).fetchone()) and state:
-            own = {ANNOTATED_STATE: float(self._find_last_version(int(state.get(ANNOTATED_STATE, 0))))}
-            values = {name: ((holder[0], own.get(name, value)),) for name, value in state.items()}
-            record = replace(record, events=(ev.StateFolded(values, {}),))
-        self._append(record, is_copy=True)
+        if ANNOTATED_STATE in state:
+            state = state | {ANNOTATED_STATE: self._find_last_version(int(state[ANNOTATED_STATE]))}
+        self._append(replace(record, events=self.plan_journal_state(state)), is_copy=True)
         self.finish()
 
     def _append(self, record: Record, *, is_copy: bool) -> None:

@@ -10,15 +10,18 @@ from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import replace
-from itertools import groupby, repeat
+from itertools import groupby, islice, repeat
 from pathlib import Path
 
+from engine.database.journal.item_index import ItemIndex
+from engine.memory.lifecycle.runs import ANNOTATED_STATE
 from engine.model import events as ev
+from engine.model.home_records import COPIER
 from engine.model.partitions import Renumbering
 from engine.model.record_format import Record
 from engine.runtime.clock import Clock
 from engine.tenant.partition_journals import read_index
-from engine.tenant.split.new_journal import NewJournal, read_records, renumber_state
+from engine.tenant.split.new_journal import SPLIT_COMMAND, NewJournal, read_journal_state, read_records, renumber_state
 
 _MARKS = (ev.TenantPartitioned, ev.RecordCopied, ev.DependentsFollowed)
 
@@ -78,8 +81,23 @@ def join_journals(directories: Sequence[Path], target: Path, clock: Clock) -> li
         joiner = _Joiner(journal)
         for _, group in groupby((part for part in parts if part[1].events or part[1].key), _identify_record):
             joiner.add(list(group))
+        if events := journal.plan_journal_state(_join_progress(sources, indexes)):
+            journal.append(Record(journal.position + 1, journal.recorded_at + 1, COPIER.id, SPLIT_COMMAND, events))
         journal.finish()
     return sources
+
+
+def _join_progress(sources: Sequence[JoinedSource], indexes: Sequence[ItemIndex]) -> dict[str, float]:
+    """Return up to where all journals have read the messages of earlier releases again. The mention worker needs no
+    such value: it starts anew, and writes nothing twice."""
+    marks = [int(read_journal_state(index).get(ANNOTATED_STATE, 0)) for index in indexes]
+    ends = [max(source.last_versions[-1] for source in sources)]
+    for source, index, mark in zip(sources, indexes, marks, strict=True):
+        rows = index.db.execute(
+            "SELECT dense FROM items WHERE dense > ? AND kind = ?", (mark, index.find_code("Event"))
+        )
+        ends += islice((source.versions[dense] - 1 for (dense,) in rows if dense not in source.copied_roots), 1)
+    return {ANNOTATED_STATE: min(ends)} if any(marks) else {}
 
 
 def _identify_record(part: tuple[JoinedSource, Record]) -> tuple[object, ...]:
@@ -103,6 +121,8 @@ class _Joiner:
                 del source.old_positions[-1], source.new_positions[-1]
             is_repeatable = ev.StatementExecuted | ev.RecordUndone
             events += [it for it in own_events if not (isinstance(it, is_repeatable) and it in events)]
+        # Added vectors get back the order in which they were computed: that of their versions.
+        events.sort(key=lambda event: event.dense if isinstance(event, ev.VectorRecorded) else 0)
         key, request = (b"", b"") if journal.index.find_request(first.key) else (first.key, first.request)
         if events or key:
             recorded_at = max(first.recorded_at, journal.recorded_at + 1)

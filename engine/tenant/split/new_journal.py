@@ -25,8 +25,11 @@ _DENSE_STATE = frozenset(
     {"consolidated", "facts_read", "unread_after", "unread_through", "reread_through", "community", OFF_RECORD_STATE}
 )
 _POSITION_STATE = frozenset({VECTOR_POSITION, LINKED_STATE, POSITION_STATE, STATEMENTS_STATE, "revised_position"})
-JOURNAL_STATE = frozenset({ANNOTATED_STATE, *MENTION_STATE})
+_JOURNAL_STATE = (ANNOTATED_STATE, *MENTION_STATE)
 """The progress of a worker through a whole journal, whichever item has these values."""
+_FIRST_ITEM = "SELECT dense FROM items WHERE version = 1 AND body IS NOT NULL ORDER BY dense LIMIT 1"
+"""The item at which the mention worker looks for them."""
+SPLIT_COMMAND = "SplitTenant"
 _TRANSACTION_BYTES = 2_000_000
 
 
@@ -52,6 +55,12 @@ class NewJournal:
             self.index.db.execute("BEGIN IMMEDIATE")
             self._pending_bytes = 0
 
+    def plan_journal_state(self, state: Mapping[str, float]) -> tuple[StateFolded, ...]:
+        """Return the events that record what `read_journal_state` returns."""
+        holder = self.index.db.execute(_FIRST_ITEM).fetchone()
+        values = {name: ((holder[0], float(value)),) for name, value in state.items() if holder}
+        return (StateFolded(values, {}),) if values else ()
+
     def finish(self) -> None:
         self.index.db.execute("COMMIT")
         with closing(CommitWitness(self._directory / WITNESS_FILE, self._uid)) as witness:
@@ -64,6 +73,13 @@ class NewJournal:
 def read_records(index: ItemIndex) -> Iterator[Record]:
     """Yield all records of a journal. Raise `JournalError` at one that is damaged."""
     return (require_intact(entry)[1] for entry in chain.from_iterable(walk_batches(index.db)))
+
+
+def read_journal_state(index: ItemIndex) -> dict[str, float]:
+    """Return how far the workers have gone through a journal. `renumber_state` leaves these values out."""
+    query = f"SELECT max(value) FROM state WHERE name = ? AND (? OR root = ({_FIRST_ITEM}))"
+    rows = ((it, index.db.execute(query, (index.find_code(it), it == ANNOTATED_STATE))) for it in _JOURNAL_STATE)
+    return {name: value for name, row in rows if (value := row.fetchone()[0]) is not None}
 
 
 def renumber_state(
@@ -81,7 +97,7 @@ def renumber_state(
         selected = {
             name: tuple((numbers.version(root), convert(name, value)) for root, value in pairs if keeps(name, root))
             for name, pairs in values.items()
-            if name not in JOURNAL_STATE
+            if name not in _JOURNAL_STATE
         }
         return {name: pairs for name, pairs in selected.items() if pairs}
 
