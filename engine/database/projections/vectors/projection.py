@@ -5,7 +5,8 @@ text has a row for each of its passages, and its cosine is that of the nearest o
 
 The vectors of one model and width form a space, which is stored in a mapped file. The rows of a space ascend by dense
 id. Vectors that were added to older versions are therefore in a space of their own, and reads combine the two. The
-vectors of single sentences, which only contexts read, have two more.
+vectors of single sentences, which only contexts read, have two more. A partition gets added vectors from its home as
+well as from its own worker, each in their order: those that don't ascend in one such space go to a further one.
 
 Few qualifying rows are all compared. Among many, Lance's index selects candidates. Scores are always exact: the index
 only decides which rows are scored.
@@ -51,7 +52,7 @@ from memql.errors import Refusal, invalid
 def _select_ascending(
     events: Sequence[ItemRecorded | VectorRecorded], last_dense: int
 ) -> list[ItemRecorded | VectorRecorded]:
-    """Return the events whose versions come after all before them. Others would be vectors that were added twice."""
+    """Return the events whose versions come after all before them."""
     ascending_events = []
     for event in events:
         if event.dense > last_dense:
@@ -134,6 +135,20 @@ class VectorIndex(Projection):
     def has_stale_bytes(self) -> bool:
         return any(space.has_unpurged_rows for space in self._spaces.values())
 
+    def _extend_spaces(self, model: str, width: int, events: list[ItemRecorded | VectorRecorded]) -> None:
+        """Add vectors to a space. Of added ones, leave out those that it has, and put the rest where they ascend."""
+        while events:
+            # A vector that adds the sentences repeats the passages.
+            for space in self._combined_spaces(model.replace(ADDED, ""), width) if model.endswith(ADDED) else ():
+                is_new = ~isin_sorted(np.array([event.dense for event in events], np.int64), space.dense_ids)
+                events = list(compress(events, is_new))
+            if events:
+                space = self._spaces.get((model, width)) or self._add_space(FileState(model, width, is_packed=True))
+                if ascending_events := _select_ascending(events, space.last_dense):
+                    space.extend(ascending_events)
+                is_done = len(ascending_events) == len(events) or not model.endswith(ADDED)
+                model, events = model + ADDED, [] if is_done else events
+
     def apply(self, records: Sequence[Record]) -> None:
         new_events: dict[tuple[str, int], list[ItemRecorded | VectorRecorded]] = defaultdict(list)
         erased_roots: set[int] = set()
@@ -162,13 +177,7 @@ class VectorIndex(Projection):
             remaining_events = [
                 event for event in events if event.root not in erased_roots and event.dense not in erased_versions
             ]
-            if model.endswith(ADDED) and (first := self._spaces.get((model.removesuffix(ADDED), width))):
-                # A vector that adds the sentences repeats the passages.
-                is_new = ~isin_sorted(np.array([event.dense for event in remaining_events]), first.dense_ids)
-                remaining_events = list(compress(remaining_events, is_new))
-            if remaining_events:
-                space = self._spaces.get((model, width)) or self._add_space(FileState(model, width, is_packed=True))
-                space.extend(_select_ascending(remaining_events, space.last_dense))
+            self._extend_spaces(model, width, remaining_events)
         for space in self._spaces.values() if erased_roots or erased_versions else ():
             space.erase(np.array(sorted(erased_roots), np.int64), np.array(sorted(erased_versions), np.int64))
         self.position = position
@@ -258,30 +267,31 @@ class VectorIndex(Projection):
         counts: dict[tuple[str, int], int] = defaultdict(int)
         for (name, width), space in sorted(self._spaces.items()):
             if SENTENCES not in name:
-                counts[name.removesuffix(ADDED), width] += space.remaining_count
+                counts[name.replace(ADDED, ""), width] += space.remaining_count
         return dict(counts)
 
-    def find_missing(self, model: str, dense_ids: DenseIds) -> DenseIds:
+    def find_missing(self, model: str, dense_ids: DenseIds, *, has_copies: bool = False) -> DenseIds:
         """Return which of these versions, in ascending order, have no vector of the model and can still get one. They
-        get it in this order, so those before the last added one are done."""
+        get it in this order, so those before the last added one are done, unless other journals add some too."""
+        is_ordered = not has_copies and all(name != model + 2 * ADDED for name, _ in self._spaces)
         for (name, _), space in self._spaces.items():
-            if name == model:
-                dense_ids = dense_ids[~isin_sorted(dense_ids, space.dense_ids)]
-            elif name == model + ADDED:
+            if name == model + ADDED and is_ordered:
                 dense_ids = dense_ids[dense_ids > space.last_dense]
+            elif name.replace(ADDED, "") == model:
+                dense_ids = dense_ids[~isin_sorted(dense_ids, space.dense_ids)]
         return dense_ids
 
     def count_added(self, model: str) -> int:
         """Return the number of vectors of a model that were added to older versions."""
-        names = model + ADDED, model + SENTENCES + ADDED
-        return sum(space.count for (name, _), space in self._spaces.items() if name in names)
+        prefixes = model + ADDED, model + SENTENCES + ADDED
+        return sum(space.count for (name, _), space in self._spaces.items() if name.startswith(prefixes))
 
     def count_by_model(self, mask: Mask) -> dict[str, int]:
         """Return how many of the versions in the mask have a vector of each model."""
         has_vector: dict[str, Mask] = {}
         for (name, _), space in self._spaces.items():
             dense_ids = space.dense_ids
-            own_mask = has_vector.setdefault(name.removesuffix(ADDED), np.zeros(len(mask), np.bool_))
+            own_mask = has_vector.setdefault(name.replace(ADDED, ""), np.zeros(len(mask), np.bool_))
             own_mask[dense_ids[dense_ids < len(mask)]] = True
         return {
             model: int(np.count_nonzero(own_mask & mask))
@@ -290,9 +300,11 @@ class VectorIndex(Projection):
         }
 
     def _combined_spaces(self, model: str, width: int) -> list[Space]:
-        """Return the spaces that have vectors of a model and width: none, one or two. No version is in both."""
-        spaces = self._spaces
-        return [spaces[key] for key in ((model, width), (model + ADDED, width)) if key in spaces]
+        """Return the spaces that have vectors of a model and width. No version is in two of them."""
+        spaces, keys = self._spaces, [(model, width)]
+        while (key := (keys[-1][0] + ADDED, width)) in spaces:
+            keys.append(key)
+        return [spaces[key] for key in keys if key in spaces]
 
     def search(
         self, model: str, query: NDArray[np.float32], *, mask: Mask | None, limit: int, within: Rows = ALL_ROWS
@@ -375,7 +387,7 @@ class VectorIndex(Projection):
         ]
         if not parts:
             return np.zeros((len(dense_ids), width), np.float32)
-        return parts[0] if len(parts) == 1 else parts[0] + parts[1]
+        return sum(parts[1:], parts[0])
 
     def passage_cosines(self, model: str, query: NDArray[np.float32], dense: int) -> tuple[Offsets, Scores]:
         """Return the first character of each passage of a version, and its cosine with the query (a unit vector). A

@@ -116,7 +116,8 @@ class VectorWorker(Worker):
             dense_ids = view.scope.columns.remove_copies(
                 np.flatnonzero(view.scope.visible_of_kinds(*kinds, PLAIN_KIND))
             )
-            missing = view.stores.vectors.find_missing(self._embedder.model, dense_ids[dense_ids > self._last_dense])
+            later, has_copies = dense_ids[dense_ids > self._last_dense], view.scope.columns.has_copies
+            missing = view.stores.vectors.find_missing(self._embedder.model, later, has_copies=has_copies)
             if view.stores.vectors.position < view.position:
                 return True  # A rebuild has just cleared the store, so vectors only seem to be missing.
             scanned = view.items(np.union1d(missing, self._find_older_messages(view))[:_SCANNED_ITEMS].tolist())
@@ -146,7 +147,9 @@ class VectorWorker(Worker):
         end = next((run.dense for run in runs if not older or run.dense > older[-1].dense), None)
         memories = view.scope.columns.remove_copies(np.flatnonzero(view.scope.visible_of_kinds("Memory")[:end]))
         memories = memories[(memories > self._last_dense) & (view.scope.columns.column("stream")[memories] > 0)]
-        return view.stores.vectors.find_missing(self._embedder.model + SENTENCES, memories)
+        return view.stores.vectors.find_missing(
+            self._embedder.model + SENTENCES, memories, has_copies=view.scope.columns.has_copies
+        )
 
     def _relate_memories(self, items: Sequence[ItemState], vectors: Sequence[VectorInput]) -> None:
         embeddings = {vector.id: vector.embedding for vector in vectors}
