@@ -4,11 +4,16 @@ import json
 import shutil
 import subprocess
 import sys
+from contextlib import closing
 
 import pytest
 
 from engine.database.read.search_counts import FILE_NAME as SEARCHES_FILE
+from engine.environment import Environment
+from engine.limits import Limits
+from engine.runtime.clock import SystemClock
 from engine.tenant.partition_journals import find_journals, read_index
+from engine.tenant.tenant import Tenant
 from memql.client import ForbiddenError
 from server.cli.options import ExitCode
 from server.webhooks.webhook import decode_webhooks
@@ -17,6 +22,7 @@ from tests.harness.files import find_in_files
 from tests.harness.partitions import USERS, Shop, list_differing_copies, name_users
 from tests.harness.repository import ROOT
 from tests.harness.servers.default_server import open_with_defaults
+from tests.harness.waiting import wait_until
 from tests.releases.release_files import FOLDER, RELEASES, read_json, unpack
 from tests.releases.sample_chats import derive_again, mutate, read_state, say
 
@@ -149,6 +155,24 @@ def shop(tmp_path):
     shop.ids = [shop.remember(f"{user} likes tea", user) for user in USERS]
     shop.remember("opens at nine")
     return shop
+
+
+def test_vectors_that_journals_add_in_their_own_order_are_all_found(shop):
+    shop.remember("the dog sleeps", USERS[0])
+    for count in (2, 1):  # First the home and its partitions embed at once. Then their records are joined.
+        split(shop, count)
+        with open_with_defaults(shop.data, tenant="shop") as db:
+            for user in map(db.user, USERS):
+                for query, text in (("morning hours", "opens at nine"), ("hot drink", f"{user.id} likes tea")):
+                    wait_until(lambda: [hit.text for hit in user.search(query)][:1] == [text])  # noqa: B023
+            wait_until(lambda: [hit.text for hit in db.user(USERS[0]).search("puppy")][:1] == ["the dog sleeps"])
+        # Searches embed a few new texts themselves, so look into the stores too.
+        for name, directory in list(find_journals(shop.data / "tenants", "shop").items())[1:]:
+            with read_index(directory) as index:
+                (version_count,) = index.db.execute("SELECT count(*) FROM items").fetchone()
+            with closing(Tenant.open(name, directory, Environment(SystemClock(), Limits()))) as tenant:
+                assert tenant.wait_for_stores(60)
+                assert list(tenant.stores.vectors.spaces().values()) == [version_count]
 
 
 def test_positions_stay_for_undo_and_restores(shop, tmp_path):

@@ -121,7 +121,7 @@ class _Joiner:
                 del source.old_positions[-1], source.new_positions[-1]
             is_repeatable = ev.StatementExecuted | ev.RecordUndone
             events += [it for it in own_events if not (isinstance(it, is_repeatable) and it in events)]
-        # Added vectors get back the order in which they were computed: that of their versions.
+        # Added vectors get back the order of their versions, in which the store needs the fewest files.
         events.sort(key=lambda event: event.dense if isinstance(event, ev.VectorRecorded) else 0)
         key, request = (b"", b"") if journal.index.find_request(first.key) else (first.key, first.request)
         if events or key:
