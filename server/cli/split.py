@@ -123,6 +123,8 @@ def _report(plan: "SplitPlan", *, drop_links: bool, notes: Iterable[str]) -> Non
     print_rows([dict(zip(names, (str(partition), *counts), strict=True)) for partition, counts in sizes], "table")
     for note in notes:
         typer.echo(note)
+    if ids := sorted(plan.derived_shared_ids):
+        typer.echo(f"Shared items that will stay if their private source is erased: {len(ids):,}, such as {ids[0]}")
     for name, each in plan.crossings.items():
         verdict = "In the way" if each.blocks else "To be left out"
         typer.echo(f"{verdict}: {name}: {each.count:,}, such as {'; '.join(each.examples)}")

@@ -206,6 +206,12 @@ def test_current_relation_blocks_and_an_ended_one_needs_consent(shop, tmp_path):
     assert shop.read_texts() == [["opens at nine", f"{user} likes tea"] for user in USERS]
 
 
+def test_report_names_shared_items_with_a_private_source(shop):
+    shared = shop.remember("everybody likes tea")
+    shop.query(f"MATCH (a {{id: '{shared}'}}), (b {{id: '{shop.ids[0]}'}}) CREATE (a)-[:DERIVED_FROM]->(b)")
+    assert f"private source is erased: 1, such as {shared}" in split(shop, 2, "--dry-run").stdout
+
+
 def test_next_backup_replaces_the_one_from_before_the_split(shop, tmp_path):
     place = tmp_path / "backup"
     for count in (3, 2):

@@ -35,6 +35,8 @@ class SplitPlan:
         self.item_places, self.row_places = array("h", [NOWHERE]), array("h", [NOWHERE])
         self.owners: set[str] = set()
         self.crossings: dict[str, Crossing] = {}
+        self.derived_shared_ids: set[str] = set()
+        """The organization's items with a private source. An erasure in its partition won't reach them."""
         self._joined_groups: dict[str, set[str]] = {}
         """For each group that is connected to others, all of these."""
         self._is_current = bytearray(1)
@@ -71,6 +73,8 @@ class SplitPlan:
     def _add_relation(self, relation: RelationState, source: ItemState, target: ItemState) -> None:
         places, owners = (self.item_places[source.root], self.item_places[target.root]), (source.owner, target.owner)
         self.row_places.append(place := place_relation(*places))
+        if relation.kind == "DERIVED_FROM" and places[0] == SHARED and places[1] >= 0 and not source.erased:
+            self.derived_shared_ids.add(source.id)
         if min(places) < 0 or self.partitions.are_grouped(owners):
             return
         is_current = self._lasts(relation) and self._is_current[source.root] and self._is_current[target.root]
