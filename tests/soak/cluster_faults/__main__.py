@@ -9,7 +9,7 @@ owner. With `--no-guard`, they answer from data that may be outdated. The run mu
 causes only the fault that reveals it.
 
 With `--partitions`, users chat in one partitioned tenant, whose documents change and are erased. Afterwards its copies
-must agree, no file may have an erased word, and a backup from the middle of the run must restore.
+must agree, no file may have an erased word, and a backup that was taken meanwhile must restore.
 """
 
 import argparse
@@ -22,12 +22,18 @@ from collections import Counter, defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from itertools import chain
+from pathlib import Path
 from statistics import median
 
 from tests.soak.cluster_faults.clients import REFUSALS, TENANTS, Clients
 from tests.soak.cluster_faults.faults import FAULTS
 from tests.soak.cluster_faults.node import BROKEN_RULE
-from tests.soak.cluster_faults.partition_files import find_erased_words, list_differing_copies
+from tests.soak.cluster_faults.partition_files import (
+    check_backup,
+    copy_archive,
+    find_erased_words,
+    list_differing_copies,
+)
 from tests.soak.cluster_faults.partitioned import TENANT, PartitionedClients
 from tests.soak.cluster_faults.proxied_cluster import LEASE_SECONDS, ProxiedCluster, run_cluster
 
@@ -107,12 +113,18 @@ async def find_violations(clients: Clients) -> bool:
     return bool(results.total() or clients.stale_count)
 
 
-async def find_partition_violations(cluster: ProxiedCluster, clients: PartitionedClients) -> bool:
+async def back_up_later(cluster: ProxiedCluster, seconds: float) -> Path:
+    await asyncio.sleep(seconds)
+    return await asyncio.to_thread(copy_archive, cluster)
+
+
+async def find_partition_violations(cluster: ProxiedCluster, clients: PartitionedClients, backup: Path) -> bool:
     is_broken = await clients.find_violations()
     differing_ids = await list_differing_copies(cluster)
     files = find_erased_words(cluster, chain.from_iterable(clients.erasures.values()))
     print(f"copies that differ {len(differing_ids)} files with erased words {len(files)}", *differing_ids, *files)
-    return is_broken or bool(differing_ids or files)
+    is_restored = await asyncio.to_thread(check_backup, backup, clients.acknowledged)
+    return is_broken or bool(differing_ids or files) or not is_restored
 
 
 async def create_clients(cluster: ProxiedCluster, options: argparse.Namespace) -> Clients | PartitionedClients:
@@ -131,6 +143,7 @@ async def run(options: argparse.Namespace) -> int:
     async with run_cluster(random.Random(options.seed)) as cluster:
         clients = await create_clients(cluster, options)
         await clients.start()
+        backup = asyncio.create_task(back_up_later(cluster, options.seconds * 0.7)) if options.partitions else None
         try:
             print_statistics(await cause_faults(cluster, clients, names, options.seconds, min_fault_seconds))
             async with asyncio.timeout(FINAL_SECONDS):
@@ -138,7 +151,8 @@ async def run(options: argparse.Namespace) -> int:
                 if isinstance(clients, Clients):
                     is_broken = await find_violations(clients)
                 else:
-                    is_broken = await find_partition_violations(cluster, clients)
+                    assert backup
+                    is_broken = await find_partition_violations(cluster, clients, await backup)
         except TimeoutError:
             print("the clients can't finish")
             is_broken = True
