@@ -1,7 +1,7 @@
 """Sign and verify receipts of erasures. A receipt is a JSON Web Token with an Ed25519 signature (RFC 8037), so any
 library for these can verify it with the public key."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
@@ -52,9 +52,13 @@ class ReceiptKey:
     def public_pem(self) -> str:
         return self._key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
 
-    def sign(self, claims: ErasureClaims, *, may_leave_fragments: bool) -> str:
+    def sign(
+        self, claims: ErasureClaims, *, may_leave_fragments: bool, positions: Mapping[str, int] | None = None
+    ) -> str:
+        """Return a receipt. That of a partitioned tenant has the `positions` of the journals in which it has erased."""
         not_covered = f"{_NOT_COVERED}; {_FRAGMENTS}" if may_leave_fragments else _NOT_COVERED
         payload = {"format": FORMAT, **asdict(claims), "not_covered": not_covered}
+        payload |= {"positions": dict(positions)} if positions else {}
         return jwt.encode(payload, self._key, "EdDSA", {"typ": _TYPE})
 
 

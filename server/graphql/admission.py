@@ -36,6 +36,7 @@ from server.graphql.policy.permissions import check_scopes
 from server.graphql.subscriptions.operation_stream import Operation, StreamContext
 from server.graphql.types.directives import FOR_MODEL, FOR_PROMPT
 from server.graphql.types.scalars import parse_position
+from server.partitions.routing import EACH
 
 CHARACTERS_PER_COST_UNIT = 10
 """Characters of an uncached document that cost as much as reading one object."""
@@ -103,13 +104,16 @@ class AdmissionControl(SchemaExtension):
 
     def get_results(self) -> dict[str, Any]:
         """Return the cost if the request has the extension `"extensions": {"cost": true}`, and the position that the
-        response shows if it has the extension `atLeast`."""
+        response shows if it has the extension `atLeast`. In a partitioned tenant, say where the operation has run."""
         requested, context = self.execution_context.operation_extensions or {}, self.execution_context.context
         results: dict[str, Any] = {}
         if self._cost is not None and requested.get("cost"):
             results["cost"] = {"requested": self._cost, "limit": self._limits.cost}
         if SESSION_POSITION in requested and isinstance(context, Context):
             results["position"] = context.response_position
+        if isinstance(context, Context) and context.route.partitions:
+            journal, *others = context.used_journals or {context.route.partition}
+            results["partition"] = EACH if others else str(journal)
         return results
 
     def _prepare(self, source: str) -> PreparedDocument:
@@ -176,6 +180,10 @@ class AdmissionControl(SchemaExtension):
             and (error := check_repeated_variables(context.variables or {}, counts, context.context.write_budget))
         ):
             return [error]
+        if isinstance(context.context, Context) and context.context.route.partitions:
+            if refusals := context.context.tenants.prepare_dispatch(context, operation):
+                return refusals
+            self.mutation = None if context.context.execute_root else self.mutation
         operation_cost = document.costs[name]
         if operation_cost is None:
             return []

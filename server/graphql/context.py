@@ -29,7 +29,7 @@ from engine.runtime.cancellation import Cancellation, current_cancellation, star
 from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantSummary
 from engine.tenant.tenant import Tenant
-from memql.catalog.partitions import HOME
+from memql.catalog.partitions import HOME, Partition
 from memql.compiler import Store
 from memql.errors import Reason, Refusal, unavailable
 from server.auth.api_keys import KeyStore
@@ -42,7 +42,7 @@ from server.graphql.context_queue import Ticket
 from server.graphql.policy.deadline import Deadline
 from server.graphql.tenant_access import MaintenanceWork, TenantAccess
 from server.graphql.types.errors import RefusalError
-from server.partitions.routing import Route
+from server.partitions.routing import Part, Route
 
 T = TypeVar("T")
 
@@ -106,6 +106,11 @@ class Context:
         back: its later mutations would be carried out twice."""
         self.next_route = self.route
         """Where it is repeated: in another journal of a partitioned tenant if its write belongs there."""
+        self.execute_root: Callable[..., Any] | None = None
+        """Executes the root fields instead of the executor, if they may concern other journals."""
+        self.used_journals: set[Partition] = set()
+        """Where that has run them."""
+        self.merged_part: Part | None = None
         self._has_effects = self._is_writer = False
         self._started_at = time.perf_counter()
         self._tenant = copy
@@ -169,6 +174,10 @@ class Context:
         if self.route.partitions and self.route.partition == HOME:
             places += await self.tenants.copier.find_unpurged_places(self.tenant_name, self.route.partitions)
         return places
+
+    def note_effects(self) -> None:
+        """Keep the operation from being repeated elsewhere: another journal may have written something for it."""
+        self._has_effects = True
 
     def _mark_writer(self, tenant: Tenant) -> None:
         """Let the tenant stay on this node until the end of the request, if possible."""
@@ -407,7 +416,9 @@ class Context:
     def response_builder(self, view: ReadView) -> ResponseBuilder:
         """Return a builder for the response to this request, on that read view."""
         self.show_position(view.position)
-        return ResponseBuilder(withhold_labels(view) if self.is_for_prompt else view, self.limits, FIELD_LOADERS)
+        return ResponseBuilder(
+            withhold_labels(view) if self.is_for_prompt else view, self.limits, FIELD_LOADERS, self.merged_part
+        )
 
     async def get_tenant(self, *, for_write: bool = False) -> Tenant | Refusal:
         """Return the tenant, which stays open until `close`."""

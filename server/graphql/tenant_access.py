@@ -2,17 +2,17 @@
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Hashable
 from functools import partial
 from typing import Any, TypeAlias, TypeVar
 
-from graphql import DocumentNode
+from graphql import DocumentNode, GraphQLError
 
 from engine.tenant.partition_journals import parse_journal_name
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_journal_name, check_tenant_name
-from memql.catalog.partitions import PartitionMap
+from memql.catalog.partitions import Partition, PartitionMap
 from memql.errors import Problem, Reason, Refusal, suggest_name, unavailable
 from server.auth.accounts import AccountStore
 from server.auth.api_keys import KeyStore
@@ -71,6 +71,10 @@ class TenantAccess:
         self.contexts = ContextQueue(registry.priorities, registry.clock, RequestLimits(), LOCAL_CONCURRENCY)
         self.peers = Peers(registry)
         self.copier = HomeCopier(self.peers)
+        self.prepare_dispatch: Callable[..., list[GraphQLError]] = lambda execution, operation: []
+        """Lets an operation on a partitioned tenant use other journals. Returns why it is refused."""
+        self.unfinished_retention: dict[Hashable, tuple[float, list[Partition]]] = {}
+        """For each run of retention rules in a partitioned tenant: until when it can go on, and in which journals."""
         self._default = default
         self._create_tenants = create_tenants
 

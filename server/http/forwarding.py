@@ -167,13 +167,14 @@ class RequestForwarder:
             raise OwnerLostError from None
 
     async def call_owner(
-        self, journal: str, path: str, create_headers: Callable[[], Awaitable[Mapping[str, str]]], content: bytes
-    ) -> "NodeResponse | None":
-        """Send a request that may be executed twice to the node that has a journal; None if it is this one. Raises
-        `TimeoutError` if there is no owner."""
+        self, journal: str, path: str, create_headers: Callable[[], Awaitable[Mapping[str, str]]], content: bytes,
+        is_repeatable: bool,
+    ) -> "NodeResponse | None":  # fmt: skip
+        """Send a request to the node that has a journal; None if it is this one. Raises `TimeoutError` if there is no
+        owner, and `OwnerLostError` if a request that isn't repeatable may have been executed."""
         if (owner := await self._tenants.find_owner(journal)) is None:
             return None
-        request = _ForwardedRequest("POST", await create_headers(), b"", content, path, is_repeatable=True)
+        request = _ForwardedRequest("POST", await create_headers(), b"", content, path, is_repeatable)
         with Cancellation().activate():  # What a write has begun is completed after its client has gone.
             return await self._request_owner(journal, owner, request)
 

@@ -32,6 +32,7 @@ from strawberry.types.graphql import OperationType
 
 from engine.runtime import tracing
 from engine.runtime.cancellation import Cancellation, current_cancellation
+from engine.runtime.refusals import unwrap
 from engine.tenant.partition_journals import parse_journal_name
 from engine.tenant.tenant_source import check_tenant_name
 from memql.catalog.partitions import HOME
@@ -48,6 +49,10 @@ from server.graphql.context import Context
 from server.graphql.context_queue import OVERLOADED
 from server.graphql.executable_schema import NO_SUCH_OPERATION, Schema, format_errors
 from server.graphql.execution.documents import resolve_document_id
+from server.graphql.partitions.dispatch import prepare_dispatch
+from server.graphql.partitions.merges import count_events
+from server.graphql.partitions.parts import answer_call
+from server.graphql.partitions.places import locate_here
 from server.graphql.policy.cost_rates import WINDOW_SECONDS
 from server.graphql.schema import make_schema
 from server.graphql.subscriptions.cluster import watches_cluster
@@ -113,6 +118,23 @@ class Endpoint(GraphQL[Context, None]):
         self.streams = OperationStreams(self._find_schema, self._format_result, tenants, limits, self._rankings)
         self._app_schemas = AppSchemas(limits, self.schema.rates)
         tenants.list_app_documents = self._app_schemas.list_documents
+        tenants.prepare_dispatch = prepare_dispatch
+        tenants.peers.handlers |= {
+            "field": partial(answer_call, self._create_part_context, self._execute_part),
+            "locate": locate_here,
+            "count_events": count_events,
+        }
+
+    def _create_part_context(self, identity: Identity, route: Route) -> Context:
+        return Context(self._tenants, route.tenant, identity, self._limits, self._rankings, None, route)
+
+    async def _execute_part(self, context: Context, call: Mapping[str, Any]) -> tuple[Any, list[dict[str, Any]]]:
+        schema = unwrap(await self._find_schema(context, call["path"]))
+        result = await schema.execute(
+            call["document"], call["variables"], context, operation_name=call["name"],
+            operation_extensions=call["extensions"],
+        )  # fmt: skip
+        return result.data, list(format_errors(result.errors or (), self._limits, call["request_id"]))
 
     async def _find_schema(self, context: Context, path: str) -> Schema | Refusal:
         """Return the schema of an endpoint. That of the typed API depends on the tenant."""

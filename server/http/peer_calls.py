@@ -10,7 +10,9 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from engine.runtime.refusals import RefusedError, unwrap
+from memql.errors import unavailable
 from server.auth.credential_database import CredentialDatabase
+from server.graphql.subscriptions.operation_stream import OwnerLostError
 from server.http.forwarding import RequestForwarder
 from server.http.responses import error_response
 from server.partitions.peers import Peers
@@ -31,11 +33,15 @@ class PeerCalls:
         self._key = self._key or unwrap(await asyncio.to_thread(self._credentials.derive_key, "partitions")).hex()
         return self._key
 
-    async def _send(self, journal: str, body: bytes) -> bytes | None:
+    async def _send(self, journal: str, body: bytes, is_repeatable: bool) -> bytes | None:
         async def create_headers() -> dict[str, str]:
             return {_KEY_HEADER: await self._load_key(), "content-type": "application/json"}
 
-        response = await self._forwarder.call_owner(journal, PEERS_PATH, create_headers, body)
+        try:
+            response = await self._forwarder.call_owner(journal, PEERS_PATH, create_headers, body, is_repeatable)
+        except OwnerLostError:
+            message, hint = "the connection to a partition ended", "retry with the same idempotency key"
+            raise RefusedError(unavailable("OUTCOME_UNKNOWN", message, hint, is_temporary=True)) from None
         if response and response.status != 200:
             raise TimeoutError  # It has failed, or has a release without partitions.
         return response and response.content

@@ -8,6 +8,7 @@ from typing import Any, TypeAlias
 import orjson
 
 from engine.database.journal.record_log import NOT_OWNER
+from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError
 from engine.tenant.partition_journals import name_journal
 from engine.tenant.registry import TenantRegistry
@@ -16,16 +17,17 @@ from memql.catalog.partitions import Partition, PartitionMap, describe_partition
 from memql.errors import Problem, Reason, Refusal, unavailable
 
 Handler: TypeAlias = Callable[[Tenant, Any], Awaitable[Any]]
-"""Takes an open journal and the argument of a call, and returns JSON data or a refusal. It may run twice."""
-Send: TypeAlias = Callable[[str, bytes], Awaitable[bytes | None]]
+"""Takes an open journal and the argument of a call, and returns JSON data or a refusal. It may run twice,
+unless the call says otherwise."""
+Send: TypeAlias = Callable[[str, bytes, bool], Awaitable[bytes | None]]
 """Sends a call to the process with a journal, and returns the response; None if this process has the journal. Raises
-`TimeoutError` if no process responds for it."""
+`TimeoutError` if no process responds for it. The flag says whether it may be sent again after a lost connection."""
 
 _MOVE_SECONDS, _MOVE_ATTEMPTS = 0.05, 300
 """How a call is repeated while its journal moves to another node."""
 
 
-async def _send_nowhere(journal: str, body: bytes) -> None:
+async def _send_nowhere(journal: str, body: bytes, is_repeatable: bool) -> None:
     return None
 
 
@@ -39,8 +41,9 @@ class Peers:
         self._tasks: set[asyncio.Task[Any]] = set()
 
     async def call(
-        self, tenant: str, partitions: PartitionMap, partition: Partition, name: str, argument: Any = None
-    ) -> Any:
+        self, tenant: str, partitions: PartitionMap, partition: Partition, name: str, argument: Any = None,
+        *, is_repeatable: bool = True,
+    ) -> Any:  # fmt: skip
         """Return the result of the handler `name` for one journal of a tenant, which is opened if necessary. Raise
         `RefusedError` if it is refused, or if the journal is unavailable for some seconds."""
         journal = name_journal(tenant, partition)
@@ -48,7 +51,7 @@ class Peers:
         body, result = orjson.dumps(call), NOT_OWNER
         for _ in range(_MOVE_ATTEMPTS):
             try:
-                response = await self.send(journal, body)
+                response = await self.send(journal, body, is_repeatable)
             except TimeoutError:
                 break
             result = await self._run(call) if response is None else _decode_result(response)
@@ -67,8 +70,7 @@ class Peers:
         result = await self._run(orjson.loads(body))
         if not isinstance(result, Refusal):
             return orjson.dumps({"result": result})
-        problems = [asdict(problem) | {"span": None} for problem in result.problems]
-        return orjson.dumps({"reason": result.reason.name, "problems": problems, "is_temporary": result.is_temporary})
+        return orjson.dumps(encode_refusal(result))
 
     async def _run(self, call: Mapping[str, Any]) -> Any:
         # A thread goes on if its task is cancelled, so the journal is released only after the handler has ended.
@@ -103,7 +105,17 @@ class Peers:
 
 def _decode_result(response: bytes) -> Any:
     data = orjson.loads(response)
-    if "result" in data:
-        return data["result"]
+    return data["result"] if "result" in data else decode_refusal(data)
+
+
+def encode_refusal(refusal: Refusal) -> dict[str, Any]:
+    problems = [asdict(problem) | {"span": None} for problem in refusal.problems]
+    place = {"partition": refusal.partition} if isinstance(refusal, MisplacedWrite) else {}
+    return {"reason": refusal.reason.name, "problems": problems, "is_temporary": refusal.is_temporary, **place}
+
+
+def decode_refusal(data: Mapping[str, Any]) -> Refusal:
     problems = tuple(Problem(**problem) for problem in data["problems"])
+    if "partition" in data:
+        return MisplacedWrite(Reason[data["reason"]], problems, data["partition"])
     return Refusal(Reason[data["reason"]], problems, is_temporary=data["is_temporary"])

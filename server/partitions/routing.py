@@ -1,7 +1,8 @@
 """Choose the journal of a partitioned tenant that a request goes to first."""
 
-from dataclasses import dataclass, replace
-from typing import Self
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, Self
 
 from engine.model.commands import Principal
 from engine.tenant.partition_journals import name_journal
@@ -11,6 +12,10 @@ from memql.errors import Refusal, invalid
 PARTITION_HEADER = "X-MemQL-Partition"
 """Names the journal that runs a request: `home`, the number of a partition, or `user:` and the ID of a user who lives
 there. The caller keeps its rights, and sees what that journal has. A tenant without partitions ignores it."""
+EACH = "each"
+"""The value of that header with which `memql` returns the rows of every journal. It names none for other fields."""
+TYPED_FIELD = "partitions"
+"""The key in the metadata of a root field of the typed API, whose value is its kind in `TYPED_RULES`."""
 _USER_PREFIX = "user:"
 
 
@@ -23,6 +28,7 @@ class Route:
     partitions: PartitionMap | None = None
     partition: Partition = HOME
     is_fixed: bool = False
+    is_each: bool = False
 
     @property
     def journal(self) -> str:
@@ -38,7 +44,17 @@ class Route:
     @property
     def headers(self) -> dict[str, str]:
         """Those with which another node finds the same route, given the caller and the tenant."""
-        return {PARTITION_HEADER: str(self.partition)} if self.is_fixed else {}
+        value = str(self.partition) if self.is_fixed else EACH if self.is_each else ""
+        return {PARTITION_HEADER: value} if value else {}
+
+
+@dataclass(frozen=True, slots=True)
+class Part:
+    """A root field that runs in one journal, and is merged with the others. Its resolver leaves out the copies of the
+    home's items, follows the `options` of the field's rule, and puts into `notes` what else that needs, as JSON."""
+
+    options: Mapping[str, Any]
+    notes: dict[str, Any] = field(default_factory=dict)
 
 
 def choose_route(
@@ -49,14 +65,15 @@ def choose_route(
     route = Route(tenant, partitions)
     if partitions is None:
         return route
-    if requested is None:
+    if requested is None or requested == EACH:
+        route = replace(route, is_each=requested == EACH)
         is_at_home = spans_partitions(partitions, principal)
         return route if is_at_home else replace(route, partition=partitions.partition_of(principal.id))
     if requested.startswith(_USER_PREFIX) and requested != _USER_PREFIX:
         return route.to(partitions.partition_of(requested.removeprefix(_USER_PREFIX)))
     if (partition := next((it for it in partitions.partitions if str(it) == requested), None)) is not None:
         return route.to(partition)
-    hint = f"use home, a number from 0 to {partitions.count - 1}, or user:ID"
+    hint = f"use home, a number from 0 to {partitions.count - 1}, user:ID, or each"
     return invalid("BAD_PARTITION", f"this tenant has no partition `{requested[:80]}`", PARTITION_HEADER, hint)
 
 

@@ -19,6 +19,8 @@ class MemoryUse:
     never_used_count: int
     most_used: Numbers
     never_used: Numbers
+    use_counts: list[int]
+    """Those of `most_used`."""
 
 
 def measure_use(scope: Scope, first: int) -> MemoryUse:
@@ -29,7 +31,7 @@ def measure_use(scope: Scope, first: int) -> MemoryUse:
     used, unused = np.flatnonzero(uses), np.flatnonzero(uses == 0)
     most_used = used[np.argsort(-uses[used], kind="stable")[:first]]
     oldest = unused[np.argsort(roots[unused], kind="stable")[:first]]
-    return MemoryUse(len(dense_ids), len(unused), dense_ids[most_used], dense_ids[oldest])
+    return MemoryUse(len(dense_ids), len(unused), dense_ids[most_used], dense_ids[oldest], uses[most_used].tolist())
 
 
 def _read_counter(scope: Scope, name: str) -> Numbers:

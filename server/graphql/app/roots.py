@@ -50,6 +50,7 @@ from server.graphql.subscriptions.messages import ChangeMessage, ResumeAfter, Su
 from server.graphql.subscriptions.root import SUBSCRIPTION_COST, After, StreamInfo, select_messages
 from server.graphql.types.errors import RefusalError, error_of
 from server.graphql.types.receipts import Receipt, receipt_fields
+from server.partitions.routing import TYPED_FIELD
 from server.typedefs.computed import find_required_stores
 from server.typedefs.definitions import NodeType, TypeDefinitions
 from server.typedefs.naming import find_free_name, lower_first, upper_first
@@ -142,6 +143,10 @@ class _RootFields:
         taken = {to_camel_case(each.name) for each in dataclass_fields(base)}
         return find_free_name(name, {*taken, "before"})
 
+    def _describe(self, kind: str) -> dict[str, str]:
+        """Return the metadata by which a partitioned tenant finds the rule for a root field."""
+        return {TYPED_FIELD: "shared" if self._node.domain == "organization" else kind}
+
     # Queries
 
     def queries(self) -> Iterator[Any]:
@@ -162,11 +167,13 @@ class _RootFields:
         yield strawberry.field(
             resolver=with_arguments(read_page, arguments), name=node.plural, graphql_type=api.connection(node),
             description=f"A page of the `{node.name}` nodes that you may see.", directives=[_READ, PAGE_COST],
+            metadata=self._describe("page"),
         )  # fmt: skip
         yield strawberry.field(
             resolver=with_arguments(read_node, [*api.key_arguments(node), *_READ_ARGUMENTS]),
             name=lower_first(node.name), graphql_type=api.object(node) | None, directives=[_READ, Cost(weight=1)],
             description=f"The `{node.name}` with one key; null if there is none that you may see.",
+            metadata=self._describe("node"),
         )  # fmt: skip
 
     async def _read(
@@ -222,6 +229,7 @@ class _RootFields:
             yield strawberry.field(
                 resolver=resolver, name=field_name, description=description, graphql_type=result | None,
                 directives=[_WRITE, Cost(weight=10, multipliers=["input"] if fill is create_many else None)],
+                metadata=self._describe("write"),
             )  # fmt: skip
 
     def _define_payload(self, prefix: str, name: str, type_: Any, description: str) -> tuple[Any, Any]:
@@ -300,4 +308,5 @@ class _RootFields:
             name=f"{lower_first(node.name)}Changed", directives=[_READ, SUBSCRIPTION_COST],
             graphql_type=define_result(f"{node.name}Event", events, message, SubscriptionStarted, ResumeAfter),
             description=f"Sends a message for each change of a `{node.name}` or of the relations in its fields.",
+            metadata=self._describe("changes"),
         )  # fmt: skip

@@ -53,12 +53,14 @@ _NUMERIC_TYPES = frozenset({"integer", "float", "any"})
 
 
 def compute_aggregates(
-    builder: ResponseBuilder, kinds: Sequence[str], dense_ids: Numbers, fields: Sequence[RequestedField]
-) -> dict[Path, Any]:
-    """Return the aggregates of these items for each requested field `aggregate`, by path."""
+    builder: ResponseBuilder, kinds: Sequence[str], dense_ids: Numbers, fields: Sequence[RequestedField],
+    *, is_part: bool = False,
+) -> dict[Path, Any]:  # fmt: skip
+    """Return the aggregates of these items for each requested field `aggregate`, by path. If it `is_part` of a merged
+    field, it has as many groups as the limit allows."""
     loaded_fields: dict[Path, Any] = {}
     for field in (field for field in fields if field.name == "aggregate"):
-        loaded_fields[field.path] = _AggregateBuilder(builder, kinds, dense_ids).build(field)
+        loaded_fields[field.path] = _AggregateBuilder(builder, kinds, dense_ids, is_part).build(field)
     return loaded_fields
 
 
@@ -76,8 +78,8 @@ def check_grouping(key_count: int, first: int, limits: RequestLimits) -> Refusal
 class _AggregateBuilder:
     """The aggregates of one connection. Invalid arguments end the response."""
 
-    def __init__(self, builder: ResponseBuilder, kinds: Sequence[str], dense_ids: Numbers) -> None:
-        self._builder, self._kinds, self._dense_ids = builder, kinds, dense_ids
+    def __init__(self, builder: ResponseBuilder, kinds: Sequence[str], dense_ids: Numbers, is_part: bool) -> None:
+        self._builder, self._kinds, self._dense_ids, self._is_part = builder, kinds, dense_ids, is_part
         self._catalog = choose_catalog(builder.view, kinds)
         self._subject = Subject.of_items(kinds, self._catalog)
 
@@ -99,7 +101,7 @@ class _AggregateBuilder:
             subfield for each in nodes for subfield in each.inner if subfield.name in _AGGREGATED_FIELDS
         ]
         groups = self._compute([self._group_key(each) for each in by], aggregated_fields)
-        first_groups = groups[:first]
+        first_groups = groups[: self._builder.limits.groups if self._is_part else first]
         keys_by_group = self._build_keys(
             by, first_groups, [subfield for each in nodes for subfield in each.inner if subfield.name == "keys"]
         )
@@ -107,7 +109,7 @@ class _AggregateBuilder:
         for group, keys in zip(first_groups, keys_by_group, strict=True):
             values, loaded_fields = _aggregate_values(aggregated_fields, group)
             objects.append(ItemGroup(count=group.count, keys=keys, loaded_fields=loaded_fields, **values))
-        return ItemGroups(nodes=objects, total_count=len(groups))
+        return ItemGroups(nodes=objects, total_count=len(groups), first=first)
 
     def _build_keys(
         self, by: Sequence[GroupBy], groups: Sequence[GroupAggregates], fields: Sequence[RequestedField]
@@ -186,11 +188,11 @@ def _aggregate_values(
     Aggregates that were not requested are None."""
     values: dict[str, Any] = dict.fromkeys((*_NUMBERS, "valid_from", "recorded_at"))
     loaded_fields: dict[Path, Any] = {}
-    for field, (avg, minimum, maximum, total) in zip(fields, group.measures, strict=True):
+    for field, (avg, minimum, maximum, total, count) in zip(fields, group.measures, strict=True):
         if measure := _TIMES.get(field.name):
             values[measure.time] = TimeAggregate(min=_timestamp(minimum), max=_timestamp(maximum))
             continue
-        aggregate = NumberAggregate(avg=avg, min=minimum, max=maximum, sum=total)
+        aggregate = NumberAggregate(avg=avg, min=minimum, max=maximum, sum=total, count=count)
         if field.name == "property":
             loaded_fields[field.path] = aggregate
         else:

@@ -31,6 +31,8 @@ class Paging:
     last: int | None = None
     after: PageCursor | None = None
     before: PageCursor | None = None
+    includes_before: bool = False
+    """Whether the row of `before` is a part of the list, as in the journals that don't have a merged cursor's row."""
 
     @property
     def cursor(self) -> PageCursor | None:
@@ -73,7 +75,8 @@ class Paging:
         values that they were sorted by."""
         cursor_index, is_found = _find_cursor(rows, self.after, erased) if self.after else (0, False)
         start = cursor_index + is_found
-        stop = max(start, _find_cursor(rows, self.before, erased)[0]) if self.before else len(rows)
+        stop, is_found = _find_cursor(rows, self.before, erased) if self.before else (len(rows), False)
+        stop = max(start, stop + (is_found and self.includes_before))
         size = self.size(default_size)
         page_start, page_end = (max(start, stop - size), stop) if self.is_backward else (start, min(stop, start + size))
         return PageRows(rows[page_start:page_end], page_start, page_start > 0, page_end < len(rows), len(rows))

@@ -6,8 +6,11 @@ valid time are those of the read view.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property
 from typing import Any, TypeAlias
+
+import numpy as np
 
 from engine.database.journal import provenance
 from engine.database.read import lookup
@@ -26,6 +29,7 @@ from server.graphql.types.items import find_item_type
 from server.graphql.types.mutations import public_command_name
 from server.graphql.types.nodes import Change, Item, Node, Relation
 from server.graphql.types.scalars import Position, Timestamp
+from server.partitions.routing import Part
 
 ValueLookup: TypeAlias = Callable[[ItemState], Any]
 """Returns the loaded value of the field for one parent."""
@@ -44,7 +48,10 @@ class ResponseBuilder:
     own, by name.
     """
 
-    def __init__(self, view: ReadView, limits: RequestLimits, field_loaders: Mapping[str, FieldLoader]) -> None:
+    def __init__(
+        self, view: ReadView, limits: RequestLimits, field_loaders: Mapping[str, FieldLoader], part: Part | None = None
+    ) -> None:
+        self.part = part
         self.view = view
         self.limits = limits
         self._field_loaders = field_loaders
@@ -53,6 +60,20 @@ class ResponseBuilder:
     @cached_property
     def stream_activity(self) -> StreamActivity:
         return measure_activity(self.view.scope)
+
+    def view_without_copies(self, *, keeps_residents: bool = False) -> ReadView:
+        """Return the view in which to count, so that a merged field has each of the home's items once. With
+        `keeps_residents`, it has the copies whose owners live in this partition."""
+        scope, catalog = self.view.scope, self.view.catalog
+        if not (self.part and catalog.partitions and scope.columns.has_copies):
+            return self.view
+        copies = np.flatnonzero(scope.columns.are_copies(np.arange(scope.count)))
+        if keeps_residents:
+            owners, names = scope.columns.column("owner")[copies], scope.columns.names
+            places = {code: catalog.partitions.partition_of(names.get(code, "")) for code in set(owners.tolist())}
+            copies = copies[~np.isin(owners, [code for code in places if places[code] == catalog.partition])]
+        shared = replace(scope.shared, withheld=np.union1d(scope.shared.withheld, copies))
+        return replace(self.view, scope=replace(scope, shared=shared))
 
     # Items
 

@@ -14,7 +14,7 @@ from memql.errors import Refusal, invalid
 from server.graphql.connections.filter_compiler import request_limit_refusal
 from server.graphql.connections.listing import vector_stores
 from server.graphql.context import ResolverInfo
-from server.graphql.execution.selection import Path, nested_fields, requested_fields
+from server.graphql.execution.selection import Path, RequestedField, nested_fields, requested_fields
 from server.graphql.mutations.compound import write_atomically, write_separately
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.errors import ERRORS, RefusalError, error_of
@@ -76,13 +76,14 @@ async def _write_batch(info: ResolverInfo, input_: WriteBatchInput) -> WriteBatc
     writes = [to_request(write, f"writes[{index}]") for index, write in enumerate(input_.writes)]
     if len(writes) > (max_writes := context.limits.writes):
         return request_limit_refusal("writes", max_writes, len(writes), "writes")
+    indexes = context.merged_part.options["indexes"] if context.merged_part else range(len(writes))
     if atomic and (refusal := _check_keys(writes)):
         return refusal
 
     def work(tenant: Tenant) -> Sequence[WriteReceipt | Refusal] | Refusal:
         if atomic and writes:
             return write_atomically(tenant, writes, context.principal, key, context.write_budget)
-        return write_separately(tenant, writes, context.principal, key, context.write_budget)
+        return write_separately(tenant, {n: writes[n] for n in indexes}, context.principal, key, context.write_budget)
 
     outcomes = await context.run_on_tenant(work, for_write=True)
     return outcomes if isinstance(outcomes, Refusal) else await _build_payload(info, outcomes)
@@ -104,8 +105,8 @@ async def _build_payload(info: ResolverInfo, outcomes: Sequence[WriteReceipt | R
     info.context.show_position(position)
     nodes_by_path: dict[str, dict[Path, Any]] = {id_: {} for receipt in receipts for id_ in receipt.ids}
     selection = requested_fields(info._raw_info)
-    if len(receipts) < len(outcomes) and not any(each.name in ("results", "refusedCount") for each in selection):
-        raise _unnoticed_refusals(outcomes)
+    if not info.context.merged_part:
+        check_refusals_are_selected([each for each in outcomes if isinstance(each, Refusal)], len(outcomes), selection)
     fields = [
         requested_field for requested_field in nested_fields(selection, "results")
         if requested_field.name == "nodes" and WritePayload.__name__ in requested_field.type_names
@@ -141,14 +142,15 @@ async def _build_payload(info: ResolverInfo, outcomes: Sequence[WriteReceipt | R
     )
 
 
-def _unnoticed_refusals(outcomes: Sequence[WriteReceipt | Refusal]) -> RefusalError:
-    """Return the error for refused writes of which the operation selects nothing."""
-    refusals = [outcome for outcome in outcomes if isinstance(outcome, Refusal)]
+def check_refusals_are_selected(refusals: Sequence[Refusal], count: int, selection: Sequence[RequestedField]) -> None:
+    """Raise `RefusalError` if some of `count` writes were refused, and the operation selects nothing that says so."""
+    if not refusals or any(each.name in ("results", "refusedCount") for each in selection):
+        return
     error = RefusalError(
         replace(refusals[0], problems=tuple(each for refusal in refusals for each in refusal.problems))
     )
-    error.message = f"{len(refusals):,} of {len(outcomes):,} writes failed; the others are recorded: {error.message}"
-    return error
+    error.message = f"{len(refusals):,} of {count:,} writes failed; the others are recorded: {error.message}"
+    raise error
 
 
 WRITE_BATCH = create_mutation("writeBatch", WriteBatchInput, WriteBatchPayload, _write_batch)

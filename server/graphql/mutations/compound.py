@@ -5,7 +5,7 @@ writes are decided one after the other and committed together.
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from hashlib import sha256
 from typing import Any
@@ -59,16 +59,17 @@ def write_atomically(
 
 
 def write_separately(
-    tenant: Tenant, writes: Sequence[WriteRequest], principal: Principal, key: str | None, budget: WriteBudget
+    tenant: Tenant, batch: Mapping[int, WriteRequest], principal: Principal, key: str | None, budget: WriteBudget
 ) -> list[Receipt | Refusal] | Refusal:
     """Run each write on its own and return a receipt or a refusal for each. A write without an idempotency key gets one
-    that is derived from `key` and its index. Blocks the calling thread."""
+    that is derived from `key` and its index in `batch`. Blocks the calling thread."""
+    writes, indexes = list(batch.values()), list(batch)
     commands = [build_command(write) for write in writes]
     embedded_commands = _embed_commands(tenant, [each for each in commands if not isinstance(each, Refusal)])
     if isinstance(embedded_commands, Refusal):
         return embedded_commands
     valid_writes = [index for index, command in enumerate(commands) if not isinstance(command, Refusal)]
-    keys = (_key_of_write(writes[index], index, key) for index in valid_writes)
+    keys = (_key_of_write(writes[index], indexes[index], key) for index in valid_writes)
     keyed_commands = list(zip(embedded_commands, keys, strict=True))
     receipts = tenant.write_batch(keyed_commands, principal, budget) if keyed_commands else ()
     outcomes: list[Any] = commands

@@ -1,5 +1,6 @@
 """The mutation `erase`: permanently remove items, and what was derived from them alone."""
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 import strawberry
@@ -30,7 +31,7 @@ from server.graphql.types.nodes import Item
 from server.graphql.types.receipts import Receipt, receipt_fields
 
 if TYPE_CHECKING:
-    from server.auth.erasure_receipts import ErasureClaims
+    from server.auth.erasure_receipts import ReceiptKey
 
 MAX_ITEMS = 100
 """Erased items that a payload has."""
@@ -95,7 +96,13 @@ async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
     key = await load_receipt_key(context) if any(each.name == "signedReceipt" for each in fields) else None
     if isinstance(key, Refusal):
         return key
-    receipt = await context.write(command, input_.idempotency_key)
+    if context.merged_part and context.merged_part.options.get("erases_nothing"):
+        position = await context.read_position(ReadOptions())
+        receipt: record_format.Receipt | Refusal = record_format.Receipt(
+            position, context.tenants.registry.clock.now(), ()
+        )
+    else:
+        receipt = await context.write(command, input_.idempotency_key)
     if isinstance(receipt, Refusal):
         return locate_in_selection(receipt)
     places = await context.find_unpurged_places() if input_.wait_until_purged else ()
@@ -105,41 +112,44 @@ async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
         remaining = await preview(context, command, nested_fields(remaining_fields, "remaining"), DEFAULT_EFFECTS)
         if isinstance(remaining, Refusal):
             return remaining
-    known_places = places if input_.wait_until_purged else None
-    signed_receipt, may_leave_fragments = "", not is_new_memory_cleared()
-    if key:
-        claims = _create_claims(context, input_, receipt, remaining, known_places)
-        signed_receipt = key.sign(claims, may_leave_fragments=may_leave_fragments)
-    return ErasePayload(
+    ids = receipt.ids[:MAX_ITEMS]
+    payload = ErasePayload(
         **receipt_fields(receipt), purged=input_.wait_until_purged and not places, unpurged_places=list(places),
-        remaining=remaining, signed_receipt=signed_receipt, may_leave_fragments=may_leave_fragments,
+        remaining=remaining, signed_receipt="", may_leave_fragments=not is_new_memory_cleared(),
         items=await context.read(
-            lambda builder: load_items(builder, receipt.ids[:MAX_ITEMS], nested_fields(fields, "items")),
+            lambda builder: load_items(builder, ids, nested_fields(fields, "items")),
             ReadOptions(as_of=receipt.position, valid_at=None),
         ),
     )  # fmt: skip
+    if key:
+        positions = {str(context.route.partition): receipt.position} if context.route.partitions else None
+        owner, has_waited = input_.selection.owner or None, input_.wait_until_purged
+        payload.signed_receipt = sign_receipt(context, key, payload, owner, positions, has_waited=has_waited)
+    return payload
 
 
-def _create_claims(
-    context: Context, input_: EraseInput, receipt: record_format.Receipt, remaining: ErasurePreview,
-    unpurged_places: tuple[str, ...] | None,
-) -> "ErasureClaims":  # fmt: skip
-    """Return what the receipt states. `unpurged_places` is None if the request has not waited for the purge."""
+def sign_receipt(
+    context: Context, key: "ReceiptKey", payload: ErasePayload, owner: str | None, positions: Mapping[str, int] | None,
+    *, has_waited: bool,
+) -> str:  # fmt: skip
+    """Return the signed receipt for a payload. `positions` are those in the journals of a partitioned tenant."""
     from server.auth.erasure_receipts import ErasureClaims
 
-    return ErasureClaims(
+    counts = payload.remaining.counts
+    claims = ErasureClaims(
         tenant=context.tenant_name,
-        position=receipt.position,
+        position=payload.position,
         signed_at=iso(context.tenants.registry.clock.now()),
         actor=context.principal.id,
         by_administrator=context.principal.admin,
-        owner=input_.selection.owner or None,
-        ids=receipt.ids,
-        complete=remaining.is_empty,
-        retained_items=sum(each.count for each in remaining.counts if each.outcome is ErasureOutcome.RETAINED),
-        purged=unpurged_places == (),
-        unpurged_places=unpurged_places,
+        owner=owner,
+        ids=payload.ids,
+        complete=payload.remaining.is_empty,
+        retained_items=sum(each.count for each in counts if each.outcome is ErasureOutcome.RETAINED),
+        purged=payload.purged,
+        unpurged_places=payload.unpurged_places if has_waited else None,
     )
+    return key.sign(claims, may_leave_fragments=payload.may_leave_fragments, positions=positions)
 
 
 ERASE = create_mutation("erase", EraseInput, ErasePayload, _erase)

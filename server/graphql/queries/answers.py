@@ -39,7 +39,7 @@ async def read_answers(
     as_of: AsOfArgument = None, at_least: AtLeast = None,
 ) -> Any:  # fmt: skip
     paging, fields = parse_paging(first, last, after, before), requested_fields(info._raw_info)
-    listing = Listing((ANSWER_KIND,), where, tuple(order_by or ()), paging, fields)
+    listing = Listing((ANSWER_KIND,), where, tuple(order_by or ()), paging, fields, part=info.context.merged_part)
 
     def read_page(builder: ResponseBuilder) -> Any:
         view = builder.view

@@ -43,7 +43,7 @@ async def list_documents(
         unwrap(paging.validate(builder.limits.page, view.limits.read_rows, 0))
         streams = {
             f"{stream.properties['external_key']} {stream.id}": stream
-            for stream in read_documents(view, owner, removed=removed)
+            for stream in read_documents(builder.view_without_copies(), owner, removed=removed)
             if key in (None, stream.properties["external_key"]) and domain in (None, Domain(stream.domain))
             if collection in (None, read_document_details(stream).get("collection"))
             if not search or any(search.casefold() in name.casefold() for name in _read_names(stream))

@@ -34,7 +34,7 @@ async def read_grants(
     awaits_acceptance: AwaitsAcceptance = None,
 ) -> Any:  # fmt: skip
     paging, fields = parse_paging(first, last, after, before), requested_fields(info._raw_info)
-    listing = Listing((GRANT_KIND,), where, tuple(order_by or ()), paging, fields)
+    listing = Listing((GRANT_KIND,), where, tuple(order_by or ()), paging, fields, part=info.context.merged_part)
 
     def read_page(builder: ResponseBuilder) -> Any:
         roots = find_grants(builder.view, is_received=received, is_pending=awaits_acceptance)
@@ -49,7 +49,7 @@ async def read_blocked_sharers(
     first: First = None, after: After = None, last: Last = None, before: Before = None, at_least: AtLeast = None,
 ) -> Any:  # fmt: skip
     paging, fields = parse_paging(first, last, after, before), requested_fields(info._raw_info)
-    listing = Listing((RESPONSE_KIND,), where, tuple(order_by or ()), paging, fields)
+    listing = Listing((RESPONSE_KIND,), where, tuple(order_by or ()), paging, fields, part=info.context.merged_part)
 
     def read_page(builder: ResponseBuilder) -> Any:
         return replace(listing, roots=find_blocks(builder.view)).page(builder, 0)

@@ -211,7 +211,8 @@ def _create_listing(
     order: Sequence[ItemOrder] | None,
     paging: Paging,
 ) -> Listing:
-    return Listing(tuple(kinds or ()), where, tuple(order or ()), paging, requested_fields(info._raw_info))
+    fields = requested_fields(info._raw_info)
+    return Listing(tuple(kinds or ()), where, tuple(order or ()), paging, fields, part=info.context.merged_part)
 
 
 async def _read_position(

@@ -45,7 +45,8 @@ async def read_users(
 
     def read(builder: ResponseBuilder) -> UserList:
         unwrap(paging.validate(builder.limits.page, builder.view.limits.read_rows, 0))
-        users, total_count = list_users(builder.view, search, builder.limits.page if first is None else first)
+        view = builder.view_without_copies(keeps_residents=True)
+        users, total_count = list_users(view, search, builder.limits.page if first is None else first)
         nodes = [
             UserSummary(
                 id=strawberry.ID(user.id), name=user.name, event_count=user.event_count, fact_count=user.fact_count,

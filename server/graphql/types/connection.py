@@ -46,6 +46,7 @@ class NumberAggregate:
     min: float | None = field("The smallest value; null if no item has one.")
     max: float | None = field("The largest value; null if no item has one.")
     sum: float = field("The sum; 0 if no item has a value.")
+    count: Private[int] = 0
 
 
 @strawberry.type(description="The range of a time.")
@@ -99,6 +100,7 @@ class ItemGroup(AggregateFields):
 class ItemGroups:
     nodes: list[ItemGroup] = strawberry.field(description="The groups.", directives=[Cost(weight=0)])
     total_count: int = field("Number of all groups, including those beyond `first`.")
+    first: Private[int] = 0
 
 
 GroupKeysArgument = Annotated[

@@ -7,6 +7,7 @@ from tests.harness.manual.cli_reference import format_commands
 from tests.harness.manual.client_reference import format_calls
 from tests.harness.manual.language_reference import format_error_codes, format_fixed_limits, format_functions
 from tests.harness.manual.pages import find_headings
+from tests.harness.manual.partition_reference import format_partition_rules
 from tests.harness.manual.settings_reference import format_settings
 
 GENERATORS: Mapping[str, Callable[[], str]] = {
@@ -15,6 +16,7 @@ GENERATORS: Mapping[str, Callable[[], str]] = {
     "calls": format_calls,
     "functions": format_functions,
     "codes": format_error_codes,
+    "partitions": format_partition_rules,
     "limits": format_fixed_limits,
 }
 BLOCK = re.compile(r"^<!-- generated: (?P<name>\w+) -->\n.*?^<!-- end -->\n", re.DOTALL | re.MULTILINE)

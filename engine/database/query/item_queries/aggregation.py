@@ -163,7 +163,7 @@ class _GroupBuilder:
         for n, measure in enumerate(self._measures, len(self._keys)):
             batch = batch.with_columns({self._variables[n]: self._measure_column(batch, n - len(self._keys), measure)})
         columns, key_count = [batch.columns[variable] for variable in self._variables], len(self._keys)
-        measures = [(column, FUNCTIONS) for column in columns[key_count:]]
+        measures = [(column, (*FUNCTIONS, "count")) for column in columns[key_count:]]
         formatters = [_key_formatter(key, self._view) for key in self._keys]
         return sort_groups(
             replace(group, keys=tuple(format_key(key) for format_key, key in zip(formatters, group.keys, strict=True)))

@@ -3,16 +3,16 @@
 MemQL's own operators do the work, so that values, nulls and ties behave as in a query.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Literal, TypeAlias
+from typing import Any, Literal, TypeAlias, TypeVar
 
 import numpy as np
 
 from engine.database.projections.columns.properties import MAX_EXACT_INTEGER
 from engine.database.projections.columns.visibility import Columns, Mask, Numbers
-from engine.database.query.batch import MAX_BATCH_ROWS, Batch, Floats, Nodes, Relations
+from engine.database.query.batch import MAX_BATCH_ROWS, Batch, Column, Floats, Nodes, Relations
 from engine.database.query.columns.column_filters import COMPARISONS
 from engine.database.query.columns.row_comparison import sort_rows
 from engine.database.query.execution import QueryExecution
@@ -29,7 +29,10 @@ from memql.ir.visitor import conjuncts
 from memql.planner import operators
 from memql.planner.lowering import add_filter
 from memql.syntax import ast
+from memql.types.comparison import sort_key
 from memql.types.values import FOREVER, micros
+
+T = TypeVar("T")
 
 ITEM = "item"
 """The variable that expressions use for the item."""
@@ -118,6 +121,31 @@ def sort_items(
     view: ReadView, kinds: Sequence[str], dense_ids: Numbers, sort_keys: Sequence[SortKey]
 ) -> Numbers | Refusal:
     """Sort these versions of items of these kinds. Ties are ordered by dense id."""
+
+    def sort(columns: Sequence[Column], graph: LazyGraph) -> Numbers:
+        descending, nulls_last = [key.descending for key in sort_keys], [key.nulls_last for key in sort_keys]
+        sorted_ids: Numbers = dense_ids[sort_rows(columns, descending, graph, None, nulls_last)]
+        return sorted_ids
+
+    return _use_sort_columns(view, kinds, dense_ids, sort_keys, sort)
+
+
+def read_sort_keys(
+    view: ReadView, kinds: Sequence[str], dense_ids: Numbers, sort_keys: Sequence[SortKey]
+) -> list[list[Any]] | Refusal:
+    """Return for each of these versions the keys that `sort_items` compares, by `sort_key`; None for null."""
+
+    def read(columns: Sequence[Column], graph: LazyGraph) -> list[list[Any]]:
+        keys = [[None if it is None else sort_key(it) for it in column.datums(graph)] for column in columns]
+        return [[column[row] for column in keys] for row in range(len(dense_ids))]
+
+    return _use_sort_columns(view, kinds, dense_ids, sort_keys, read)
+
+
+def _use_sort_columns(
+    view: ReadView, kinds: Sequence[str], dense_ids: Numbers, sort_keys: Sequence[SortKey],
+    use: Callable[[Sequence[Column], LazyGraph], T],
+) -> T | Refusal:  # fmt: skip
     bound_keys = bind_item_expressions(
         [key.expression or ast.Literal(None) for key in sort_keys], ITEM, kinds, view.catalog
     )
@@ -125,7 +153,7 @@ def sort_items(
         return bound_keys
     execution = QueryExecution(view, LazyGraph(view, view.scope.valid_at or 0), {})
 
-    def work() -> Numbers:
+    def work() -> T:
         execution.hold_rows(len(dense_ids))
         batch = Batch(len(dense_ids), {bound_keys.variable: Nodes(dense_ids)})
         columns = [
@@ -133,9 +161,7 @@ def sort_items(
             else execution.prepare(expression).column(batch)
             for key, expression in zip(sort_keys, bound_keys.expressions, strict=True)
         ]  # fmt: skip
-        descending, nulls_last = [key.descending for key in sort_keys], [key.nulls_last for key in sort_keys]
-        sorted_ids: Numbers = dense_ids[sort_rows(columns, descending, execution.graph, None, nulls_last)]
-        return sorted_ids
+        return use(columns, execution.graph)
 
     return run_or_refuse(work)
 

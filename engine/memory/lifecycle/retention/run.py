@@ -17,6 +17,7 @@ from engine.memory.lifecycle.retention.rules import RetentionRule, rule_principa
 from engine.memory.lifecycle.retention.selection import RuleSelection, find_due_items, select_current_items
 from engine.model.commands import AddItem, Curate, EraseItem, Principal, RetireItem
 from engine.model.events import Event, ItemRecorded, ItemRetired
+from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.catalog.catalog import RULE_KIND
 from memql.errors import Reason, Refusal
@@ -164,7 +165,9 @@ def preview_rule(tenant: TenantInterface, query: str, principal: Principal, *, a
     """Return what the rule would forget now if the principal added it. Raise `RefusedError` if the principal could not
     add it, or if applying it fails."""
     properties = {"query": query, "all_owners": all_owners}
-    unwrap(tenant.preview(AddItem(kind=RULE_KIND, properties=properties), principal))
+    outcome = tenant.preview(AddItem(kind=RULE_KIND, properties=properties), principal)
+    if not isinstance(outcome, MisplacedWrite):  # A partition has checked the rule, which its home would store.
+        unwrap(outcome)
     rule = RetentionRule("", "preview", query, rule_principal(principal.id, all_owners=all_owners))
     selection = select_current_items(tenant, rule)
     roots = tenant.columns.column("root")[selection.versions].tolist()

@@ -52,7 +52,7 @@ def backfill_facts(
     A language model is called at most `max_model_calls` times, and fewer events are read if that isn't enough. Raise
     `RefusedError` if it isn't enough for any, if there is no such event, or if the facts can't be found or written now.
     """
-    events, total_count = _list_next_events(tenant, after)
+    events, total_count = list_next_events(tenant, after)
     if not events:
         return Backfill(0, 0, None, [])
     reading = _Reading(tenant, ContextPool(tenant, tenant.extractor.limit_calls(max_model_calls)), dry_run)
@@ -81,7 +81,7 @@ def backfill_facts(
     )
 
 
-def _list_next_events(tenant: TenantInterface, after: str | None) -> tuple[list[ItemState], int]:
+def list_next_events(tenant: TenantInterface, after: str | None) -> tuple[list[ItemState], int]:
     """Return the next events, and the number of all that follow the one with the id `after`."""
     with tenant.read_view(WORKER, ANY_TIME) as view:
         last_event = view.index.item(after) if after else None

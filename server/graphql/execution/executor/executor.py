@@ -75,6 +75,15 @@ class CompilingExecutor(StrawberryGraphQLCoreExecutionContext):
         self, parent_type: GraphQLObjectType, source: Any, field_details_list: FieldDetailsList, path: ResponsePath,
         position_context: Any,
     ) -> Any:  # fmt: skip
+        """Leave a root field to the context if it may concern other journals of a partitioned tenant."""
+        if path.prev is None and (execute_root := getattr(self.context_value, "execute_root", None)):
+            return execute_root(self, parent_type, field_details_list, path)
+        return self.execute_here(parent_type, source, field_details_list, path, position_context)
+
+    def execute_here(
+        self, parent_type: GraphQLObjectType, source: Any, field_details_list: FieldDetailsList, path: ResponsePath,
+        position_context: Any,
+    ) -> Any:  # fmt: skip
         """Call the resolver of a field of Query directly if it needs only arguments that are already converted."""
         call = self._root_call(parent_type, field_details_list, path) if position_context is None else None
         if call is None:

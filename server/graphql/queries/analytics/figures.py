@@ -1,5 +1,6 @@
 """The field `analytics`. Figures that need more than the columns in memory are only computed if they are requested."""
 
+import sys
 from collections.abc import Iterator, Sequence, Set
 from functools import partial
 from typing import Annotated, Any, cast
@@ -80,7 +81,8 @@ async def read_analytics(
     def read(builder: ResponseBuilder) -> Analytics:
         _check_first(builder.view, first)
         request = PeriodRequest(from_, to, interval.value if interval else None, utc_offset)
-        return _build_analytics(builder, Activity(builder.view, searches, request, by.value), first, fields, names)
+        view = builder.view_without_copies()
+        return _build_analytics(builder, view, Activity(view, searches, request, by.value), first, fields, names)
 
     options = read_options(context, None, None, at_least, wait_for_memories)
     return await context.read(read, options, needs=("vectors",) if "embeddings" in names else vector_stores(fields))
@@ -118,9 +120,17 @@ def _check_first(view: ReadView, first: int) -> None:
 
 
 def _build_analytics(
-    builder: ResponseBuilder, activity: Activity, first: int, fields: Sequence[RequestedField], names: Set[str]
-) -> Analytics:
-    view, period = builder.view, activity.period
+    builder: ResponseBuilder, view: ReadView, activity: Activity, first: int, fields: Sequence[RequestedField],
+    names: Set[str],
+) -> Analytics:  # fmt: skip
+    period, part = activity.period, builder.part
+    # For exact sums, a part has all authors, and all users that the home has too.
+    ranked = sys.maxsize if part else first
+    users = activity.rank_principals(ranked) if "users" in names else []
+    if part and view.scope.columns.has_copies:
+        home_users = set(part.options.get("users", ()))
+        users = [user for rank, user in enumerate(users) if rank < first or user[0] in home_users]
+    authors = activity.rank_authors(ranked) if "authors" in names else []
     counts = _count_over_time(view, activity, names)
     stream_counts = activity.rank_streams(first) if "streams" in names else []
     streams = builder.items_by_root((root for root, _ in stream_counts), nested_fields(fields, "streams", "stream"))
@@ -140,10 +150,10 @@ def _build_analytics(
                 principal=strawberry.ID(principal), events=own["events"], memories=own["memories"], facts=own["facts"],
                 answers=own["answers"], searches=own["searches"],
             )
-            for principal, own in (activity.rank_principals(first) if "users" in names else ())
+            for principal, own in users
         ],
-        authors=[ActiveAuthor(author=author, events=count) for author, count in activity.rank_authors(first)],
-        memory_use=_build_memory_use(builder, first, fields) if "memoryUse" in names else cast(MemoryUse, None),
+        authors=[ActiveAuthor(author=author, events=count) for author, count in authors],
+        memory_use=_build_memory_use(builder, view, first, fields) if "memoryUse" in names else cast(MemoryUse, None),
         embeddings=_build_coverage(view) if "embeddings" in names else cast(EmbeddingCoverage, None),
     )  # fmt: skip
 
@@ -159,15 +169,18 @@ def _count_over_time(view: ReadView, activity: Activity, names: Set[str]) -> dic
     return counts | activity.count_over_time()
 
 
-def _build_memory_use(builder: ResponseBuilder, first: int, fields: Sequence[RequestedField]) -> MemoryUse:
-    use, select = measure_use(builder.view.scope, first), partial(nested_fields, fields, "memoryUse")
+def _build_memory_use(
+    builder: ResponseBuilder, view: ReadView, first: int, fields: Sequence[RequestedField]
+) -> MemoryUse:
+    use, select = measure_use(view.scope, first), partial(nested_fields, fields, "memoryUse")
     most_used, never_used = (
         cast(list[Memory], builder.items(builder.view.items(dense_ids.tolist()), select(name)))
         for name, dense_ids in (("mostUsed", use.most_used), ("neverUsed", use.never_used))
     )
     return MemoryUse(
-        memories=use.count, never_used_count=use.never_used_count, most_used=most_used, never_used=never_used
-    )
+        memories=use.count, never_used_count=use.never_used_count, most_used=most_used, never_used=never_used,
+        use_counts=use.use_counts,
+    )  # fmt: skip
 
 
 def _build_coverage(view: ReadView) -> EmbeddingCoverage:

@@ -76,6 +76,8 @@ class ActiveUser:
 class MemoryUse:
     memories: int = field("Number of memories.")
     never_used_count: int = field("Number of those that were never used.")
+    use_counts: strawberry.Private[list[int]]
+    """Those of `most_used`, by which several journals are merged."""
     most_used: list[Memory] = strawberry.field(
         description="Those with most uses, at most `first`. Their field `usage` has the counts.",
         directives=[_LIMITED_BY_FIRST],

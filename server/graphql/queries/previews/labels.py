@@ -60,7 +60,7 @@ async def _read_preview(
         if first > view.limits.read_rows:
             raise RefusedError(over_limit("read_rows", view.limits.read_rows, first, "first"))
         command = ConfigureTenant.model_validate(labels, strict=False)
-        effects = preview_labels(view, choose_labels(view.catalog.settings, command))
+        effects = preview_labels(builder.view_without_copies(), choose_labels(view.catalog.settings, command))
 
         def build(name: str, versions: Sequence[int]) -> LabelEffect:
             items = builder.items(view.items(versions[:first]), nested_fields(fields, name, "items"))

@@ -1,0 +1,71 @@
+"""The rules for batches of writes, and for previews of one."""
+
+from collections import defaultdict
+from collections.abc import Mapping
+from functools import partial
+from typing import Any
+
+from engine.model.partitions import MisplacedWrite
+from engine.runtime.refusals import RefusedError
+from memql.catalog.partitions import HOME, Partition
+from server.graphql.execution.selection import requested_fields
+from server.graphql.mutations.batch import WriteBatchPayload, check_refusals_are_selected
+from server.graphql.partitions.places import choose_place, find_place, list_ids, list_references, locate
+from server.graphql.partitions.root_field import Answer, FailedPartError, RootField, gather
+from server.graphql.types.errors import Error, error_of
+from server.graphql.types.scalars import Position
+
+
+def _list_references(write: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+    return [each for input_ in write.values() if input_ for each in list_references(input_)]
+
+
+async def preview_write(field: RootField) -> Answer:
+    return await field.run_alone(await find_place(field, _list_references(field.read("write"))))
+
+
+async def write_batch(field: RootField) -> Any:
+    """Give each journal its writes, in their order. The home comes first, since private items link to its items."""
+    references = [_list_references(each) for each in field.read("input.writes")]
+    flat = [each for write in references for each in write]
+    if field.read("input.atomic") or not 0 < len(references) <= field.context.limits.writes:
+        return await field.run_alone(await find_place(field, flat[: field.context.limits.writes]))
+    ids, results = await locate(field, list_ids(flat)), dict[int, Any]()
+    places = {n: choose_place(field, each, ids) for n, each in enumerate(references)}
+    await _write(field, places, results)
+    refusals = {n: each.refusal for n, each in results.items() if isinstance(each, Error)}
+    await _write(field, {n: it.partition for n, it in refusals.items() if isinstance(it, MisplacedWrite)}, results)
+    ordered = [results[n] for n in sorted(results)]
+    errors = [each.refusal for each in ordered if isinstance(each, Error)]
+    check_refusals_are_selected(errors, len(ordered), requested_fields(field.info))
+    position = max((each.position for each in ordered if not isinstance(each, Error)), default=0)
+    return WriteBatchPayload(
+        position=Position(position),
+        written_count=len(ordered) - len(errors),
+        refused_count=len(errors),
+        results=ordered,
+    )
+
+
+async def _write(field: RootField, places: Mapping[int, Partition], results: dict[int, Any]) -> None:
+    """Put the results of the writes with these indexes into `results`. A journal that fails refuses all of its."""
+    indexes: dict[Partition, list[int]] = defaultdict(list)
+    for n, place in sorted(places.items()):
+        indexes[place].append(n)
+
+    async def run(is_whole: bool, partition: Partition) -> None:
+        own = indexes[partition]
+        try:
+            answer = await field.run(partition, indexes=own)
+            if answer.has_failed and (is_whole or not answer.refusal):
+                raise FailedPartError(answer)
+            if answer.refusal:
+                raise RefusedError(answer.refusal)
+            results.update(zip(own, answer.value.results, strict=True))
+        except RefusedError as error:
+            if is_whole:
+                raise
+            results.update(dict.fromkeys(own, error_of(error.refusal)))
+
+    for journals in (indexes.keys() & {HOME}, indexes.keys() - {HOME}):
+        await gather(partial(run, len(indexes) == 1 and not results), journals)

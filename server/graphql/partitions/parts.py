@@ -1,0 +1,198 @@
+"""Run one root field of an admitted operation in one journal, as a part of the answer that another process gives.
+
+The journal gets the whole operation and skips its other fields, so aliases, fragments, variables and trusted documents
+need no rewriting. A part that will be merged also returns the objects of its resolver. The items among them travel as
+their responses, since only the journal that has an item can read what is nested in it.
+"""
+
+import sys
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import asdict, dataclass, fields, is_dataclass
+from enum import Enum
+from functools import partial
+from typing import Any
+
+import orjson
+import structlog
+from graphql import GraphQLObjectType, Undefined
+from graphql.execution.collect_fields import FieldDetailsList
+from graphql.execution.values import get_argument_values
+from graphql.pyutils import Path
+
+from engine.database.journal.record_log import NOT_OWNER
+from engine.model.commands import Principal
+from engine.model.partitions import MisplacedWrite
+from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.tenant import Tenant
+from memql.errors import Refusal
+from server.auth.identity import LOCAL, Identity, PrincipalKind, Role, Scope
+from server.graphql.context import Context
+from server.graphql.execution.executor.executor import CompilingExecutor
+from server.graphql.execution.selection import path_of
+from server.graphql.types.errors import Error, RefusalError, error_of
+from server.graphql.types.nodes import Node
+from server.partitions.peers import decode_refusal, encode_refusal
+from server.partitions.routing import Part, Route
+
+Execute = Callable[[Context, Mapping[str, Any]], Awaitable[tuple[Any, list[dict[str, Any]]]]]
+"""Runs the operation of a call in a context; returns its data and its formatted errors."""
+
+
+@dataclass(frozen=True, slots=True)
+class CompletedNode:
+    """An item or relation of another journal, with its response at each path at which the operation selects it."""
+
+    id: str
+    recorded_at: int
+    responses: Mapping[str, Any]
+
+
+class MergingExecutor(CompilingExecutor):
+    """Continues the execution of `executor` for objects that are merged, and keeps the responses of their nodes."""
+
+    def __init__(self, executor: CompilingExecutor, *, is_part: bool) -> None:
+        self.__dict__ |= executor.__dict__
+        self._can_compile, self._executor, self._is_part = False, executor, is_part
+        self.responses: dict[int, dict[str, Any]] = {}
+        """By the identity of each node, and its path."""
+
+    def complete_value(
+        self, return_type: Any, field_details_list: FieldDetailsList, info: Any, path: Path, result: Any,
+        position_context: Any,
+    ) -> Any:  # fmt: skip
+        arguments = return_type, field_details_list, info, path, result, position_context
+        if isinstance(result, CompletedNode):
+            return result.responses[".".join(path_of(path))]
+        if isinstance(result, Node):
+            response = self._executor.complete_value(*arguments)
+            self.responses.setdefault(id(result), {})[".".join(path_of(path))] = response
+            return response
+        # The refusal of one write of a batch is reported where the batch is whole again.
+        return {} if self._is_part and isinstance(result, Error) and path.prev else super().complete_value(*arguments)
+
+
+def read_arguments(executor: CompilingExecutor, parent: GraphQLObjectType, details: FieldDetailsList) -> dict[str, Any]:
+    node = details[0].node
+    return get_argument_values(parent.fields[node.name.value], node, executor.variable_values)
+
+
+async def answer_call(
+    create_context: Callable[[Identity, Route], Context], execute: Execute, tenant: Tenant, call: Mapping[str, Any]
+) -> Any:
+    """Run the part that a call describes in an open journal. The caller was authenticated and charged before."""
+    name, partition = parse_journal_name(tenant.name)
+    context = create_context(_decode_identity(call["identity"]), Route(name, tenant.catalog.partitions).to(partition))
+    part, answer = Part(call["options"]), dict[str, Any]()
+    context.is_metered, context.merged_part = False, part if call["is_merged"] else None
+    context.execute_root = partial(_execute_root, call, answer)
+    try:
+        with structlog.contextvars.bound_contextvars(request_id=call["request_id"]):
+            data, errors = await execute(context, call)
+    finally:
+        context.count_request()
+        await context.close()
+    if context.is_misplaced:
+        return NOT_OWNER
+    refusal = answer.pop("refusal", None)
+    if isinstance(refusal, MisplacedWrite) and context.write_budget.spent:  # It can't begin again elsewhere.
+        refusal = Refusal(refusal.reason, refusal.problems)
+    return {
+        "data": None if "encoded" in answer and not errors else (data or {}).get(call["key"]), "errors": errors,
+        "value": answer.get("encoded"), "refusal": refusal and encode_refusal(refusal),
+        "position": context.response_position,
+        "notes": orjson.loads(orjson.dumps(part.notes)),  # Tuples become lists, as in the notes of another process.
+    }  # fmt: skip
+
+
+def _execute_root(
+    call: Mapping[str, Any], answer: dict[str, Any], executor: CompilingExecutor, parent: GraphQLObjectType,
+    details: FieldDetailsList, path: Path,
+) -> Any:  # fmt: skip
+    """Return the response for the field of the call, and put its refusal or its objects into `answer`."""
+    if path.key != call["key"]:
+        return Undefined
+    definition: Any = parent.fields[details[0].node.name.value]
+    info = executor.build_resolve_info(definition, [each.node for each in details], parent, path)
+    merging = MergingExecutor(executor, is_part=True)
+
+    async def resolve() -> Any:
+        try:
+            value = definition.resolve(
+                None, info, **_replace(read_arguments(executor, parent, details), call["changes"])
+            )
+            value = await value if executor.is_awaitable(value) else value
+        except RefusalError as error:
+            answer["refusal"] = error.refusal
+            raise
+        if isinstance(value, Error):
+            answer["refusal"] = value.refusal
+        elif call["is_merged"]:
+            answer["value"] = value
+        return value
+
+    async def complete() -> Any:
+        completing = merging if call["is_merged"] else executor
+        response = await completing.complete_awaitable_value(definition.type, details, info, path, resolve(), None)
+        if "value" in answer:
+            answer["encoded"] = _encode(answer["value"], merging.responses)
+        return response
+
+    return complete()
+
+
+def _replace(arguments: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
+    changed = {name: _replace(arguments[name], it) if isinstance(it, dict) else it for name, it in changes.items()}
+    return {**arguments, **changed}
+
+
+def encode_identity(identity: Identity) -> dict[str, Any]:
+    """Return what decides the rights of a caller, without its credentials."""
+    principal = asdict(identity.principal) | {"owners": sorted(identity.principal.owners)}
+    return {
+        "principal": principal, "scopes": [each.value for each in identity.scopes], "tenant": identity.tenant,
+        "key": identity.key, "role": identity.role.value, "kind": identity.kind.value, "is_local": identity is LOCAL,
+    }  # fmt: skip
+
+
+def _decode_identity(data: Mapping[str, Any]) -> Identity:
+    principal = Principal(**{**data["principal"], "owners": frozenset(data["principal"]["owners"])})
+    scopes, role, kind = frozenset(map(Scope, data["scopes"])), Role(data["role"]), PrincipalKind(data["kind"])
+    return LOCAL if data["is_local"] else Identity(principal, scopes, data["tenant"], None, data["key"], role, kind)
+
+
+def _encode(value: Any, responses: Mapping[int, Any]) -> Any:
+    """Return a resolver's value as JSON. Each map in it says what it stands for."""
+    match value:
+        case list() | tuple():
+            return [_encode(each, responses) for each in value]
+        case Node():
+            return {"node": [value.state.id, value.state.recorded_at, responses.get(id(value), {})]}
+        case Error():
+            return {"refusal": encode_refusal(value.refusal)}
+        case dict():
+            return {"pairs": [[key, _encode(each, responses)] for key, each in value.items()]}
+        case Enum():
+            return {"type": [type(value).__module__, type(value).__name__], "member": value.name}
+        case _ if is_dataclass(value):
+            members = {it.name: _encode(getattr(value, it.name), responses) for it in fields(value) if it.init}
+            return {"type": [type(value).__module__, type(value).__name__], "fields": members}
+    return value
+
+
+def decode_value(data: Any) -> Any:
+    match data:
+        case list():
+            return list(map(decode_value, data))
+        case {"node": node}:
+            return CompletedNode(*node)
+        case {"refusal": refusal}:
+            return error_of(decode_refusal(refusal))
+        case {"pairs": pairs}:
+            return {key if isinstance(key, str) else tuple(key): decode_value(each) for key, each in pairs}
+        case {"type": [module, name]}:
+            class_ = getattr(sys.modules[module], name)
+            assert hasattr(class_, "__strawberry_definition__"), "only types of the schema are merged"
+            if "member" in data:
+                return class_[data["member"]]
+            return class_(**{key: decode_value(each) for key, each in data["fields"].items()})
+    return data

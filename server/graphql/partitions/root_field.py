@@ -1,0 +1,154 @@
+"""A root field of an operation on a partitioned tenant, and the ways to run it in the tenant's journals."""
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextlib import nullcontext
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+import structlog
+from graphql import GraphQLResolveInfo, OperationType
+
+from engine.model.partitions import MisplacedWrite
+from engine.runtime.refusals import RefusedError
+from memql.catalog.partitions import HOME, Partition, PartitionMap
+from memql.errors import Refusal, invalid
+from server.graphql.context import Context
+from server.graphql.partitions.parts import decode_value, encode_identity
+from server.partitions.peers import decode_refusal
+from server.partitions.routing import PARTITION_HEADER, spans_partitions
+
+T = TypeVar("T")
+
+PARTITION_REQUIRED = "PARTITION_REQUIRED"
+_CONCURRENT_PARTS = 16
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """What one journal has made of a field: its response or, to be merged, the `value` of its resolver."""
+
+    partition: Partition
+    data: Any
+    errors: Sequence[Mapping[str, Any]]
+    refusal: Refusal | None
+    value: Any
+    notes: Mapping[str, Any]
+
+    @property
+    def has_failed(self) -> bool:
+        return bool(self.errors or self.refusal)
+
+    @property
+    def code(self) -> str:
+        return self.refusal.problems[0].code if self.refusal else ""
+
+
+class FailedPartError(Exception):
+    """One journal has failed, and its answer is that of the whole field."""
+
+    def __init__(self, answer: Answer) -> None:
+        self.answer = answer
+
+
+def require_partition(message: str, alternative: str = "") -> RefusedError:
+    hint = f"send the header `{PARTITION_HEADER}` with `user:ID`, a number or `home`; a command takes --partition"
+    return RefusedError(invalid(PARTITION_REQUIRED, message, "", f"{hint}{alternative and '. Or '}{alternative}"))
+
+
+@dataclass(frozen=True, slots=True)
+class RootField:
+    """`arguments` have their names in the schema. `operation` is what a journal needs to run the operation."""
+
+    context: Context
+    info: GraphQLResolveInfo[Any]
+    arguments: Mapping[str, Any]
+    operation: Mapping[str, Any]
+
+    @property
+    def partitions(self) -> PartitionMap:
+        assert self.context.route.partitions
+        return self.context.route.partitions
+
+    @property
+    def spans_partitions(self) -> bool:
+        return spans_partitions(self.partitions, self.context.principal)
+
+    @property
+    def own_partition(self) -> int:
+        return self.partitions.partition_of(self.context.principal.id)
+
+    @property
+    def journals(self) -> list[Partition]:
+        """Those in which the caller may see something, the home first."""
+        principal = self.context.principal
+        if principal.admin:
+            return self.partitions.partitions
+        return [HOME, *sorted(set(map(self.partitions.partition_of, (principal.id, *principal.owners))))]
+
+    def read(self, path: str) -> Any:
+        """Return the argument at a path such as `input.stream`; None if it is missing."""
+        value: Any = self.arguments
+        for name in filter(None, path.split(".")):
+            value = value.get(name) if isinstance(value, Mapping) else None
+        return value
+
+    async def call(self, partition: Partition, handler: str, argument: Any, *, is_repeatable: bool = True) -> Any:
+        """Call a handler of `Peers` in one journal. A part has a deadline of its own."""
+        context = self.context
+        with context.deadline.paused() if context.deadline else nullcontext():
+            return await context.tenants.peers.call(
+                context.tenant_name, self.partitions, partition, handler, argument, is_repeatable=is_repeatable
+            )
+
+    async def run(
+        self, partition: Partition, changes: Mapping[str, Any] | None = None, *, is_merged: bool = True, **options: Any
+    ) -> Answer:
+        """Run the field in one journal, with `changes` to its arguments. Its resolver gets the `options` if it
+        `is_merged`. Raise `RefusedError` if the journal is unavailable."""
+        context, is_query = self.context, self.info.operation.operation is OperationType.QUERY
+        call = {
+            **self.operation, "key": self.info.path.key, "identity": encode_identity(context.identity),
+            "request_id": structlog.contextvars.get_contextvars().get("request_id", ""),
+            "changes": changes or {}, "options": options, "is_merged": is_merged,
+        }  # fmt: skip
+        if not is_query:
+            context.note_effects()
+        result = await self.call(partition, "field", call, is_repeatable=is_query)
+        refusal = result["refusal"] and decode_refusal(result["refusal"])
+        if not isinstance(refusal, MisplacedWrite):
+            context.show_position(result["position"])
+            context.used_journals.add(partition)
+        value = decode_value(result["value"])
+        return Answer(partition, result["data"], result["errors"], refusal, value, result["notes"])
+
+    async def run_alone(self, partition: Partition) -> Answer:
+        """Run the field in one journal, or in another if its write turns out to belong there."""
+        answer = await self.run(partition, is_merged=False)
+        if isinstance(answer.refusal, MisplacedWrite):
+            return await self.run(answer.refusal.partition, is_merged=False)
+        return answer
+
+    async def run_in_all(self, changes: Mapping[str, Any] | None = None, **options: Any) -> list[Answer]:
+        """Run the field in all `journals`. Raise `FailedPartError` if one fails."""
+        return check_answers(await gather(lambda each: self.run(each, changes, **options), self.journals))
+
+
+async def gather(work: Callable[[Any], Awaitable[T]], journals: Iterable[Partition]) -> list[T]:
+    """Return the results for some journals. A failure is raised when all have ended, so that no write outlives it."""
+    slots = asyncio.Semaphore(_CONCURRENT_PARTS)
+
+    async def run(partition: Partition) -> T:
+        async with slots:
+            return await work(partition)
+
+    results: list[Any] = await asyncio.gather(*map(run, journals), return_exceptions=True)
+    if failure := next((each for each in results if isinstance(each, BaseException)), None):
+        raise failure
+    return results
+
+
+def check_answers(answers: list[Answer]) -> list[Answer]:
+    if failed := next((each for each in answers if each.has_failed), None):
+        raise FailedPartError(failed)
+    return answers
