@@ -31,7 +31,15 @@ from engine.database.write.uniqueness import GroupKeys, check_uniqueness
 from engine.limits import Limits
 from engine.model.catalog_commands import DeclareTypes
 from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, Principal, RecordVectors, Undo
-from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
+from engine.model.events import (
+    IndexDeclared,
+    ItemRecorded,
+    RelationRecorded,
+    RelationRetired,
+    TypesDeclared,
+    Vector,
+    apply_declaration,
+)
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.home_records import CopyRecord
 from engine.model.item_names import NameQuery
@@ -226,13 +234,15 @@ class CommitGroup:
     def _check_constraints(self, request: CommandRequest, decision: Decision | Refusal) -> Decision | Refusal:
         if isinstance(decision, Refusal) or isinstance(request.command, CopyRecord):  # The home has checked a copy.
             return decision
-        if refusal := check_placement(self, request.command, decision.events):
-            return refusal
+        misplaced = check_placement(self, request.command, decision.events)
+        # Before the home declares something, each partition is asked whether its own data fits.
+        if misplaced and not any(isinstance(each, IndexDeclared | TypesDeclared) for each in decision.events):
+            return misplaced
         if isinstance(request.command, EraseItem):  # It may rename an entity, and no constraint may prevent that.
             return decision
         keys = self.unique_keys
         refusal = check_types(self, keys, self.adjacency, request, decision)
-        return refusal or check_uniqueness(self, keys, request, decision) or decision
+        return refusal or check_uniqueness(self, keys, request, decision) or misplaced or decision
 
     def _decide_within_budget(self, request: CommandRequest) -> Decision | Refusal:
         """Raise `RefusedError` if the request would write too much. No size prevents an erasure, or a single undo."""
