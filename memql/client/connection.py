@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import math
 import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -23,6 +24,7 @@ from .shared_state import SharedState
 from .variables import add_arguments
 
 _UNCONSOLIDATED_CODES = ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF")
+_PARTITION_HEADER = "x-memql-partition"
 _DATED_OPERATIONS = (
     "RecordEvents", "Search", "Context", "FullContext", "ExplainedContext", "ContextForModel", "Agenda", "Ask",
 )  # fmt: skip
@@ -95,6 +97,12 @@ class AsyncConnection(Transport):
         connection.principal = principal
         # Also with an administrator's key, as under `open`, a user changes only their own items.
         connection._identity_headers["x-memql-end-user"] = "true"
+        connection._identity_headers.pop(_PARTITION_HEADER, None)  # A user's requests go to their own partition.
+        return connection
+
+    def in_partition(self, journal: str) -> Self:
+        connection = copy.copy(self)
+        connection._identity_headers = {**self._identity_headers, _PARTITION_HEADER: journal}
         return connection
 
     async def start(self) -> None:

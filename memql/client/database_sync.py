@@ -108,6 +108,18 @@ class Database(Queries):
             raise ValueError(f"{id!r} can't be the ID of a user: use printable characters, without spaces at the ends")
         return User(self._connection, text, name, None if time_zone is None else str(time_zone))
 
+    def in_partition(self, partition: int | str | None = None, *, user: str | int | UUID | None = None) -> Self:
+        """Return this database for one journal of a partitioned tenant: the `partition` with a number, "home", or that
+        in which a `user` lives. With "each", `query` returns the rows of every journal. The rights stay those of the
+        key, and a tenant without partitions ignores it. Both use the same connections, until one of them is closed.
+
+        >>> db.in_partition(user="ann").query("MATCH (f:Fact {owner: 'ann'}) RETURN f.text")
+        """
+        if (partition is None) == (user is None):
+            raise TypeError("give either a `partition` or a `user`")
+        journal = str(partition) if user is None else f"user:{self.user(user).id}"
+        return type(self)(self._connection.in_partition(journal))
+
     def retention_templates(self) -> list[RetentionTemplate]:
         """Return the ready retention rules, such as those for old chats or unused memories."""
         data = self._connection.execute(operations.RETENTION_TEMPLATES, {})

@@ -49,6 +49,8 @@ class Client:
         self.is_in_process = is_in_process
         self._position = 0
         """The highest journal position that the tenant's responses have shown. Its reads show at least that one."""
+        self.last_partition: str | None = None
+        """The journal of a partitioned tenant that gave the last response, and to which its positions belong."""
 
     @property
     def url(self) -> str:
@@ -68,6 +70,11 @@ class Client:
         else:
             self._http.headers["x-memql-tenant"] = tenant
 
+    def select_partition(self, partition: str) -> None:
+        """Use this journal for the following requests, if the tenant has partitions."""
+        self._http.headers.encoding = "utf-8"
+        self._http.headers["x-memql-partition"] = partition
+
     def address_node(self) -> None:
         """Let the node of the cluster that gets the requests respond itself."""
         self._http.headers["x-memql-node"] = "local"
@@ -84,6 +91,7 @@ class Client:
         if isinstance(response, Refusal):
             return response
         self._position = max(self._position, response.get("extensions", {}).get("position", 0))
+        self.last_partition = response.get("extensions", {}).get("partition")
         data = read_data(response)
         return self._not_memql() if data is None else data
 

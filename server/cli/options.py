@@ -113,6 +113,12 @@ class ConnectionOptions(DataOptions):
         str | None,
         _shared_option("--as", metavar="NAME", help="Act for this user, with no other rights. Default: yourself."),
     ] = None
+    partition: Annotated[
+        str | None,
+        _shared_option(
+            metavar="JOURNAL", help="In a partitioned tenant: user:ID, a number, home, or each for a query of all."
+        ),
+    ] = None
     max_staleness: Annotated[
         float | None,
         _shared_option(
@@ -124,6 +130,7 @@ class ConnectionOptions(DataOptions):
     def request_headers(self) -> Mapping[str, str]:
         """The headers of all requests, apart from those for the tenant and the key."""
         headers = {"x-memql-principal": self.acting_for, "x-memql-max-staleness": self.max_staleness}
+        headers["x-memql-partition"] = self.partition
         return {name: str(value) for name, value in headers.items() if value}
 
     @property
@@ -136,6 +143,7 @@ class ConnectionOptions(DataOptions):
             "--url": self.url,
             "--tenant": self.tenant,
             "--as": self.acting_for,
+            "--partition": self.partition,
         }
         return [word for flag, value in options.items() if value for word in (flag, value)]
 

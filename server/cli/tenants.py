@@ -42,7 +42,9 @@ def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "t
     """
 
     async def request(client: "Client") -> "list[dict[str, Any]] | Refusal":
-        response = await client.execute("{ tenants { tenant: name position bytes } }")
+        response = await client.execute("{ tenants { tenant: name position bytes partitions } }")
+        if not (isinstance(response, dict) and any(each["partitions"] for each in response["tenants"])):
+            response = await client.execute("{ tenants { tenant: name position bytes } }")  # as in earlier releases
         return response["tenants"] if isinstance(response, dict) else response
 
     rows = connection.run("tenants list", request)

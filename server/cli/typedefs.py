@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
@@ -107,9 +108,10 @@ def _print_file(text: str) -> None:
 def _apply(connection: ConnectionOptions, file: str, text: str | None, *, preview: bool, force: bool) -> None:
     async def request(client: "Client") -> Any:
         client.wait_without_limit()  # All typed data is checked.
-        return await client.execute(APPLY_MUTATION, input={"text": text, "dryRun": preview, "force": force})
+        data = await client.execute(APPLY_MUTATION, input={"text": text, "dryRun": preview, "force": force})
+        return (data["answer"], client.last_partition) if isinstance(data, dict) else data
 
-    result = connection.run("typedefs apply", request)["answer"]
+    result, partition = connection.run("typedefs apply", request)
     if "problems" in result:
         _exit_with_places([_to_problem(each) for each in result["problems"]], text or "", file)
     if not result["isChanged"]:
@@ -121,7 +123,7 @@ def _apply(connection: ConnectionOptions, file: str, text: str | None, *, previe
     if preview:
         print_note("The data fits. Nothing was changed.")
     else:
-        undo = " ".join(["memql undo", str(result["position"]), *connection.arguments])
+        undo = " ".join(["memql undo", str(result["position"]), *replace(connection, partition=partition).arguments])
         print_note(f"{'Applied: the API is at /graphql/app' if text else 'Removed'}. To take it back: {undo}")
 
 

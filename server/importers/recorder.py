@@ -18,6 +18,7 @@ from memql.errors import Problem, Reason, Refusal
 from server.graphql_calls import ERROR_FIELDS, GraphQLClient, parse_refusal, to_problem
 from server.importers.lines import ITEM_TYPES, EventLine, ItemLine, Line, Location, RefusedLine, to_line_field
 from server.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
+from server.partitions.routing import PARTITION_REQUIRED
 
 BATCH_EVENTS = 500
 """Events in one command: half of what a tenant accepts by default."""
@@ -61,6 +62,8 @@ CONSOLIDATION_QUERY = """
         search(input: {text: "everything", atLeast: $position, waitForMemories: true}, first: 1) { position }
     }
 """
+PARTITIONS_QUERY = "query ($position: Position!) { position(atLeast: $position, waitForMemories: true) }"
+"""Waits for all journals of a partitioned tenant, which no search covers."""
 POLL_SECONDS = 0.25
 """Seconds between two checks whether all events are consolidated."""
 
@@ -433,8 +436,11 @@ def _concerns_all_lines(refusal: Refusal) -> bool:
 async def wait_for_memories(client: GraphQLClient, position: int) -> Refusal | None:
     """Wait until all events up to `position` are consolidated into memories that can be searched. Return a refusal if
     that will not happen by itself."""
-    while isinstance(response := await client.execute(CONSOLIDATION_QUERY, position=position), Refusal):
-        if not response.is_temporary:
+    query = CONSOLIDATION_QUERY
+    while isinstance(response := await client.execute(query, position=position), Refusal):
+        if response.problems[0].code == PARTITION_REQUIRED and query != PARTITIONS_QUERY:
+            query = PARTITIONS_QUERY
+        elif not response.is_temporary:
             return response
         await asyncio.sleep(POLL_SECONDS)
     return None

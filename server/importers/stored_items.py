@@ -9,6 +9,7 @@ or on the file that has them.
 from collections import defaultdict
 from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from engine.model.item_names import normalize_name
@@ -16,6 +17,7 @@ from memql.errors import Refusal
 from memql.types.values import parse_instant
 from server.graphql_calls import GraphQLClient
 from server.importers.lines import ITEM_TYPES, TIME_FIELDS, ItemLine
+from server.partitions.routing import PARTITION_REQUIRED
 
 KEYS_PER_REQUEST = 200
 """External keys in one request: with the histories of their items, well within the cost that a request may have."""
@@ -35,8 +37,8 @@ _ITEMS_QUERY = """
 """
 _VERSIONS = "domain history { version properties validFrom validTo recordedAt provenance { position } }"
 _RELATIONS_QUERY = """
-    query ($id: ID!, $position: Position!, $first: Int!) {
-        node(id: $id, asOf: {position: $position}) {
+    query ($id: ID!, $asOf: AsOf!, $first: Int!) {
+        node(id: $id, asOf: $asOf) {
             ... on Item {
                 relations(direction: OUT, kinds: ["PART_OF", "DEPENDS_ON"], first: $first) {
                     edges { node { kind } other { id externalKey ... on Goal { title } ... on Task { title } } }
@@ -178,8 +180,11 @@ async def _compare_relations(client: GraphQLClient, line: ItemLine, node: Node) 
         return []
     part_of = [line.item["partOf"]] if "partOf" in line.item else []
     references = {"partOf": part_of, "dependsOn": line.item.get("dependsOn", [])}
-    position, count = node["history"][0]["provenance"]["position"], sum(map(len, references.values()))
-    response = await client.execute(_RELATIONS_QUERY, id=node["id"], position=position, first=count + 1)
+    created, count = node["history"][0], sum(map(len, references.values()))
+    read = partial(client.execute, _RELATIONS_QUERY, id=node["id"], first=count + 1)
+    response = await read(asOf={"position": created["provenance"]["position"]})
+    if isinstance(response, Refusal) and response.problems[0].code == PARTITION_REQUIRED:
+        response = await read(asOf={"time": created["recordedAt"]})
     if isinstance(response, Refusal):
         return response
     edges = response["node"]["relations"]["edges"] if response["node"] else []

@@ -67,6 +67,15 @@ export class Connection {
     return Object.assign(Object.create(Connection.prototype) as Connection, this, { principal, transport });
   }
 
+  /** Its users keep their own transport, and so go to their own partitions. */
+  inPartition(journal: string): Connection {
+    // `fetch` sends a byte for each character.
+    const bytes = String.fromCharCode(...new TextEncoder().encode(journal));
+    const headers = { ...this.options.headers, "x-memql-partition": bytes };
+    const transport = new Transport(this.url, { ...this.options, headers });
+    return Object.assign(Object.create(Connection.prototype) as Connection, this, { transport });
+  }
+
   /**
    * Calls `read` with a connection whose requests throw `ResponseTimeoutError` after some milliseconds, and aren't
    * repeated if the server is overloaded. The limit ends with that call.

@@ -61,6 +61,18 @@ export class Database extends Queries {
     return new User(this.connection, id, options.name, options.timeZone);
   }
 
+  /**
+   * Returns this database for one journal of a partitioned tenant: the `partition` with a number, "home", or that in
+   * which a user lives. With "each", `query` returns the rows of every journal. The rights stay those of the key, and a
+   * tenant without partitions ignores it.
+   */
+  inPartition(partition: number | "home" | "each" | { readonly user: string | number | bigint }): Database {
+    const journal = typeof partition === "object" ? `user:${this.user(partition.user).id}` : String(partition);
+    // `fetch` removes spaces at the ends, which could give another user's partition.
+    if (journal !== journal.trim()) throw new TypeError("the ID of a user must not end with whitespace");
+    return new Database(this.connection.inPartition(journal), this.directory);
+  }
+
   /** Returns the ready retention rules, such as those for old chats or unused memories. */
   retentionTemplates(): Promise<RetentionTemplate[]> {
     return this.connection.execute(operations.retentionTemplates, {});

@@ -1,9 +1,10 @@
 // Pinning, and what a turn changed. Run by tests/system/clients/test_typescript_package.py.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { after, test } from "node:test";
 
-import { open } from "memql-client";
+import { connect, open } from "memql-client";
 
 const db = await open();
 after(() => db.close());
@@ -21,6 +22,18 @@ test("a note is pinned and unpinned", async () => {
   await ann.add("Gluten makes me really ill.");
   assert.deepEqual(texts(await ann.statements()), ["Gluten makes me really ill."]);
   assert.deepEqual(texts((await ann.profile()).quoted), ["Gluten makes me really ill."]);
+});
+
+test("a database names a partition, and its users don't", async () => {
+  const names = [];
+  const fetch = (url, request) => {
+    names.push(request.headers["x-memql-partition"]);
+    return globalThis.fetch(url, request);
+  };
+  const key = readFileSync(`${db.path}/admin.key`, "utf8").trim();
+  const named = connect(db.url, { key, fetch }).inPartition({ user: 42 });
+  for (const each of [named, named.inPartition("each"), named.user("ann")]) await each.query("RETURN 1");
+  assert.deepEqual(names, ["user:42", "each", undefined]);
 });
 
 test("a change is listed and undone", async () => {

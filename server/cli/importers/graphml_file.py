@@ -20,6 +20,7 @@ from server.cli.output import print_note
 from server.cli.scripts.requests import RequestSender
 from server.graphml.reader import GraphElement, GraphFile, read_graphml
 from server.importers.sources import Source
+from server.importers.stored_items import find_principal
 
 BATCH_ROWS = 1_000
 
@@ -62,6 +63,9 @@ class GraphImport:
         return read_graphml(data, self.source.name)
 
     async def _write_graph(self, client: Client, graph: GraphFile) -> None:
+        if not self.connection.partition:  # The statement for edges reads, and so needs the journal of the nodes.
+            owner = self.owner or await find_principal(client)
+            client.select_partition("home" if self.domain == "organization" else f"user:{owner}")
         sender, stored_ids = RequestSender(client, SystemClock()), dict[str, str]()
         groups: defaultdict[str, list[GraphElement]] = defaultdict(list)
         for elements, statement, default in (
@@ -84,7 +88,8 @@ class GraphImport:
         finally:
             if positions := sender.positions:
                 command = ["memql", "undo", str(positions[0]), "--through", str(positions[-1])]
-                print_note(f"to take this import back: {shlex.join([*command, *self.connection.arguments])}")
+                arguments = replace(self.connection, partition=client.last_partition).arguments
+                print_note(f"to take this import back: {shlex.join([*command, *arguments])}")
 
     async def _write_batch(
         self, sender: RequestSender, text: str, batch: Sequence[GraphElement], stored_ids: dict[str, str]
