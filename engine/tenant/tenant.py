@@ -45,7 +45,7 @@ from engine.database.write.committer import Committer
 from engine.database.write.copies.decision import COPY_OUT_OF_ORDER
 from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan
-from engine.database.write.erasure.planner import plan_erasure
+from engine.database.write.erasure.planner import plan_erasure, plan_with_consequences
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.environment import Environment
 from engine.memory.context.messages import label_sentences
@@ -299,12 +299,19 @@ class Tenant:
     def plan_erasure(self, command: EraseItem, principal: Principal, erased: Set[int] = frozenset()) -> ErasurePlan:
         """Return what the command would erase now, without the limit of one record, if the items with the roots
         `erased` were gone. Raise `RefusedError` if it would be refused, or if the journal is damaged."""
+        return self._plan(lambda data: plan_erasure(data, command, principal), erased)
+
+    def plan_partition_erasure(self, command: EraseItem | None, principal: Principal, ids: list[str]) -> ErasurePlan:
+        """Return what a partition would erase by a command, and because its home erases the items with these IDs."""
+        return self._plan(lambda data: plan_with_consequences(data, command, principal, ids), frozenset())
+
+    def _plan(self, plan: Callable[[StoredItems], ErasurePlan], erased: Set[int]) -> ErasurePlan:
         try:
             with self.committer.paused(), self.journal.read_connection() as db:
                 data = StoredItems(ItemIndex(db, self._names), self.columns, self.adjacency, self._read_record)
                 data.erased_mask[list(erased)] = True
                 with self._guard_reads():
-                    return plan_erasure(data, command, principal)
+                    return plan(data)
         except JOURNAL_READ_ERRORS as error:
             raise RefusedError(self._report_damage(error)) from error
 

@@ -49,6 +49,7 @@ from server.graphql.context import Context
 from server.graphql.context_queue import OVERLOADED
 from server.graphql.executable_schema import NO_SUCH_OPERATION, Schema, format_errors
 from server.graphql.execution.documents import resolve_document_id
+from server.graphql.mutations.divided_proposals import write_proposed
 from server.graphql.partitions.dispatch import prepare_dispatch
 from server.graphql.partitions.merges import count_events
 from server.graphql.partitions.parts import answer_call
@@ -123,6 +124,7 @@ class Endpoint(GraphQL[Context, None]):
             "field": partial(answer_call, self._create_part_context, self._execute_part),
             "locate": locate_here,
             "count_events": count_events,
+            "write_proposed": partial(write_proposed, tenants.copier),
         }
 
     def _create_part_context(self, identity: Identity, route: Route) -> Context:

@@ -48,6 +48,13 @@ def post(db, query, variables=None, *, partition=None, key=None, headers=None):
     return httpx.post(f"{url}/graphql", json=body, headers=headers, timeout=60, trust_env=False).json()
 
 
+def read(db, query, variables=None, **options):
+    """Return the data of such a response, which must have no errors."""
+    body = post(db, query, variables, **options)
+    assert "errors" not in body, body
+    return body["data"]
+
+
 def list_differing_copies(data, tenant):
     root = data / "tenants"
     numbers = range(read_partition_map(root, tenant).count)

@@ -6,9 +6,9 @@ import re
 import pytest
 
 from server.config.request_limits import RequestLimits
-from server.graphql.partitions.operations import RULES, TABLE
+from server.graphql.partitions.operations import TABLE
 from server.graphql.schema import make_schema
-from tests.harness.partitions import name_users, open_tenant, post
+from tests.harness.partitions import name_users, open_tenant, post, read
 
 USERS = [*name_users(3), *name_users(3, "other")[:2]]
 TYPES = """
@@ -23,17 +23,6 @@ def test_table_has_each_root_field_once():
     assert sorted(name for names in TABLE.values() for name in names.split()) == sorted(
         name for root in roots for name in root.fields
     )
-    assert RULES["erase"].is_for_all
-
-
-def read(db, query, variables=None, **options):
-    body = post(db, query, variables, **options)
-    assert "errors" not in body, body
-    return body["data"]
-
-
-def read_code(db, query, **options):
-    return post(db, query, **options)["errors"][0]["extensions"]["code"]
 
 
 @pytest.fixture(scope="module")

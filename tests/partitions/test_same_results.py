@@ -11,7 +11,7 @@ from hypothesis import Phase, example, given, settings
 from hypothesis import strategies as st
 
 from tests.harness.example_counts import count_examples
-from tests.harness.partitions import list_differing_copies, name_users, open_tenant, post
+from tests.harness.partitions import list_differing_copies, name_users, open_tenant, read
 
 pytestmark = pytest.mark.slow
 
@@ -68,7 +68,7 @@ class Application:
 
     def _at_home(self, name, input_):
         operation = f"mutation {{ {name}(input: {{{input_}}}) {{ ... on Error {{ message }} }} }}"
-        assert post(self.db, operation, partition="home") == {"data": {name: {}}}
+        assert read(self.db, operation, partition="home") == {name: {}}
 
     def _list_notes(self, choice):
         notes = self.db.user(USERS[0]).query("MATCH (m:Memory {category: 'note'}) RETURN m.id AS id ORDER BY m.id")

@@ -22,6 +22,7 @@ from server.graphql.connections.listing import vector_stores
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
+from server.graphql.mutations.divided_proposals import accept_in_steps
 from server.graphql.mutations.field import create_mutation
 from server.graphql.mutations.steering import check_pinned_note
 from server.graphql.types.command_inputs import input_type_for, to_plain_data
@@ -124,7 +125,10 @@ async def _accept_proposal(context: Context, command: AcceptProposal, key: str |
         and (ids := read_erased_ids(proposal))
     ):
         return await context.write(EraseItem(ids=(proposal.id, *ids), reason=command.reason), key)
-    return await context.write(command, key)
+    result = await context.write(command, key)
+    if isinstance(result, Refusal) and context.route.partitions and isinstance(proposal, ItemState):
+        return await accept_in_steps(context, proposal, command, key, result)
+    return result
 
 
 async def _read_written(

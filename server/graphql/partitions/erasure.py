@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from hashlib import sha256
 from typing import Any
 
 from engine.runtime.refusals import RefusedError
@@ -32,9 +33,17 @@ async def _divide(field: RootField, selection: Mapping[str, Any]) -> dict[Partit
 
 
 async def preview_erasure(field: RootField) -> ErasurePreview:
+    """What the home erases has consequences in every partition, such as for the answers that quote it."""
     parts = await _divide(field, field.read("selection"))
-    answers = await gather(lambda each: field.run(each, {"selection": parts[each]}), parts)
-    return _merge_previews([each.value for each in check_answers(answers)], field.read("first"))
+    home = check_answers([await field.run(HOME, {"selection": parts[HOME]})]) if HOME in parts else []
+    erased_ids = home[0].notes["erased_ids"] if home else []
+
+    async def run(partition: Partition) -> Answer:
+        changes = {"selection": parts.get(partition, {})}
+        return await field.run(partition, changes, erased_ids=erased_ids, is_selected=partition in parts)
+
+    answers = await gather(run, [each for each in field.journals[1:] if erased_ids or each in parts])
+    return _merge_previews([each.value for each in check_answers(home + answers)], field.read("first"))
 
 
 def _merge_previews(previews: Sequence[ErasurePreview], first: int) -> ErasurePreview:
@@ -45,11 +54,14 @@ def _merge_previews(previews: Sequence[ErasurePreview], first: int) -> ErasurePr
 
 async def erase(field: RootField) -> ErasePayload:
     """The home comes last: its erasure goes on in the partitions, whose own receipts would then lack those items."""
-    selection = field.read("input.selection")
+    selection, key = field.read("input.selection"), field.read("input.idempotencyKey")
     parts, answers = await _divide(field, selection), list[Answer]()
 
     async def run(partition: Partition) -> None:
-        answers.append(await field.run(partition, {"input": {"selection": parts[partition]}}))
+        # A partition gets a copy of the home's record, with its key.
+        own_key = sha256(key.encode()).hexdigest() if key and partition != HOME else key
+        changes = {"selection": parts[partition], "idempotencyKey": own_key}
+        answers.append(await field.run(partition, {"input": changes}))
 
     empty_codes = () if selection.get("ids") else _EMPTY_CODES
     try:

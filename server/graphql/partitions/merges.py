@@ -152,7 +152,7 @@ async def apply_retention_rules(field: RootField) -> Any:
     runs, now = context.tenants.unfinished_retention, context.tenants.registry.clock.monotonic()
     for expired in [key for key, (ends_at, _) in runs.items() if ends_at < now]:
         del runs[expired]
-    key = field.partitions.id, context.principal.id, field.read("input.dryRun"), (rules and tuple(rules)) or None
+    key = field.partitions.id, context.principal.id, field.read("input.dryRun"), repr(rules)
     answers = check_answers(await gather(field.run, runs.pop(key, (0, field.journals))[1]))
     if unfinished := [each.partition for each in answers if not each.value.is_done]:
         runs[key] = context.tenants.registry.clock.monotonic() + _RETENTION_RUN_SECONDS, unfinished

@@ -104,11 +104,12 @@ TABLE: Mapping[Rule, str] = {
     Rule(_read_typedefs, "Runs at home. With `inferred`, it is refused."): "typedefs",
     Rule(_run_for_caller, "Runs in the caller's partition."): "agenda pinnedItems profile timeZone setTimeZone",
     Rule(_run_where_named, _NAMED): """
-        node item entity event fact goal insight memory proposal stream task undoPreview
+        node item entity event fact goal insight memory proposal stream task
         remember rememberEntity rememberFact rememberGoal rememberInsight rememberItem rememberTask
         createStream recordEvents recordAnswer rateAnswer putDocument removeDocument link propose
         acceptProposal rejectProposal correctItem supersedeItem forgetItem pinItem correctRelation forgetRelation
-        createGrant acceptGrant revokeGrant blockSharer unblockSharer undo""",
+        createGrant acceptGrant revokeGrant blockSharer unblockSharer""",
+    Rule(_run_where_named, "Runs in the journal of its `run`. A position needs a name.", True): "undo undoPreview",
     Rule(batches.preview_write, "Runs where the write would.", True): "writePreview",
     Rule(_run_with_items, "Runs in the journal of its events."): "turnChanges undoChange",
     Rule(

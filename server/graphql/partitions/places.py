@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from engine.model.commands import Principal
+from engine.model.commands import CONSOLIDATION_ID, Principal
 from engine.model.partitions import is_shared
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
@@ -63,10 +63,11 @@ async def locate_here(tenant: Tenant, call: Mapping[str, Any]) -> dict[str, Part
 def list_references(input_: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     """Return what decides where a write or a lookup belongs, each with an `id`, an `owner`, a `domain` or none."""
     members = [input_[name] for name in _REFERENCE_NAMES if isinstance(input_.get(name), Mapping)]
-    ids = [input_.get("run"), *(input_.get("itemIds") or ())]
-    is_new = "content" in input_ or not members  # An answer has its own owner, whatever its stream is.
-    recipient = {"owner": input_.get("recipient")} if "sharer" in input_ else input_
-    return [*([recipient] if is_new else []), *members, *({"id": each} for each in ids if each)]
+    members += ({"id": each} for each in (input_.get("run"), *(input_.get("itemIds") or ())) if each)
+    if "sharer" in input_:  # A block belongs to its recipient.
+        return [{"owner": input_.get("recipient")}]
+    has_own_place = "content" in input_ or input_.get("owner") or not members  # as an answer in any stream
+    return [input_, *members] if has_own_place else members
 
 
 def choose_place(field: RootField, references: Sequence[Mapping[str, Any]], ids: Mapping[str, Partition]) -> Partition:
@@ -107,7 +108,8 @@ async def find_filtered_place(field: RootField, where: Mapping[str, Any] | None)
         return None
     if _list_values(where.get("domain")) == {Domain.ORGANIZATION}:
         return HOME
-    if len(places := set(map(field.partitions.partition_of, _list_values(where.get("owner"))))) == 1:
+    owners = _list_values(where.get("owner"))  # Every journal has runs of consolidation.
+    if len(places := set(map(field.partitions.partition_of, owners))) == 1 and CONSOLIDATION_ID not in owners:
         return places.pop()
     # What belongs to a stream of the organization may be private, as answers are.
     if where.get("stream") and (place := await find_place(field, [where["stream"]])) != HOME:

@@ -8,11 +8,10 @@ from memql.syntax.parser import parse_statement
 from memql.syntax.traversal import walk_syntax
 from server.auth.identity import Scope
 from server.graphql.partitions.root_field import RootField, require_partition
+from server.graphql.subscriptions.operation_stream import APP_PATH
 
-_POSITIONS = (
-    "asOf.position", "input.asOf.position", "from.position", "to.position", "position", "through", "input.position",
-    "input.through",
-)  # fmt: skip
+_POSITIONS = "input.asOf.position", "from.position", "to.position", "position", "input.position"
+"""Where the fields of `/graphql` take one, besides `asOf`. In the typed API, these are names of the application."""
 _AS_OF = re.compile(r"\bOF\b", re.IGNORECASE)
 """Spares most statements a second parse."""
 
@@ -23,7 +22,9 @@ async def check_positions(field: RootField) -> None:
     may_write_at_home = context.identity.has_scope(Scope.PROPOSE) and not context.principal.is_end_user
     if not (field.spans_partitions or may_write_at_home):
         return
-    if any(field.read(path) is not None for path in _POSITIONS) or await _reads_as_of_position(field):
+    is_typed = field.operation["path"] == APP_PATH
+    has_position = any(field.read(each) is not None for each in ("asOf.position", *(() if is_typed else _POSITIONS)))
+    if has_position or (not is_typed and await _reads_as_of_position(field)):
         message = "each journal of a partitioned tenant has its own positions, so name the journal of this one"
         raise require_partition(message, "give a time. A response has its journal in `extensions.partition`")
 

@@ -16,11 +16,10 @@ from memql.errors import Refusal, invalid
 from server.graphql.context import Context
 from server.graphql.partitions.parts import decode_value, encode_identity
 from server.partitions.peers import decode_refusal
-from server.partitions.routing import PARTITION_HEADER, spans_partitions
+from server.partitions.routing import PARTITION_HEADER, PARTITION_REQUIRED, spans_partitions
 
 T = TypeVar("T")
 
-PARTITION_REQUIRED = "PARTITION_REQUIRED"
 _CONCURRENT_PARTS = 16
 
 

@@ -4,7 +4,7 @@ import asyncio
 from dataclasses import replace
 from typing import Any
 
-from engine.model.partitions import MisplacedWrite
+from engine.database.write.decide.placement import WRONG_PARTITION
 from memql.catalog.partitions import HOME
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
@@ -76,6 +76,8 @@ async def run_statement(field: RootField) -> Any:
 async def declare(field: RootField) -> Answer:
     """Declare something at home if the data of every partition fits it. A partition checks its data before it finds
     that the declaration belongs elsewhere. Whether the name is taken is for the home to say, which knows a repeat."""
-    answers = await gather(lambda each: field.run(each, is_merged=False), field.journals[1:])
-    check_answers([it for it in answers if not isinstance(it.refusal, MisplacedWrite) and it.code != "INDEX_EXISTS"])
+    changes = {"input": {"idempotencyKey": None} if field.read("input.statement") else {"dryRun": True}}
+    answers = await gather(lambda each: field.run(each, changes, is_merged=False), field.journals[1:])
+    check_answers([it for it in answers if it.code not in (WRONG_PARTITION, "INDEX_EXISTS")])
+    field.context.used_journals -= set(field.journals[1:])  # The position in the response is the home's.
     return await field.run_alone(HOME)

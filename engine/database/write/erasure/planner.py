@@ -34,6 +34,7 @@ from engine.database.write.erasure.selection import ErasureSelection, select_ite
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
 from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo
 from engine.model.events import ItemRecorded, RelationRecorded
+from engine.model.home_records import COPIER
 from engine.model.key_scopes import item_scope
 from engine.model.partitions import is_shared
 from engine.model.pleas import read_erased_ids
@@ -78,6 +79,23 @@ def plan_consequences(
         erased=[each for each in plan.erased if not is_shared(each.item)],
         reduced=[each for each in plan.reduced if not is_shared(each.item)],
     )
+
+
+def plan_with_consequences(
+    data: StoredItems, command: EraseItem | None, principal: Principal, ids: Sequence[str]
+) -> ErasurePlan:
+    """Return, for a preview, the effects on a partition's items of a command, and of the erasure of these copies."""
+    roots = np.array(list(data.index.item_roots(ids).values()), np.int64)
+    plans = [plan_erasure(data, command, principal)] if command else []
+    plans.append(plan_consequences(data, roots, (), COPIER))
+    erased = {each.item.root: each for plan in reversed(plans) for each in plan.erased}
+    gone = {*erased, *roots.tolist()}
+    reduced = {each.item.root: each for plan in plans for each in plan.reduced if each.item.root not in gone}
+    retained = {it.item.root: it for plan in plans for it in plan.retained if it.item.root not in gone}
+    return replace(
+        plans[0], erased=list(erased.values()), reduced=list(reduced.values()),
+        retained=[each for each in retained.values() if not is_shared(each.item)],
+    )  # fmt: skip
 
 
 def _add_erased_dependents(data: StoredItems, roots: Numbers) -> Numbers:

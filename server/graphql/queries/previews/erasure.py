@@ -14,6 +14,7 @@ from engine.model.command_parsing import parse_command
 from engine.model.commands import Command, EraseItem
 from engine.model.state import ItemState
 from engine.tenant.tenant import Tenant
+from memql.catalog.partitions import HOME
 from memql.errors import Refusal, over_limit
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context, ResolverInfo
@@ -197,7 +198,14 @@ async def preview(
         if not 0 <= first <= tenant.limits.read_rows:
             return over_limit("read_rows", tenant.limits.read_rows, first, "first")
         assert isinstance(command, EraseItem)
-        plan = tenant.plan_erasure(command, context.principal)
+        part = context.merged_part
+        if part and part.options.get("erased_ids"):
+            own_command = command if part.options["is_selected"] else None
+            plan = tenant.plan_partition_erasure(own_command, context.principal, part.options["erased_ids"])
+        else:
+            plan = tenant.plan_erasure(command, context.principal)
+        if part and context.route.partition == HOME:
+            part.notes["erased_ids"] = [each.item.id for each in plan.erased]
         with tenant.read_view(context.principal, ANY_TIME) as view:
             return build_preview(context.response_builder(view), plan, fields, first)
 
