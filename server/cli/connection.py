@@ -70,10 +70,13 @@ class Client:
         else:
             self._http.headers["x-memql-tenant"] = tenant
 
-    def select_partition(self, partition: str) -> None:
-        """Use this journal for the following requests, if the tenant has partitions."""
-        self._http.headers.encoding = "utf-8"
-        self._http.headers["x-memql-partition"] = partition
+    def select_partition(self, partition: int | str | None) -> None:
+        """Send the following requests to one journal of a partitioned tenant; with None, let the server choose."""
+        self._position = 0
+        self._http.headers.pop("x-memql-partition", None)
+        if partition is not None:
+            self._http.headers.encoding = "utf-8"  # It may have the ID of a user.
+            self._http.headers["x-memql-partition"] = str(partition)
 
     def address_node(self) -> None:
         """Let the node of the cluster that gets the requests respond itself."""

@@ -160,6 +160,8 @@ def test_rest_and_mem0_find_each_user(memql_db, connect, service):
         assert admin.ok(f"GET /v1/memories/uuid-{name}/")["user_id"] == name
         admin.ok(f"DELETE /v1/memories/uuid-{name}/")
         assert [each.text for each in memql_db.user(name).memories()] == [f"{name} likes tea"]
+    rows = admin.ok("POST /api/query", query="MATCH (m:Memory) RETURN m.owner AS owner", all_users=True)["rows"]
+    assert rows == [{"partition": str(number), "owner": name} for number, name in enumerate(NAMES)]
 
 
 def test_mcp_and_imports_act_for_a_user(memql_db, connect):

@@ -16,7 +16,7 @@ _READING = (
     ast.Match, ast.Search, ast.Merge, ast.PatternSubquery, ast.PatternComprehension, ast.Correct, ast.Supersede,
     ast.Link, ast.Forget,
 )  # fmt: skip
-_COPIES_NOTICE = "each partition has a copy of the organization's items, so their rows come from every journal"
+_COPIES_NOTICE = "the query ran in each journal, with its own aggregates, limits and copies of the organization's items"
 
 
 async def _list_nodes(text: str) -> list[ast.SyntaxNode]:

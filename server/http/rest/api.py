@@ -13,6 +13,7 @@ from server.http.rest import api_types as types
 from server.http.rest.call import Call
 from server.http.rest.errors import refuse
 from server.http.rest.routes import Routes
+from server.partitions.routing import EACH, PARTITION_HEADER
 
 routes = Routes("MemQL", "The memory of an agent's users: record what was said, and get what a prompt needs.")
 
@@ -210,6 +211,8 @@ async def query(call: Call, request: types.QueryRequest) -> types.Rows:
     if request.all_users and request.user is not None:
         raise refuse("INVALID_VALUE", "all_users", "pass either `user` or `all_users`")
     connection = call.connection if request.all_users else call.connect(request.user, "user")
+    if request.all_users and PARTITION_HEADER not in call.request.headers:
+        connection = connection.in_partition(EACH)
     variables = {"query": request.query, "params": request.parameters}
     table = raise_problems(await connection.read(operations.QUERY, variables))
     columns = [column["name"] for column in table["columns"]]

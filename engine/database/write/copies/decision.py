@@ -36,7 +36,7 @@ from memql.catalog.catalog import FICTION_STATE, LINKED_STATE
 from memql.errors import conflict
 
 COPY_OUT_OF_ORDER, COPY_DIFFERS = "COPY_OUT_OF_ORDER", "COPY_DIFFERS"
-_COPIED_STATE = frozenset(
+COPIED_STATE = frozenset(
     {
         "access_count", "accessed_at", "cite_count", "helpful_count", "wrong_count", "activation", "activated_at",
         "rank", "community", "noise", "ignored_sentences", "consolidated", FICTION_STATE, LINKED_STATE, WITHHELD_STATE,
@@ -70,7 +70,7 @@ def renumber_event(event: Event, numbers: Renumbering) -> Event:
         return numbers.apply(event)
 
     def renumber(values: Mapping[str, Sequence[tuple[int, float]]]) -> dict[str, tuple[tuple[int, float], ...]]:
-        converters = {"consolidated": numbers.version, LINKED_STATE: numbers.position}
+        converters = {"consolidated": numbers.version, "community": numbers.version, LINKED_STATE: numbers.position}
         return {
             name: tuple(
                 (own_root, float(converters[name](int(value))) if name in converters else value)
@@ -78,7 +78,7 @@ def renumber_event(event: Event, numbers: Renumbering) -> Event:
                 if (own_root := numbers.version(root))
             )
             for name, pairs in values.items()
-            if name in _COPIED_STATE
+            if name in COPIED_STATE
         }
 
     return StateFolded(renumber(event.set), renumber(event.add))
