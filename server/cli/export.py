@@ -86,24 +86,27 @@ def export(
 
 
 async def _read_export(
-    client: "Client", file: str, on_line: Callable[[dict[str, Any]], object], *, history: bool, vectors: bool,
-    is_journal: bool = False,
-) -> dict[str, Any]:  # fmt: skip
-    """Pass each line of an export to `on_line`, and return the first. Exit if the export is refused. With `is_journal`,
-    the client has selected one journal of a partitioned tenant."""
+    client: "Client", file: str, on_line: Callable[[dict[str, Any]], object], *, history: bool, vectors: bool
+) -> dict[str, Any]:
+    """Pass each line of an export to `on_line`, and return the first. Exit if the export is refused."""
     from memql.errors import Refusal
+    from server.partitions.routing import PARTITION_REQUIRED
 
     header: dict[str, Any] = {}
-    cursor = None
+    cursor, is_divided = None, False
     is_visible = file == "-" and sys.stdout.isatty()
     with nullcontext(lambda position, end: None) if is_visible else show_progress("exporting") as on_progress:
         while not header or cursor:
             response = await client.execute(EXPORT_QUERY, history=history, vectors=vectors, after=cursor)
+            if isinstance(response, Refusal) and response.problems[0].code == PARTITION_REQUIRED and not is_divided:
+                is_divided = True  # The caller may see items of any partition. The home says how many there are.
+                client.select_partition("home")
+                continue
             if isinstance(response, Refusal):
                 exit_with_problems(response.problems)
             part = response["export"]
             header, cursor = header or part["lines"][0], part["endCursor"]
-            if header.get("partition") == "home" and not is_journal:  # The caller may see items of any partition.
+            if is_divided:
                 break
             for line in part["lines"]:
                 on_line(line)
@@ -115,7 +118,7 @@ async def _read_export(
 
     async def read_journal(partition: int | str, on_own_line: Callable[[dict[str, Any]], object]) -> None:
         client.select_partition(partition)
-        await _read_export(client, file, on_own_line, history=history, vectors=vectors, is_journal=True)
+        await _read_export(client, file, on_own_line, history=history, vectors=vectors)
 
     return await read_all_journals(header, read_journal, on_line, vectors=vectors)
 

@@ -178,7 +178,7 @@ def test_vectors_that_journals_add_in_their_own_order_are_all_found(shop):
 def test_positions_stay_for_undo_and_restores(shop, tmp_path):
     assert split(shop, 2).exit_code == 0
     shop.json("backup", place := tmp_path / "backup")
-    shop.run("undo", "2", "--tenant", "shop", "--as", USERS[1])
+    shop.run("undo", "2", "--tenant", "shop", "--as", USERS[1], "--partition", f"user:{USERS[1]}")
     assert shop.read_texts() == [["opens at nine", f"{USERS[0]} likes tea"], ["opens at nine"]]
     shop.json("restore", place, "--tenant", "shop", "--replace", "--as-of", "2")
     shop.remember("closes at six")
