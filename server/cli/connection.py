@@ -49,6 +49,8 @@ class Client:
         self.is_in_process = is_in_process
         self._position = 0
         """The highest journal position that the tenant's responses have shown. Its reads show at least that one."""
+        self.last_partition: str | None = None
+        """The journal of a partitioned tenant that gave the last response, and to which its positions belong."""
 
     @property
     def url(self) -> str:
@@ -72,7 +74,9 @@ class Client:
         """Send the following requests to one journal of a partitioned tenant; with None, let the server choose."""
         self._position = 0
         self._http.headers.pop("x-memql-partition", None)
-        self._http.headers.update({} if partition is None else {"x-memql-partition": str(partition)})
+        if partition is not None:
+            self._http.headers.encoding = "utf-8"  # It may have the ID of a user.
+            self._http.headers["x-memql-partition"] = str(partition)
 
     def address_node(self) -> None:
         """Let the node of the cluster that gets the requests respond itself."""
@@ -90,6 +94,7 @@ class Client:
         if isinstance(response, Refusal):
             return response
         self._position = max(self._position, response.get("extensions", {}).get("position", 0))
+        self.last_partition = response.get("extensions", {}).get("partition")
         data = read_data(response)
         return self._not_memql() if data is None else data
 
