@@ -23,6 +23,9 @@ from memql.catalog.catalog import RULE_KIND, RUN_KIND
 from memql.catalog.partitions import Partition
 from memql.errors import Refusal
 
+SPLIT_COMMAND, FURTHER_SPLIT_COMMAND = "SplitTenant", "SplitTenantAgain"
+"""The commands of the records that a split adds. The last one has the second if the split has given new positions."""
+
 
 def is_shared(item: ItemState | ItemRecorded) -> bool:
     """Return whether an item is written at home, and copied into every partition. Besides the organization's items,

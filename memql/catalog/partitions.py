@@ -50,6 +50,11 @@ class PartitionMap:
         return len(set(map(self.group_of, users))) <= 1
 
     @property
+    def checksum(self) -> str:
+        """A short name of this division, for cursors."""
+        return hashlib.sha256(self.id.encode()).hexdigest()[:8]
+
+    @property
     def partitions(self) -> list[Partition]:
         """All journals of the tenant, the home first."""
         return [HOME, *range(self.count)]

@@ -6,7 +6,7 @@ time are applied by the tenant's read views.
 
 import asyncio
 import time
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
@@ -108,8 +108,10 @@ class Context:
         """Where it is repeated: in another journal of a partitioned tenant if its write belongs there."""
         self.execute_root: Callable[..., Any] | None = None
         """Executes the root fields instead of the executor, if they may concern other journals."""
+        self.stream_rule: Callable[..., AsyncGenerator[Any, None]] | None = None
+        """Starts a subscription instead of its source, if it concerns other journals."""
         self.used_journals: set[Partition] = set()
-        """Where that has run them."""
+        """Where the operation has run."""
         self.merged_part: Part | None = None
         self._has_effects = self._is_writer = False
         self._started_at = time.perf_counter()

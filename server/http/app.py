@@ -45,6 +45,7 @@ from server.config.listener import accepted_hosts, is_host_accepted, normalize_b
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.context_queue import LOCAL_CONCURRENCY, REMOTE_CONCURRENCY, ContextQueue
 from server.graphql.executable_schema import INTERNAL_ERROR, Schema
+from server.graphql.partitions.webhooks import create_handlers
 from server.graphql.subscriptions.operation_stream import APP_PATH, MAIN_PATH
 from server.graphql.subscriptions.webhook_batches import read_webhook_batch
 from server.graphql.tenant_access import TenantAccess
@@ -106,6 +107,7 @@ def make_app(
     webhook_store = cluster.webhooks if cluster else WebhookFiles()
     outbox = Outbox(webhook_store, keys.database, settings.webhook_destinations, read_webhook_batch)
     tenants.webhooks = webhooks = WebhookDispatcher(outbox, registry)
+    tenants.peers.handlers |= create_handlers(webhooks)
     key_requirement = find_key_requirement(settings, in_process=in_process)
     authenticator = Authenticator(settings.auth, keys, clock, key_requirement=key_requirement)
     endpoint = Endpoint(tenants, authenticator, settings.tenant, settings.requests, schema)

@@ -9,7 +9,7 @@ import asyncio
 import math
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from contextlib import aclosing
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 import orjson
 import structlog
@@ -76,6 +76,14 @@ class _ForwardedRequest(NamedTuple):
     is_repeatable: bool = False
 
 
+class PeerKey(Protocol):
+    """Proves that a request comes from another process or node of this server."""
+
+    async def create_headers(self) -> dict[str, str]: ...
+
+    async def is_peer(self, request: Request) -> bool: ...
+
+
 def find_endpoint(connection: HTTPConnection) -> str:
     """Return which of the GraphQL endpoints a request is for."""
     return APP_PATH if connection.scope["path"].endswith(APP_PATH) else MAIN_PATH
@@ -88,6 +96,7 @@ class RequestForwarder:
         self._tenants = tenants
         self._documents = documents
         self._clock = clock
+        self.peer_key: PeerKey | None = None
         # The first forwarded request should not have to wait for the imports.
         self._client = self._create_client() if tenants.cluster else None
 
@@ -159,6 +168,8 @@ class RequestForwarder:
         }
         headers = {"accept": EVENT_STREAM, "content-type": "application/json", "x-request-id": caller.request_id}
         headers |= dict(caller.headers) | caller.route.headers | ({AFTER_HEADER: after} if after else {})
+        if caller.is_part and self.peer_key:
+            headers |= await self.peer_key.create_headers()
         content = orjson.dumps({name: value for name, value in body.items() if value is not None})
         request = _ForwardedRequest("POST", headers, b"", content, caller.path)
         try:

@@ -50,6 +50,8 @@ from server.graphql.context_queue import OVERLOADED
 from server.graphql.executable_schema import NO_SUCH_OPERATION, Schema, format_errors
 from server.graphql.execution.documents import resolve_document_id
 from server.graphql.mutations.divided_proposals import write_proposed
+from server.graphql.partitions.answers import find_outdated_here
+from server.graphql.partitions.change_cursors import find_end, find_split
 from server.graphql.partitions.dispatch import prepare_dispatch
 from server.graphql.partitions.merges import count_events
 from server.graphql.partitions.parts import answer_call
@@ -116,13 +118,18 @@ class Endpoint(GraphQL[Context, None]):
         self.body_limiter = BodyLimiter(limits)
         self.credentials = CredentialMonitor(tenants.keys, tenants.registry.clock, limits.recheck_seconds)
         self.forwarder = RequestForwarder(tenants, self.schema.documents, tenants.registry.clock)
-        self.streams = OperationStreams(self._find_schema, self._format_result, tenants, limits, self._rankings)
+        self.streams = OperationStreams(
+            self._find_schema, self._format_result, tenants, limits, self._rankings, self.run_in_journal
+        )
         self._app_schemas = AppSchemas(limits, self.schema.rates)
         tenants.list_app_documents = self._app_schemas.list_documents
         tenants.prepare_dispatch = prepare_dispatch
         tenants.peers.handlers |= {
             "field": partial(answer_call, self._create_part_context, self._execute_part),
             "locate": locate_here,
+            "find_end": find_end,
+            "find_split": find_split,
+            "find_outdated": find_outdated_here,
             "count_events": count_events,
             "write_proposed": partial(write_proposed, tenants.copier),
         }
@@ -277,6 +284,8 @@ class Endpoint(GraphQL[Context, None]):
         headers = create_caller_headers(identity, request.headers.get("authorization"), read_principal(request.headers))
         partition = _read_partition(request.headers)
         caller = Caller(identity, tenant, request.state.request_id, headers, is_node, find_endpoint(request), partition)
+        if is_node and self.forwarder.peer_key and await self.forwarder.peer_key.is_peer(request):
+            caller = replace(caller, is_part=True)
         after = request.headers.get(AFTER_HEADER) if is_node else None
         messages = self.run_operation(operation, caller, after)
 

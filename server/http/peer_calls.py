@@ -27,18 +27,18 @@ class PeerCalls:
     def __init__(self, peers: Peers, forwarder: RequestForwarder, credentials: CredentialDatabase) -> None:
         self._peers, self._forwarder, self._credentials = peers, forwarder, credentials
         self._key = ""
-        peers.send = self._send
+        peers.send, forwarder.peer_key = self._send, self
 
     async def _load_key(self) -> str:
         self._key = self._key or unwrap(await asyncio.to_thread(self._credentials.derive_key, "partitions")).hex()
         return self._key
 
-    async def _send(self, journal: str, body: bytes, is_repeatable: bool) -> bytes | None:
-        async def create_headers() -> dict[str, str]:
-            return {_KEY_HEADER: await self._load_key(), "content-type": "application/json"}
+    async def create_headers(self) -> dict[str, str]:
+        return {_KEY_HEADER: await self._load_key(), "content-type": "application/json"}
 
+    async def _send(self, journal: str, body: bytes, is_repeatable: bool) -> bytes | None:
         try:
-            response = await self._forwarder.call_owner(journal, PEERS_PATH, create_headers, body, is_repeatable)
+            response = await self._forwarder.call_owner(journal, PEERS_PATH, self.create_headers, body, is_repeatable)
         except OwnerLostError:
             message, hint = "the connection to a partition ended", "retry with the same idempotency key"
             raise RefusedError(unavailable("OUTCOME_UNKNOWN", message, hint, is_temporary=True)) from None
@@ -46,13 +46,15 @@ class PeerCalls:
             raise TimeoutError  # It has failed, or has a release without partitions.
         return response and response.content
 
-    async def respond(self, request: Request) -> Response:
+    async def is_peer(self, request: Request) -> bool:
         key = request.headers.get(_KEY_HEADER, "")
         try:
-            is_peer = bool(key) and hmac.compare_digest(key.encode(), (await self._load_key()).encode())
+            return bool(key) and hmac.compare_digest(key.encode(), (await self._load_key()).encode())
         except RefusedError:
-            is_peer = False
-        if not is_peer:
+            return False
+
+    async def respond(self, request: Request) -> Response:
+        if not await self.is_peer(request):
             message = "only the processes and nodes of this server use this route"
             return error_response(403, "FORBIDDEN", message, request.state.request_id)
         return Response(await self._peers.respond(await request.body()), media_type="application/json")

@@ -53,7 +53,7 @@ class WebhookDispatcher:
         self._registry = registry
         self._sender = WebhookSender(registry.clock)
         self._executor = ThreadPoolExecutor(_THREADS, thread_name_prefix="webhook")
-        self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._tasks: dict[tuple[str, str], asyncio.Task[None]] = {}
         self._scanner: asyncio.Task[None] | None = None
 
     def start(self) -> None:
@@ -72,19 +72,22 @@ class WebhookDispatcher:
 
     def start_delivery(self, tenant: str, id_: str) -> None:
         """Start the task of a webhook, unless it runs."""
-        if self._scanner is None or id_ in self._tasks:
+        if self._scanner is None or (tenant, id_) in self._tasks:
             return
 
         def discard(_: object) -> None:
-            del self._tasks[id_], self.statuses[tenant, id_]
+            del self._tasks[tenant, id_], self.statuses[tenant, id_]
 
         status = self.statuses[tenant, id_] = DeliveryStatus()
         # The task must not inherit the deadline and the trace of the request that has created the webhook.
-        self._tasks[id_] = asyncio.create_task(self._deliver(tenant, id_, status), context=Context())
-        self._tasks[id_].add_done_callback(discard)
+        self._tasks[tenant, id_] = asyncio.create_task(self._deliver(tenant, id_, status), context=Context())
+        self._tasks[tenant, id_].add_done_callback(discard)
 
-    def cancel_delivery(self, id_: str) -> None:
-        if task := self._tasks.get(id_):
+    def find_status(self, tenant: str, id_: str) -> DeliveryStatus:
+        return self.statuses.get((tenant, id_), DeliveryStatus())
+
+    def cancel_delivery(self, tenant: str, id_: str) -> None:
+        if task := self._tasks.get((tenant, id_)):
             task.cancel()
 
     async def _scan_repeatedly(self) -> None:

@@ -66,9 +66,8 @@ class Outbox:
         body, end = self.read_batch(tenant, webhook)
         if body is None:
             return self._save(tenant, webhook, replace(webhook, offset=end, batch_end=None)), None
-        request = WebhookRequest(
-            f"{id_}_{end[0]}_{end[1]}", webhook.url, body, derive_webhook_key(self.credentials, webhook)
-        )
+        key = derive_webhook_key(self.credentials, webhook)
+        request = WebhookRequest(f"{id_}_{end[0]}_{end[1]}{format_journal_suffix(tenant)}", webhook.url, body, key)
         return self._save(tenant, webhook, replace(webhook, batch_end=end)), request
 
     def confirm(self, tenant: Tenant, webhook: Webhook) -> Webhook:
@@ -84,6 +83,12 @@ class Outbox:
         if webhook != previous:
             self.store.update(tenant, save)
         return webhook
+
+
+def format_journal_suffix(tenant: Tenant) -> str:
+    """Return what tells the offsets of a partitioned tenant's journal from those of others, also of earlier splits."""
+    catalog = tenant.catalog
+    return f"_{catalog.partitions.checksum}_{catalog.partition}" if catalog.partitions else ""
 
 
 def derive_webhook_key(credentials: CredentialDatabase, webhook: Webhook) -> bytes:

@@ -6,7 +6,7 @@ that was restored or imported elsewhere would send to the receivers of the origi
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 import orjson
 
@@ -45,6 +45,11 @@ def encode_webhooks(webhooks: Mapping[str, Webhook]) -> bytes:
     return orjson.dumps({"format": FORMAT, "webhooks": list(webhooks.values())})
 
 
+def decode_webhook(fields: Mapping[str, Any]) -> Webhook:
+    tuples: dict[str, Any] = {name: tuple(value) for name, value in fields.items() if isinstance(value, list)}
+    return Webhook(**{**fields, **tuples})
+
+
 def decode_webhooks(content: bytes) -> dict[str, Webhook]:
     """Return the webhooks by id. Raises `RefusedError` if they are damaged, or have a later format."""
     try:
@@ -52,10 +57,7 @@ def decode_webhooks(content: bytes) -> dict[str, Webhook]:
         if document["format"] > FORMAT:
             message = "the webhooks of this tenant were written by a newer version of MemQL"
             raise RefusedError(unavailable("WEBHOOKS_NEWER", message, "install that version, or a later one"))
-        webhooks = {}
-        for fields in document["webhooks"]:
-            tuples = {name: tuple(value) for name, value in fields.items() if isinstance(value, list)}
-            webhooks[fields["id"]] = Webhook(**fields | tuples)
+        webhooks = {fields["id"]: decode_webhook(fields) for fields in document["webhooks"]}
     except (ValueError, KeyError, TypeError, AttributeError):
         hint = "delete webhooks.json in the tenant's directory, and create them again"
         raise RefusedError(unavailable("WEBHOOKS_UNUSABLE", "the webhooks of this tenant are damaged", hint)) from None

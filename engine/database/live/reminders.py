@@ -26,6 +26,7 @@ from memql.types.values import FOREVER, micros
 _QUERY = """
     MATCH (w:Goal|Task)
     WHERE NOT w.status IN ['done', 'abandoned'] AND (w.due_at IS NOT NULL OR w.remind_at IS NOT NULL)
+      AND (NOT $skips_copies OR w.domain <> 'organization')
     RETURN w.id, w.due_at, w.remind_at, w.assignee, w.external_key, w.is_reminder, w.recorded_at
 """
 _MAX_DELAY = DAY
@@ -60,11 +61,13 @@ class Agenda:
 @dataclass(frozen=True, slots=True)
 class ReminderFilter:
     """Tracked items count only with `includes_tracked`, or once somebody has given them a `remind_at`: programs act on
-    reminders. With `includes_requested`, those count of which the user has asked to be reminded."""
+    reminders. With `includes_requested`, those count of which the user has asked to be reminded. With
+    `skips_copies`, a partition leaves the organization's items to its home."""
 
     assignee: str | None = None
     includes_tracked: bool = False
     includes_requested: bool = False
+    skips_copies: bool = False
 
     def includes(self, *, is_requested: bool) -> bool:
         """Return whether a tracked item without a `remind_at` counts."""
@@ -74,7 +77,8 @@ class ReminderFilter:
 def read_agenda(tenant: TenantInterface, principal: Principal, wanted: ReminderFilter, cursor: Cursor) -> Agenda:
     """Return the reminders that the principal sees at a cursor. Raise `RefusedError` if the read is refused."""
     options = ReadOptions(as_of=cursor.position, now=cursor.at)
-    result = unwrap(run(tenant, _QUERY, {}, principal, options))
+    parameters = {"skips_copies": wanted.skips_copies and tenant.columns.has_copies}
+    result = unwrap(run(tenant, _QUERY, parameters, principal, options))
     reminders = {
         Reminder(micros(time), id_, is_due)
         for id_, due_at, remind_at, assignee, key, is_reminder, _ in result.rows

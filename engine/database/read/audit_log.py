@@ -14,6 +14,7 @@ import orjson
 from engine.database.journal.journal import require_intact
 from engine.database.journal.provenance import read_chained_records
 from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.read.private_changes import are_private, are_private_relations, remove_copied_changes
 from engine.database.read.read_view import ReadView
 from engine.model.events import (
     FOLLOWED_SOURCE,
@@ -29,6 +30,7 @@ from engine.model.events import (
     LossAccepted,
     PredicateDeclared,
     PropertyDeclared,
+    RecordCopied,
     RecordUndone,
     RelationKindDeclared,
     RelationRecorded,
@@ -40,7 +42,8 @@ from engine.model.events import (
     TypesDeclared,
     VersionsErased,
 )
-from engine.model.record_format import Record, decode_record
+from engine.model.partitions import SPLIT_COMMAND
+from engine.model.record_format import RECORD_VERSION, Record, decode_record
 from engine.model.state import NEVER
 
 Action: TypeAlias = Literal[
@@ -50,6 +53,10 @@ Action: TypeAlias = Literal[
 
 _RECORDS_PER_CHECK = 20_000
 """Records searched between two checks of the deadline."""
+_COPY_VERSION = 8
+"""The first version of records that can be copies."""
+_SPLIT_HEADER = f'"command":"{SPLIT_COMMAND}'.encode()
+"""What the records of a first and of a further split have in their headers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +79,7 @@ class AuditedChange:
 @dataclass(frozen=True, slots=True)
 class AuditEntry:
     """One record. `statement` is the MemQL statement that wrote it, if there is one and the principal may see it.
-    `undone_positions` are those of the records that it undid."""
+    `undone_positions` are those of the records that it undid. A partition's copy has a `home_position`."""
 
     position: int
     recorded_at: int
@@ -81,6 +88,7 @@ class AuditEntry:
     statement: str
     changes: tuple[AuditedChange, ...]
     undone_positions: tuple[int, ...]
+    home_position: int | None
 
     @property
     def reason(self) -> str:
@@ -121,15 +129,39 @@ def find_positions(
         if value is not None and len(matches):
             matches = _filter_by_header(view, matches, f'"{name}":'.encode() + orjson.dumps(value))
     headers = [b'"actor":' + orjson.dumps(name) for name in except_actors]
+    headers += [_SPLIT_HEADER] if view.catalog.partitions else []  # Most of its records only keep a position.
     for header in (*headers, *(b'"command":' + orjson.dumps(name) for name in except_commands)):
         matches = np.setdiff1d(matches, _filter_by_header(view, matches, header), assume_unique=True)
     return matches
 
 
-def read_entries(view: ReadView, positions: Sequence[int]) -> list[AuditEntry]:
+def remove_copied_records(view: ReadView, positions: Numbers) -> Numbers:
+    """Return the ascending positions without those of a partition's copies that have changed nothing private."""
+    columns, adjacency = view.scope.columns, view.adjacency
+    if not columns.has_copies:
+        return positions
+    rows = np.arange(adjacency.count)
+    versions = view.scope.accessible_mask & are_private(columns, np.arange(view.scope.count))
+    own = _change_positions(view, versions, _visible_rows(view, rows) & are_private_relations(columns, adjacency, rows))
+    # The events in a header are compressed. But a record with such a version is a copy, or has own changes.
+    formats = (b'{"v":%d,' % version for version in range(_COPY_VERSION, RECORD_VERSION + 1))
+    copies = np.concatenate([_filter_by_header(view, positions, each) for each in formats])
+    return np.setdiff1d(positions, np.setdiff1d(copies, np.union1d(own, _erasure_positions(view, versions))))
+
+
+def find_split_position(view: ReadView) -> int:
+    """Return the position of the record of the last split, if the earlier records have kept theirs; otherwise 0."""
+    query = "SELECT position FROM records WHERE instr(header, ?) > 0 ORDER BY position DESC LIMIT 1"
+    entries = read_entries(view, view.index.db.execute(query, (_SPLIT_HEADER,)).fetchone() or ())
+    return next((each.position for each in entries if each.command == SPLIT_COMMAND), 0)
+
+
+def read_entries(view: ReadView, positions: Sequence[int], *, without_copies: bool = False) -> list[AuditEntry]:
     """Return the records at `positions`, in that order, with their visible changes. Raises `JournalError` if one is
     damaged."""
     records = (require_intact(decode_record(each)) for each in read_chained_records(view.index.db, positions))
+    if without_copies:
+        records = (remove_copied_changes(view.scope.columns, view.adjacency, each) for each in records)
     entries_by_position = {record.position: create_entry(view, record) for record in records}
     return [entries_by_position[position] for position in positions]
 
@@ -146,9 +178,11 @@ def create_entry(view: ReadView, record: Record) -> AuditEntry:
         for each in changes
     )
     undone_positions = tuple(event.position for event in record.events if isinstance(event, RecordUndone))
+    home_position = next((event.position for event in record.events[-1:] if isinstance(event, RecordCopied)), None)
     return AuditEntry(
-        record.position, record.recorded_at, record.actor, record.command, statement, changes, undone_positions
-    )
+        record.position, record.recorded_at, record.actor, record.command, statement, changes, undone_positions,
+        home_position,
+    )  # fmt: skip
 
 
 def _event_changes(event: Event) -> Iterator[AuditedChange]:

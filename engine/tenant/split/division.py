@@ -21,11 +21,11 @@ from engine.memory.lifecycle.runs import ANNOTATED_STATE
 from engine.model import events as ev
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.home_records import COPIER
-from engine.model.partitions import Renumbering
+from engine.model.partitions import FURTHER_SPLIT_COMMAND, SPLIT_COMMAND, Renumbering
 from engine.model.record_format import Record
 from engine.runtime.clock import Clock
 from engine.tenant.partition_journals import create_uid
-from engine.tenant.split.new_journal import SPLIT_COMMAND, NewJournal, read_journal_state, read_records, renumber_state
+from engine.tenant.split.new_journal import NewJournal, read_journal_state, read_records, renumber_state
 from engine.tenant.split.places import NOWHERE, RUNS, SHARED
 from engine.tenant.split.plan import SplitPlan
 from memql.catalog.partitions import HOME, Partition
@@ -33,7 +33,9 @@ from memql.catalog.partitions import HOME, Partition
 _ITEM_EVENTS = (ev.ItemRecorded, ev.ItemRetired, ev.ItemErased, ev.VersionsErased, ev.VectorRecorded)
 
 
-def divide_journal(index: ItemIndex, plan: SplitPlan, draft: Path, clock: Clock, progress: ProgressCallback) -> int:
+def divide_journal(
+    index: ItemIndex, plan: SplitPlan, draft: Path, clock: Clock, progress: ProgressCallback, *, is_joined: bool
+) -> int:
     """Write the journals of a draft. Return how many statements have lost their text: one that wrote to several
     journals may quote something that is later erased in only one."""
     (end, last_time, _), dropped_count = read_last_record(index.db), 0
@@ -52,7 +54,8 @@ def divide_journal(index: ItemIndex, plan: SplitPlan, draft: Path, clock: Clock,
                 # A request that changed nothing is found again by its key, wherever it is repeated.
                 target.add(record, places - {NOWHERE} or {SHARED})
             progress(record.position, end)
-        last = Record(end + 1, max(clock.now(), last_time + 1), COPIER.id, SPLIT_COMMAND, ())
+        command = FURTHER_SPLIT_COMMAND if is_joined else SPLIT_COMMAND
+        last = Record(end + 1, max(clock.now(), last_time + 1), COPIER.id, command, ())
         state = read_journal_state(index)
         for target in targets:
             target.add_last(last, state)

@@ -17,11 +17,11 @@ from engine.database.journal.item_index import ItemIndex
 from engine.memory.lifecycle.runs import ANNOTATED_STATE
 from engine.model import events as ev
 from engine.model.home_records import COPIER
-from engine.model.partitions import Renumbering
+from engine.model.partitions import SPLIT_COMMAND, Renumbering
 from engine.model.record_format import Record
 from engine.runtime.clock import Clock
 from engine.tenant.partition_journals import read_index
-from engine.tenant.split.new_journal import SPLIT_COMMAND, NewJournal, read_journal_state, read_records, renumber_state
+from engine.tenant.split.new_journal import NewJournal, read_journal_state, read_records, renumber_state
 
 _MARKS = (ev.TenantPartitioned, ev.RecordCopied, ev.DependentsFollowed)
 

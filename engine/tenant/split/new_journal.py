@@ -29,7 +29,6 @@ _JOURNAL_STATE = (ANNOTATED_STATE, *MENTION_STATE)
 """The progress of a worker through a whole journal, whichever item has these values."""
 _FIRST_ITEM = "SELECT dense FROM items WHERE version = 1 AND body IS NOT NULL ORDER BY dense LIMIT 1"
 """The item at which the mention worker looks for them."""
-SPLIT_COMMAND = "SplitTenant"
 _TRANSACTION_BYTES = 2_000_000
 
 

@@ -63,7 +63,9 @@ class TenantSplit:
         """Write and verify the new journals. Return how many statements have lost their text."""
         draft, partitions = self._workspace.draft, plan.partitions
         with read_index(self._source) as index:
-            dropped_count = divide_journal(index, plan, draft, self._clock, progress)
+            dropped_count = divide_journal(
+                index, plan, draft, self._clock, progress, is_joined=bool(self.old_partitions)
+            )
         if self.old_partitions:
             shutil.rmtree(self._source)
         self._verify(partitions)

@@ -63,7 +63,7 @@ class RequestedField:
 def requested_fields(info: GraphQLInfo) -> Sequence[RequestedField]:
     """Return the fields that are requested beneath the field that is being resolved. The result is cached by document
     and variables."""
-    path, variables = path_of(info.path), _variables(info)
+    path, variables = path_of(info.path), read_variables(info)
 
     def collect() -> Sequence[RequestedField]:
         return _collect_nested(info, info.field_nodes, get_named_type(info.return_type), path)
@@ -205,7 +205,7 @@ def _arguments(info: GraphQLInfo, node: FieldNode, field: GraphQLField) -> dict[
     they are used."""
     nodes = {each.name.value: each.value for each in node.arguments or ()}
     values = {
-        name: value_from_ast(nodes[name], argument.type, _variables(info))
+        name: value_from_ast(nodes[name], argument.type, read_variables(info))
         for name, argument in field.args.items()
         if name in nodes
     }
@@ -220,7 +220,7 @@ def _arguments(info: GraphQLInfo, node: FieldNode, field: GraphQLField) -> dict[
     )
 
 
-def _variables(info: GraphQLInfo) -> dict[str, Any]:
+def read_variables(info: GraphQLInfo) -> dict[str, Any]:
     """Return the values of the variables. Strawberry's executor passes only these, graphql-core's wraps them in a
     record."""
     values: Any = info.variable_values
@@ -233,6 +233,6 @@ def _is_included(info: GraphQLInfo, node: SelectionNode) -> bool:
         name = directive.name.value
         if name in ("skip", "include") and directive.arguments:
             (argument,) = directive.arguments
-            if bool(value_from_ast(argument.value, GraphQLBoolean, _variables(info))) is (name == "skip"):
+            if bool(value_from_ast(argument.value, GraphQLBoolean, read_variables(info))) is (name == "skip"):
                 return False
     return True

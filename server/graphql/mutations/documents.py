@@ -22,13 +22,17 @@ from engine.model.record_format import Receipt as WriteReceipt
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.document_writer import estimate_bytes, write_document
 from engine.tenant.tenant import Tenant
+from memql.catalog.partitions import HOME
 from memql.errors import Reason, Refusal, invalid
 from server.config.import_limits import ImportLimits
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
 from server.graphql.mutations.field import create_mutation
+from server.graphql.partitions.answers import find_outdated
+from server.graphql.partitions.root_field import RootField
 from server.graphql.types.documents import Document, create_document
+from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.receipts import Receipt, receipt_fields
 from server.graphql.types.scalars import Domain
@@ -172,6 +176,13 @@ async def _describe_removals(info: ResolverInfo, receipt: WriteReceipt, events: 
 
     before = ReadOptions(as_of=receipt.position - 1 if receipt.ids else receipt.position, valid_at=None)
     answers = await info.context.read(read_answers, before) if retirements else []
+    if retirements and info.context.route.partitions and info.context.route.partition == HOME:
+        root_field, ids = RootField(info.context, info._raw_info, {}, {}), [event.id for event in retirements]
+        try:
+            private = await find_outdated(root_field, ids, receipt.position if receipt.ids else None)
+        except RefusedError as error:
+            raise RefusalError(error.refusal) from None
+        answers = list(dict.fromkeys([*answers, *private]))
     count = sum(event.id.startswith("evt_") for event in retirements)
     return {**receipt_fields(receipt), "removed_sections": count, "outdated_answer_ids": answers}
 

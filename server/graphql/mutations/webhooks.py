@@ -1,18 +1,22 @@
 """The mutations that create and delete webhooks."""
 
+from dataclasses import replace
 from typing import Any
 
 import strawberry
 import structlog
 
 from engine.runtime.clock import create_ulid
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
-from memql.errors import Refusal, invalid
+from memql.errors import Refusal, invalid, not_found
 from server.graphql.connections.cursors import ChangeCursor, parse_offset
 from server.graphql.connections.filter_compiler import check_names
 from server.graphql.context import ResolverInfo
 from server.graphql.mutations.field import create_mutation
-from server.graphql.queries.webhooks import Webhook, get_dispatcher, to_webhook
+from server.graphql.partitions.root_field import RootField
+from server.graphql.partitions.webhooks import add_copies, list_copies, remove_copies
+from server.graphql.queries.webhooks import Webhook, get_dispatcher, merge_copies, to_webhook
 from server.graphql.types.fields import field, optional_field
 from server.webhooks import webhook as stored
 
@@ -56,24 +60,32 @@ async def _create_webhook(info: ResolverInfo, input_: CreateWebhookInput) -> Any
         message = f"the kinds have more than {MAX_KIND_CHARACTERS:,} characters"
         return invalid("INVALID_VALUE", message, "kinds", "leave them out to get all")
 
-    def work(tenant: Tenant) -> CreateWebhookPayload | Refusal:
+    def prepare(tenant: Tenant) -> stored.Webhook | Refusal:
         catalog = tenant.catalog_for(context.principal)
         if refusal := check_names("kind", kinds, [*catalog.kind_names, *catalog.relation_names], catalog.open):
             return refusal
-        start = _find_start(tenant, input_.after)
-        if isinstance(start, Refusal):
-            return start
-        webhook = stored.Webhook(
+        return stored.Webhook(
             f"whk_{create_ulid(tenant.clock)}", input_.url, kinds, input_.include_texts, context.principal.id,
-            tenant.clock.now(), (start.position, start.change),
+            tenant.clock.now(), (0, 0),
         )  # fmt: skip
+
+    def work(tenant: Tenant) -> CreateWebhookPayload | Refusal:
+        webhook, start = unwrap(prepare(tenant)), unwrap(_find_start(tenant, input_.after))
+        webhook = replace(webhook, offset=(start.position, start.change))
         secret = get_dispatcher(context).outbox.add(tenant, webhook)
         return CreateWebhookPayload(webhook=to_webhook(context, webhook), secret=secret)
 
-    payload = await context.run_on_tenant(work, for_write=True)
-    if not isinstance(payload, Refusal):
-        get_dispatcher(context).start_delivery(context.tenant_name, payload.webhook.id)
-        log.info("a webhook was created", webhook=payload.webhook.id, by=context.principal.id)
+    try:
+        if partitions := context.route.partitions:
+            webhook = unwrap(await context.run_on_tenant(prepare))
+            copies, secret = await add_copies(RootField(context, info._raw_info, {}, {}), webhook, input_.after)
+            payload = CreateWebhookPayload(webhook=merge_copies(context, partitions, copies), secret=secret)
+        else:
+            payload = unwrap(await context.run_on_tenant(work, for_write=True))
+            get_dispatcher(context).start_delivery(context.tenant_name, payload.webhook.id)
+    except RefusedError as error:
+        return error.refusal
+    log.info("a webhook was created", webhook=payload.webhook.id, by=context.principal.id)
     return payload
 
 
@@ -93,10 +105,18 @@ async def _delete_webhook(info: ResolverInfo, input_: DeleteWebhookInput) -> Any
     def work(tenant: Tenant) -> Webhook | Refusal:
         return to_webhook(context, get_dispatcher(context).outbox.remove(tenant, input_.id))
 
-    webhook = await context.run_on_tenant(work, for_write=True)
-    if isinstance(webhook, Refusal):
-        return webhook
-    get_dispatcher(context).cancel_delivery(webhook.id)
+    try:
+        if partitions := context.route.partitions:
+            root_field = RootField(context, info._raw_info, {}, {})
+            if not (copies := (await list_copies(root_field)).get(input_.id)):
+                return not_found("webhook", input_.id[:80], "id")
+            await remove_copies(root_field, input_.id)
+            webhook = merge_copies(context, partitions, copies)
+        else:
+            webhook = unwrap(await context.run_on_tenant(work, for_write=True))
+            get_dispatcher(context).cancel_delivery(context.tenant_name, webhook.id)
+    except RefusedError as error:
+        return error.refusal
     log.info("a webhook was deleted", webhook=webhook.id, by=context.principal.id)
     return DeleteWebhookPayload(webhook=webhook)
 

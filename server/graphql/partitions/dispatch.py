@@ -50,6 +50,7 @@ def prepare_dispatch(execution: ExecutionContext, operation: OperationDefinition
     names = [name for name in _list_names(operation.selection_set, fragments) if name in root.fields]
     rules = [_find_rule(name, root.fields[name]) for name in names]
     if kind is OperationType.SUBSCRIPTION:
+        context.stream_rule = rules[0].start_stream if is_spanning and rules else None
         is_refused = is_spanning and rules and rules[0].run is refuse
         return [RefusalError(rules[0].refuse(names[0]).refusal)] if is_refused else []
     has_several_writes = kind is OperationType.MUTATION and len(names) > 1

@@ -2,7 +2,7 @@
 journal. A field runs in one journal, goes to all and is merged, or is refused: it never gives a partial answer.
 """
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -10,7 +10,7 @@ from graphql import FieldNode, Visitor, visit
 
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME
-from server.graphql.partitions import batches, erasure, merges, pages, statements
+from server.graphql.partitions import batches, erasure, feeds, merges, pages, statements
 from server.graphql.partitions.places import find_common_place, find_filtered_place, find_place, list_references
 from server.graphql.partitions.root_field import RootField, require_partition
 
@@ -21,11 +21,13 @@ HERE = object()
 @dataclass(frozen=True, slots=True)
 class Rule:
     """`run` returns the `Answer` of one journal, a value for the field, or `HERE`. `description` is for the manual.
-    With `is_for_all`, the rule also holds for the users of one group, whose items are in a partition and at home."""
+    With `is_for_all`, the rule also holds for the users of one group, whose items are in a partition and at home.
+    A subscription gets its first messages from `start_stream`, if there is one."""
 
     run: Callable[[RootField], Awaitable[Any]]
     description: str
     is_for_all: bool = False
+    start_stream: Callable[..., AsyncGenerator[Any, None]] | None = None
 
     def refuse(self, name: str, alternative: str = "") -> RefusedError:
         return require_partition(f"this tenant has partitions, and `{name}` covers one of them", alternative)
@@ -70,6 +72,10 @@ async def _run_where_filtered(field: RootField) -> Any:
         raise REFUSED.refuse(field.info.field_name, "filter by one `owner`, or by the domain ORGANIZATION")
     # A context also has the caller's own profile, and their partition has copies of the organization's items.
     return await field.run_alone(field.own_partition if place == HOME else place)
+
+
+async def _refuse_export(field: RootField) -> Any:
+    raise REFUSED.refuse("export", "run `memql export`, which joins all journals")
 
 
 async def _run_query(field: RootField) -> Any:
@@ -147,12 +153,17 @@ TABLE: Mapping[Rule, str] = {
         "Is refused, unless it is filtered by an owner, a private stream or the domain ORGANIZATION.",
     ): "search promptContext expectedHits ask itemDiff",
     Rule(_run_for_owner, "Is refused without an `owner`."): "graph coMentionSentences",
+    Rule(pages.read_page, "Merges the records of all journals by their times."): "audit",
+    Rule(_run_here, "Covers all journals, even if one is named."): "webhooks createWebhook deleteWebhook",
+    Rule(_run_here, "Merges the messages of all journals.", start_stream=feeds.follow_all): """
+        answerOutdated auditRecorded factChanged goalChanged insightChanged itemChanged memoryChanged proposalChanged
+        relationChanged reminders taskChanged""",
+    Rule(_run_here, "Needs a filter, as `search` does.", start_stream=feeds.follow_filter): "searchStream",
+    Rule(_refuse_export, "Is refused. The command `memql export` joins all journals."): "export",
     REFUSED: """
         embeddingMap memqlDiff shortestPaths
         operations
-        audit export webhooks createWebhook deleteWebhook
-        answerOutdated auditRecorded factChanged goalChanged insightChanged itemChanged memoryChanged proposalChanged
-        relationChanged reminders taskChanged memqlLive searchStream""",
+        memqlLive""",
 }  # fmt: skip
 """The rules, each with its fields of Query, Mutation and Subscription at `/graphql`."""
 RULES = {name: rule for rule, names in TABLE.items() for name in names.split()}
@@ -167,6 +178,6 @@ TYPED_RULES: Mapping[str, Rule] = {
     "page": Rule(refuse, "A list of another type is refused."),
     "node": Rule(merges.find_typed_node, "One node is looked for in the caller's partition, and then in all."),
     "write": Rule(_run_with_node, "A mutation runs in the journal of its `_id`, or else in the caller's partition."),
-    "changes": Rule(refuse, "A subscription is refused."),
+    "changes": Rule(_run_here, "A subscription merges all journals.", start_stream=feeds.follow_all),
 }
 """The rules for the kinds of root field at `/graphql/app`."""

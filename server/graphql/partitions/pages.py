@@ -69,7 +69,7 @@ def _merge_pages(field: RootField, answers: Sequence[Answer]) -> Connection[Any]
             if a != b:
                 return 1 if (a > b) != (order["direction"] is SortDirection.DESC) else -1
         a, b = ((pages[n].nodes[i].recorded_at, n) for n, i in (left, right))
-        return 1 if a > b else -1
+        return 1 if (a > b) == isinstance(pages[0], Connection) else -1  # The audit log has the newest first.
 
     lists = [[(n, i) for i in range(len(page.nodes))][:: -1 if is_backward else 1] for n, page in enumerate(pages)]
     rows = list(islice(heapq.merge(*lists, key=cmp_to_key(compare), reverse=is_backward), size))
@@ -89,11 +89,13 @@ def _merge_pages(field: RootField, answers: Sequence[Answer]) -> Connection[Any]
         has_previous_page=(has_more and is_backward) or any(each.page_info.has_previous_page for each in pages),
         start_cursor=edges[0].cursor if edges else None, end_cursor=edges[-1].cursor if edges else None,
     )  # fmt: skip
-    return replace(
+    merged = replace(
         pages[0], edges=edges, nodes=[each.node for each in edges], page_info=page_info,
         total_count=sum(each.total_count for each in pages),
-        loaded_fields=_merge_aggregates(field, [each.loaded_fields for each in pages]),
     )  # fmt: skip
+    if isinstance(merged, Connection):
+        merged.loaded_fields = _merge_aggregates(field, [each.loaded_fields for each in pages])
+    return merged
 
 
 def _merge_aggregates(field: RootField, values: Sequence[Any]) -> Any:

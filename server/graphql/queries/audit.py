@@ -1,6 +1,7 @@
 """The field `audit`: what was done to a tenant, read from the records of its journal."""
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from enum import Enum
 from typing import Annotated, Any
 
@@ -9,7 +10,9 @@ from strawberry import Private
 
 from engine.database.read import audit_log
 from engine.runtime.refusals import unwrap
+from memql.catalog.catalog import Catalog
 from server.graphql.connections import pages
+from server.graphql.connections.cursors import format_page_cursors
 from server.graphql.connections.pages import PageRows
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -20,6 +23,11 @@ from server.graphql.types.mutations import journal_command_name, public_command_
 from server.graphql.types.nodes import Node
 from server.graphql.types.paging import After, Before, First, Last, PageInfo
 from server.graphql.types.scalars import Position, Timestamp, member
+
+PARTITION = "The journal that has the record: `home` or the number of a partition. Null in a tenant without partitions."
+HOME_POSITION = (
+    "If the record is a partition's copy, the position of its original. Undo that one, in the journal `home`."
+)
 
 
 @strawberry.enum(description="The type of a change: an action on an item or relation, or a change of the tenant.")
@@ -59,6 +67,8 @@ class AuditChange:
 )
 class AuditEntry:
     position: Position = field("Position of the record in the journal.")
+    partition: str | None = field(PARTITION)
+    home_position: Position | None = field(HOME_POSITION)
     recorded_at: Timestamp = field("When the record was written.")
     actor: str = field("The principal that sent the command.")
     command: str = field(
@@ -125,8 +135,14 @@ async def audit(
         excluded = {journal_command_name(name) for name in except_commands or ()}
         positions = audit_log.find_positions(
             view, target, actor, command_name, since, until, excluded, set(except_actors or ())
-        )[::-1]
-        return _build_connection(builder, paging.select(positions, default_size), len(positions), fields)
+        )
+        if not (part := builder.part):
+            return _build_connection(builder, paging.select(positions[::-1], default_size), len(positions), fields)
+        positions = audit_log.remove_copied_records(view, positions)[::-1]
+        page = replace(paging, includes_before=part.options["includes_before"]).select(positions, default_size)
+        rows = [int(positions[page.start - 1]) if page.start else 0, *page.rows.tolist()]
+        part.notes.update(cursors=format_page_cursors(view.position, rows), keys=[()] * len(page.rows))
+        return _build_connection(builder, page, len(positions), fields)
 
     # Valid time doesn't apply to the audit log.
     return await info.context.read(read_page, read_options(info.context, as_of, None, at_least, False, paging.cursor))
@@ -135,7 +151,7 @@ async def audit(
 def _build_connection(
     builder: ResponseBuilder, page: PageRows, total: int, fields: Sequence[RequestedField]
 ) -> AuditConnection:
-    entries = audit_log.read_entries(builder.view, page.rows.tolist())
+    entries = audit_log.read_entries(builder.view, page.rows.tolist(), without_copies=builder.part is not None)
     entry_fields = [*nested_fields(fields, "edges", "node"), *nested_fields(fields, "nodes")]
     changes = _build_changes(builder, entries, nested_fields(entry_fields, "changes"))
     nodes = [
@@ -144,6 +160,7 @@ def _build_connection(
             actor=entry.actor, command=public_command_name(entry.command), reason=entry.reason or None,
             statement=_statement_text(entry), changes=entry_changes,
             undone_positions=[Position(position) for position in entry.undone_positions],
+            **describe_journal(builder.view.catalog, entry),
         )
         for entry, entry_changes in zip(entries, changes, strict=True)
     ]  # fmt: skip
@@ -155,6 +172,10 @@ def _build_connection(
         total_count=total,
         position=Position(builder.view.position),
     )
+
+
+def describe_journal(catalog: Catalog, entry: audit_log.AuditEntry) -> dict[str, Any]:
+    return {"partition": str(catalog.partition) if catalog.partitions else None, "home_position": entry.home_position}
 
 
 def _statement_text(entry: audit_log.AuditEntry) -> str | None:

@@ -10,6 +10,7 @@ from engine.database.read.answers import find_consequences
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
+from engine.model.partitions import is_shared
 from engine.model.record_format import Record
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import ANSWERED_FROM
@@ -53,6 +54,8 @@ class OutdatedAnswerFeed:
         def read(view: ReadView) -> Sequence[tuple[int, Any]]:
             # The same record may forget or erase an answer, and then nobody has to look at it.
             states = [state for state in view.last_known_items(sorted(consequences)) if not state.retired]
+            if stream.caller.is_part and record.is_copy:
+                states = [state for state in states if not is_shared(state)]
             answers: list[Any] = load_message_items(stream, view, states, nested_fields(self.fields, "answer"))
             messages = []
             for index, (state, answer) in enumerate(zip(states, answers, strict=True)):

@@ -15,6 +15,7 @@ from graphql import GraphQLResolveInfo
 
 from engine.database.journal.feed import RECORD_END
 from engine.database.journal.record_log import NOT_OWNER
+from engine.database.read.private_changes import remove_copied_changes
 from engine.model.record_format import Record
 from engine.runtime.cancellation import run_in_thread
 from engine.runtime.refusals import RefusedError
@@ -60,10 +61,11 @@ class _MessageBatch:
 
 @dataclass(frozen=True, slots=True)
 class RecordSubscription:
-    """A subscription to records."""
+    """A subscription to records. As a part, its feed gets only the journal's own changes, unless it `needs_copies`."""
 
     feed: RecordFeed
     info: GraphQLResolveInfo[Any]
+    needs_copies: bool = False
 
     async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any, None]:
         """Yield the cursor at which the subscription starts, or the messages since `after`."""
@@ -149,6 +151,8 @@ class RecordSubscription:
         if isinstance(records, Refusal):
             return _MessageBatch((), offset, records)
         messages: list[tuple[Offset, Any]] = []
+        if stream.caller.is_part and not self.needs_copies:
+            records = [remove_copied_changes(tenant.columns, tenant.adjacency, each) for each in records]
         for record in records:
             if record.position > end_offset[0]:
                 return _MessageBatch(messages, end_offset)

@@ -10,6 +10,7 @@ from strawberry.scalars import JSON
 
 from engine.database.query.result import find_time_types
 from server.graphql.execution.field_access import ReportedValue
+from server.graphql.queries.audit import HOME_POSITION, PARTITION
 from server.graphql.queries.cluster import ClusterOverview
 from server.graphql.queries.memql import MemqlColumn, MemqlError
 from server.graphql.queries.operations import Consolidation
@@ -127,6 +128,8 @@ class AnswerOutdated(Message):
 @strawberry.type(description="A new record of the journal: one command and what it touched.")
 class RecordAudited(Message):
     position: Position = field("Journal position of the record.")
+    partition: str | None = field(PARTITION)
+    home_position: Position | None = field(HOME_POSITION)
     recorded_at: Timestamp = field("When it was recorded.")
     actor: str = field("ID of the principal that sent the command.")
     command: str = field("The mutation, such as `remember`, `recordEvents` or `correctItem`.")

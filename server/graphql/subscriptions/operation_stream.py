@@ -50,6 +50,9 @@ MAIN_PATH, APP_PATH = "/graphql", "/graphql/app"
 _POSITION_SECONDS = 30.0
 """Time without messages after which another node learns the present cursor. If this node fails, the other one reads on
 from there."""
+PART_NOTE = "part"
+"""The member of a part's message with why it is the last one, or else the response keys of its cursor. An error has
+none."""
 
 
 class OwnerLostError(Exception):
@@ -70,7 +73,8 @@ class Operation:
 class Caller:
     """The identity and the tenant of a connection, with the connection's request id. `headers` are those by which
     another node can authenticate it. `is_node` is True if another node has forwarded the operation. `path` is the
-    endpoint that it has called. `partition` is the value of its `PARTITION_HEADER`."""
+    endpoint that it has called. `partition` is the value of its `PARTITION_HEADER`. With `is_part`, the server
+    runs the operation in one journal for a subscription to all, which was counted and charged before."""
 
     identity: Identity
     tenant: str
@@ -81,6 +85,7 @@ class Caller:
     partition: str | None = None
     chosen_route: Route | None = None
     """Each operation of a connection gets one, since the tenant may be created after the connection."""
+    is_part: bool = False
 
     @property
     def route(self) -> Route:
@@ -106,6 +111,10 @@ class StreamMessage:
     cursor: str | None = None
     is_moving: bool = False
     next_route: Route | None = None
+
+
+RunInJournal: TypeAlias = Callable[[Operation, Caller, str | None], AsyncGenerator[StreamMessage, None]]
+"""Runs an operation from a cursor on, in whichever process has the journal of the caller's route."""
 
 
 class StreamContext(Context):
@@ -134,7 +143,13 @@ class StreamContext(Context):
         self.operation = operation
         self.schema: BaseSchema | Refusal | None = None
         """The schema with which the operation has started. It keeps it when the types of the tenant change."""
-        self.is_metered = part == "initial"
+        self.is_metered = part == "initial" and not caller.is_part
+        self.merge_parts: Callable[[RunInJournal], AsyncGenerator[StreamMessage, None]] | None = None
+        """Yields the further messages of a subscription to all journals, which has no channel of its own."""
+        self.is_interrupted = False
+        """Whether those have ended for `end_reason`."""
+        self.message_cursor: str | None = None
+        """In a part, the `cursor` of the object that the current message is made from."""
         self.channel: Channel | None = None
         self.listener: Listener | None = None
         self.position = START
@@ -196,8 +211,10 @@ class OperationStreams:
         tenants: TenantAccess,
         limits: RequestLimits,
         rankings: RankingCache,
+        run_in_journal: RunInJournal,
     ) -> None:
         self.tenants = tenants
+        self._run_in_journal = run_in_journal
         tenants.count_subscriptions = self.count_by_name
         self.limits = limits
         self.rankings = rankings
@@ -224,7 +241,9 @@ class OperationStreams:
     def count_by_name(self, tenant: str) -> Counter[tuple[str, str | None]]:
         """Return the number of running operations of a tenant by principal and name."""
         contexts = (context for context in list(self._open_contexts) if context.route.journal == tenant)
-        return Counter((context.principal.id, context.operation.name) for context in contexts)
+        return Counter(
+            (context.principal.id, context.operation.name) for context in contexts if not context.caller.is_part
+        )
 
     @property
     def channel_count(self) -> int:
@@ -262,6 +281,16 @@ class OperationStreams:
         if context.is_misplaced:
             yield StreamMessage("", cursor=context.after, is_moving=True, next_route=context.next_route)
             return
+        if context.merge_parts:
+            await context.close()  # It must not keep the home from moving to another node.
+            if context.caller.is_node:
+                yield StreamMessage("", cursor=context.position.cursor)
+            async with aclosing(context.merge_parts(self._run_in_journal)) as merged:
+                async for message in merged:
+                    yield message
+            if context.is_interrupted:
+                async for message in self._interrupt(context, context.position.cursor, context.end_reason):
+                    yield message
         if (listener := context.listener) is None:
             return
         if context.caller.is_node:
@@ -276,14 +305,19 @@ class OperationStreams:
             if next_message is None:
                 break
             yield StreamMessage(next_message[1], cursor=next_message[0].cursor)
-        if listener.end_reason == "closing" and await self._is_moving(context.caller):
-            yield StreamMessage("", cursor=listener.cursor, is_moving=True)
-        elif listener.end_reason:
-            last_messages = self.end(
-                context.operation, context.caller, listener.cursor, listener.end_reason, context.schema
-            )
-            async for message in last_messages:
+        if listener.end_reason:
+            async for message in self._interrupt(context, listener.cursor, listener.end_reason):
                 yield message
+
+    async def _interrupt(
+        self, context: StreamContext, cursor: str | None, reason: EndReason
+    ) -> AsyncGenerator[StreamMessage, None]:
+        """Yield the message by which another node, or else the client, resumes a subscription."""
+        if reason == "closing" and await self._is_moving(context.caller):
+            yield StreamMessage("", cursor=cursor, is_moving=True)
+            return
+        async for message in self.end(context.operation, context.caller, cursor, reason, context.schema):
+            yield message
 
     async def end(
         self,
@@ -342,6 +376,13 @@ class OperationStreams:
         response = dict(self._format_result(result, context.caller.request_id))
         if SESSION_POSITION in (context.operation.extensions or {}):
             response["extensions"] = {**response.get("extensions", {}), "position": context.response_position}
+        if context.caller.is_part and context.part == "final":
+            response[PART_NOTE] = {"end": context.end_reason}
+        elif cursor := context.message_cursor:
+            # The identity tells it from a text that merely equals it, whatever aliases the operation has.
+            members = (each for value in (result.data or {}).values() for each in (value or {}).items())
+            response[PART_NOTE] = {"cursor_keys": [key for key, value in members if value is cursor]}
+            context.message_cursor = None
         errors = orjson.dumps(response["errors"]).decode() if isinstance(result, PreExecutionError) else ""
         return StreamMessage(orjson.dumps(response).decode(), errors, context.position.cursor)
 
@@ -353,6 +394,9 @@ class OperationStreams:
     def _count_operation(self, caller: Caller) -> Iterator[str | None]:
         """Count the operation while it runs. Yield an error message if a limit is reached."""
         key = caller.identity.key
+        if caller.is_part:
+            yield None
+            return
         if self.count >= (maximum := self.limits.subscriptions):
             yield f"the limit `requests.subscriptions` ({maximum:,}) is reached; retry later"
             return
@@ -439,6 +483,7 @@ def _channel_key(operation: Operation, caller: Caller, info: GraphQLResolveInfo[
     shows_position = SESSION_POSITION in (operation.extensions or {})
     return (
         caller.route.journal,
+        caller.is_part,
         info.schema,
         identity,
         operation.document,

@@ -1,6 +1,7 @@
 """The fields of Subscription. Every message about changed data has a cursor from which a client can resume."""
 
 from collections.abc import AsyncGenerator
+from contextlib import aclosing
 from typing import Annotated, Any, Protocol, TypeAlias
 
 import strawberry
@@ -30,6 +31,7 @@ from server.graphql.subscriptions.messages import (
     REMINDER_UNION,
     SEARCH_UNION,
     ItemChanged,
+    Message,
     resume_message,
 )
 from server.graphql.subscriptions.operation_stream import StreamContext
@@ -103,12 +105,24 @@ class _MessageSource(Protocol):
 
 def select_messages(info: StreamInfo, source: _MessageSource, after: str | None) -> MessageStream:
     """Return the messages of the source for the part of the operation that runs."""
-    match info.context.part:
+    stream = info.context
+    match stream.part:
+        case "initial" if stream.stream_rule:
+            return stream.stream_rule(info._raw_info, source, stream.after or after)
         case "initial":
-            return source.initial_messages(info.context, info.context.after or after)
+            messages = source.initial_messages(stream, stream.after or after)
         case "live":
-            return source.live_messages(info.context)
-    return _final_message(info.context)
+            messages = source.live_messages(stream)
+        case "final":
+            return _final_message(stream)
+    return _note_cursors(stream, messages) if stream.caller.is_part else messages
+
+
+async def _note_cursors(stream: StreamContext, messages: MessageStream) -> MessageStream:
+    async with aclosing(messages):
+        async for message in messages:
+            stream.message_cursor = message.cursor if isinstance(message, Message) else None
+            yield message
 
 
 async def _final_message(stream: StreamContext) -> MessageStream:
@@ -153,7 +167,7 @@ def _relation_changes(
 
 def _outdated_answers(info: StreamInfo, after: After = None) -> MessageStream:
     answers = OutdatedAnswerFeed(requested_fields(info._raw_info))
-    return select_messages(info, RecordSubscription(answers, info._raw_info), after)
+    return select_messages(info, RecordSubscription(answers, info._raw_info, needs_copies=True), after)
 
 
 def _audit_records(
@@ -166,8 +180,8 @@ def _reminders(
     info: StreamInfo, assignee: Assignee = None, after: AfterReminder = None, include_derived: IncludeDerived = False,
     include_requested: IncludeRequested = False,
 ) -> MessageStream:  # fmt: skip
-    subscription = ReminderSubscription(ReminderFilter(assignee, include_derived, include_requested), info._raw_info)
-    return select_messages(info, subscription, after)
+    wanted = ReminderFilter(assignee, include_derived, include_requested, info.context.caller.is_part)
+    return select_messages(info, ReminderSubscription(wanted, info._raw_info), after)
 
 
 def _live_query(info: StreamInfo, text: Text, params: Params = None, after: AfterMessage = None) -> MessageStream:

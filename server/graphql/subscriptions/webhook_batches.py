@@ -6,11 +6,13 @@ from typing import Any, NamedTuple
 import orjson
 
 from engine.database.journal.feed import RECORD_END
+from engine.database.read.private_changes import remove_copied_changes
 from engine.database.read.read_view import ReadView
 from engine.model.commands import Principal
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
+from engine.tenant.partition_journals import parse_journal_name
 from engine.tenant.tenant import Tenant
 from memql.catalog.adoption import list_kinds
 from memql.text.cleaning import clean_text
@@ -19,6 +21,7 @@ from server.graphql.connections.cursors import ChangeCursor, format_cursor
 from server.graphql.subscriptions.items import item_changes
 from server.graphql.subscriptions.relations import relation_changes
 from server.graphql.types.scalars import ChangeAction
+from server.webhooks.outbox import format_journal_suffix
 from server.webhooks.webhook import Offset, Webhook
 
 BATCH_BYTES = 90_000
@@ -47,7 +50,7 @@ def read_webhook_batch(tenant: Tenant, webhook: Webhook) -> tuple[bytes | None, 
                 changes.append(orjson.Fragment(content))
                 timestamp = change["recordedAt"]
             end = offset
-    data = {"tenant": tenant.name, "webhook": webhook.id, "changes": changes}
+    data = {"tenant": parse_journal_name(tenant.name)[0], "webhook": webhook.id, "changes": changes}
     return orjson.dumps({"type": "memql.changes", "timestamp": timestamp, "data": data}) if changes else None, end
 
 
@@ -57,15 +60,24 @@ def _read_changes(tenant: Tenant, view: ReadView, webhook: Webhook) -> Iterator[
     while records := tenant.record_feed.read_records(position):
         for record in records:
             position, recorded_at = record.position, iso(record.recorded_at)
-            changes = (it for it in _list_changes(view, record) if _is_selected(view, webhook, it))
+            own_record = remove_copied_changes(tenant.columns, tenant.adjacency, record)
+            changes = (it for it in _list_changes(view, own_record) if _is_selected(view, webhook, it))
             for index, change in enumerate(changes):
                 if (offset := ChangeCursor(position, index)) > webhook.offset:
-                    place = {"cursor": format_cursor(offset), "position": position, "recordedAt": recorded_at}
+                    place = _describe_place(tenant, offset) | {"recordedAt": recorded_at}
                     yield (position, index), place | _describe(view, change, includes_text=webhook.includes_texts)
             yield (position, RECORD_END), None
         # A repetition can need several reads of the journal for what the first attempt found in memory.
         if webhook.batch_end is None or position >= webhook.batch_end[0]:
             return
+
+
+def _describe_place(tenant: Tenant, offset: ChangeCursor) -> dict[str, Any]:
+    """A receiver that skips all up to the highest `position` would drop other journals' changes, so these have none."""
+    cursor = format_cursor(offset) + format_journal_suffix(tenant)
+    if tenant.catalog.partitions:
+        return {"cursor": cursor, "partition": str(tenant.catalog.partition), "partitionPosition": offset.position}
+    return {"cursor": cursor, "position": offset.position}
 
 
 def _list_changes(view: ReadView, record: Record) -> Iterator[_Change]:
