@@ -9,7 +9,7 @@ import asyncio
 import math
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from contextlib import aclosing
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
 
 import orjson
 import structlog
@@ -41,6 +41,8 @@ from server.partitions.routing import Route
 if TYPE_CHECKING:
     from server.http.http_protocol import HttpProtocol
     from server.http.node_client import NodeClient, NodeResponse
+
+T = TypeVar("T")
 
 log = structlog.get_logger("memql")
 
@@ -271,21 +273,21 @@ async def read_messages(response: "NodeResponse", closing: asyncio.Event) -> Asy
     """Yield the messages of an operation that runs on another node, until this one is `closing`. Raises
     `OwnerLostError` if the connection is lost."""
     async with aclosing(_parse_messages(response)) as messages:
-        while message := await _read_message(messages, closing):
+        while message := await wait_unless_closing(anext(messages, None), closing):
             yield message
 
 
-async def _read_message(messages: AsyncGenerator[StreamMessage, None], closing: asyncio.Event) -> StreamMessage | None:
-    """Return the next message; None after the last one, and as soon as this node is `closing`."""
-    message_task, closing_task = asyncio.ensure_future(anext(messages, None)), asyncio.create_task(closing.wait())
+async def wait_unless_closing(work: Awaitable[T], closing: asyncio.Event) -> T | None:
+    """Return the result of `work`; None as soon as this node is `closing`."""
+    task, closing_task = asyncio.ensure_future(work), asyncio.create_task(closing.wait())
     try:
-        await asyncio.wait([message_task, closing_task], return_when=asyncio.FIRST_COMPLETED)
-        return message_task.result() if message_task.done() else None
+        await asyncio.wait([task, closing_task], return_when=asyncio.FIRST_COMPLETED)
+        return task.result() if task.done() else None
     finally:
-        # The generator can't be closed before its task has ended.
-        message_task.cancel()
+        # A generator can't be closed before its task has ended.
+        task.cancel()
         closing_task.cancel()
-        await asyncio.gather(message_task, closing_task, return_exceptions=True)
+        await asyncio.gather(task, closing_task, return_exceptions=True)
 
 
 async def _parse_messages(response: "NodeResponse") -> AsyncGenerator[StreamMessage, None]:

@@ -77,6 +77,7 @@ from server.http.forwarding import (
     create_caller_headers,
     find_endpoint,
     read_messages,
+    wait_unless_closing,
 )
 from server.http.graphql_sse import EventStream, read_accepted_responses, wait_for_disconnect
 from server.http.graphql_ws import Connection
@@ -360,10 +361,16 @@ class Endpoint(GraphQL[Context, None]):
         runs here, and that node sees to it."""
         is_local = caller.path != APP_PATH and watches_cluster(operation, caller, self.schema.documents)
         while True:
-            response = (
-                None if is_local or caller.is_node else await self.forwarder.open_stream(operation, caller, after)
-            )
-            is_remote, closing = response is not None, self.streams.closing
+            response, closing = None, self.streams.closing
+            if not (is_local or caller.is_node):
+                opening = self.forwarder.open_stream(operation, caller, after)
+                # When all processes stop, the one with the journal may do so first, and then never responds.
+                response = await (wait_unless_closing(opening, closing) if after else opening)
+                if response is None and after and closing.is_set():
+                    async for message in self.streams.end(operation, caller, after, "closing"):
+                        yield message
+                    return
+            is_remote = response is not None
             messages = read_messages(response, closing) if response else self.streams.run(operation, caller, after)
             try:
                 async with aclosing(messages):

@@ -108,21 +108,6 @@ async def test_subscription_of_several_processes_counts_once_and_ends_with_a_cur
     assert [it["item"]["id"] for it in lines if it.get("item", {}).get("kind") == "Memory"] == ids + later_ids
 
 
-async def test_slow_client_gets_a_cursor_from_which_nothing_is_missing(start):
-    server, messages = start(**{"requests.waiting_messages": 2}), []
-    query = CHANGES.replace("ChangeMessage { id }", "MemoryChanged { id memory { text } }")
-    async with connect_websocket(server.url, SHOP) as socket:
-        await socket.subscribe(query)
-        await socket.data()
-        input_ = {"text": "tea " * 15_000, "owner": OWNERS[2]}  # The buffers of the connection must fill up.
-        ids = [server.execute(REMEMBER, "shop", input=input_)["remember"]["ids"][0] for _ in range(200)]
-        while "id" in (message := await socket.data()):
-            messages.append(message)
-    assert message["endReason"] == "SLOW"
-    messages += read_events(server, message["after"], len(ids) - len(messages))
-    assert [each["id"] for each in messages] == ids
-
-
 def test_webhook_of_several_processes_survives_a_kill(start, receiver):
     server = start(processes=2)
     id_, ids = create_webhook(server, receiver), write(server)

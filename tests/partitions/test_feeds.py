@@ -91,12 +91,18 @@ async def test_key_of_several_groups_gets_only_their_changes(memql_db):
         assert {each["id"] for each in await receive(socket, 5)} == set(ids) - {ids[2]}
 
 
-async def test_large_record_does_not_end_the_subscription(memql_db):
-    query = f'subscription {{ itemChanged {{ {ENDS} }} }}'
+async def test_journal_that_is_too_fast_ends_the_subscription_with_a_cursor(memql_db):
+    query, messages = MEMORIES.replace("memoryChanged", "itemChanged"), []
     async with subscribe(memql_db, query) as socket:
         await socket.data()
         memql_db.user(BEN).execute("UNWIND range(1, 400) AS n CREATE (:Shelf {row: n})")
-        assert {each["__typename"] for each in await receive(socket, 400)} == {"ItemChanged"}
+        while "id" in (message := await socket.data()):
+            messages.append(message)
+        assert (await socket.next())["type"] == "complete"
+    remember_everywhere(memql_db)
+    async with subscribe(memql_db, query, after=message["after"]) as socket:
+        messages += await receive(socket, 406 - len(messages))
+    assert len({each["id"] for each in messages}) == 406
 
 
 async def test_private_consequences_of_a_copy_are_sent_and_audited(memql_db):
