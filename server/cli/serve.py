@@ -46,7 +46,7 @@ def serve(
 
     [bold]memql serve --port 9000 --data ~/team[/bold]
 
-    A process uses one processor. If several tenants are busy, start as many processes as there are processors:
+    A process uses one processor. If several tenants or partitions are busy, start a process for each processor:
 
     [bold]memql serve --processes 4[/bold]
 

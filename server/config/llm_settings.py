@@ -53,7 +53,7 @@ class LanguageModelSettings(BaseModel):
     tokens_per_segment: int = Field(200_000, ge=1_000)
     """Maximum number of tokens, input and output, for one segment."""
     calls_per_day: int = Field(5_000, ge=1)
-    """Maximum number of calls of one process in a day (UTC), for all tenants, so that a runaway client does not end up
-    on the bill. Further events wait for the next day."""
+    """Maximum number of calls in a day (UTC), for all tenants, so that a runaway client does not end up on the bill.
+    Further events wait for the next day. The processes of a server share it, but each node of a cluster has all."""
     tokens_per_day: int = Field(10_000_000, ge=1_000)
-    """Maximum number of tokens of one process in a day (UTC). It starts at 0 with each process."""
+    """Maximum number of tokens in a day (UTC), shared in the same way. It starts at 0 with each process."""

@@ -130,8 +130,8 @@ class Settings(BaseSettings):
     port: int = Field(8484, ge=0, le=65_535)
     """Port to listen on; 0 takes any free port."""
     processes: int = Field(1, ge=1, le=64)
-    """Processes of the server, each of which can use a processor. A tenant belongs to one of them, so several help if
-    several tenants are busy. Needs Linux."""
+    """Processes of the server, each of which can use a processor. A tenant, or each of its partitions, belongs to one
+    of them, so several help if several of these are busy. Needs Linux."""
     hosts: str = ""
     """Accepted names in the `Host` header besides those of this machine, separated by commas. The check stops DNS
     rebinding: a page of another site can point its own name to this address, but cannot send a different name."""

@@ -55,8 +55,8 @@ class HomeCopier:
     def __init__(self, peers: Peers) -> None:
         self._peers, self._registry = peers, peers.registry
         self._progress: dict[Tenant, dict[int, _Progress]] = {}
-        self._reminded: set[str] = set()
-        """The IDs of the maps whose home a task keeps reminding."""
+        self._reminded: set[tuple[str, str]] = set()
+        """The names and map IDs of the tenants whose home a task keeps reminding."""
         self._tasks: set[asyncio.Task[None]] = set()
         self._loop: asyncio.AbstractEventLoop | None = None
         peers.handlers |= {"copy": _receive, "purge": _purge, "settle": self._settle, "open": _do_nothing}
@@ -171,11 +171,12 @@ class HomeCopier:
     def _begin(self, tenant: Tenant, partitions: PartitionMap) -> None:
         if self._loop is None:
             return
-        if tenant.catalog.partition == HOME:
+        name, partition = parse_journal_name(tenant.name)
+        if partition == HOME:
             self._start_task(self._follow(tenant, partitions))
-        elif partitions.id not in self._reminded:
-            self._reminded.add(partitions.id)
-            self._start_task(self._remind_home(parse_journal_name(tenant.name)[0], partitions))
+        elif (name, partitions.id) not in self._reminded:
+            self._reminded.add((name, partitions.id))
+            self._start_task(self._remind_home(name, partitions))
 
     def _start_task(self, work: Coroutine[Any, Any, None]) -> None:
         task = asyncio.create_task(work)
@@ -215,7 +216,7 @@ class HomeCopier:
                     await self._peers.call(tenant, partitions, HOME, "open")
                 await asyncio.sleep(_REMINDER_SECONDS)
         finally:
-            self._reminded.discard(partitions.id)
+            self._reminded.discard((tenant, partitions.id))
 
 
 # What a partition does for its home

@@ -1,5 +1,6 @@
 """Find the recorded releases, unpack their files, and compare answers and errors with the expected ones."""
 
+import asyncio
 import json
 import sqlite3
 import tarfile
@@ -95,3 +96,13 @@ def check_newer_format_error(message, code):
     assert "written by a newer version of MemQL" in message
     assert "install that version, or a later one" in message
     assert "damage" not in message.lower()
+
+
+async def run_program(server, *command):
+    """Run a program with the URL of a server. Return its warnings."""
+    async with server as caller, caller.listening() as url:
+        pipes = {"stdout": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
+        program = await asyncio.create_subprocess_exec(*command, url.removesuffix("/graphql"), **pipes)
+        output, errors = await program.communicate()
+    assert (program.returncode, output.decode()) == (0, "done\n"), errors.decode()
+    return errors.decode()

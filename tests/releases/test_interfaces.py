@@ -1,6 +1,5 @@
 """A program that was written against a release keeps working: names may be added, but not removed or renamed."""
 
-import asyncio
 import shutil
 import sys
 from datetime import date
@@ -11,7 +10,7 @@ import pytest
 from server.graphql.schema import schema_text
 from server.graphql.schema_compatibility import find_breaks
 from tests.releases import client_packages, interfaces, record
-from tests.releases.release_files import RELEASES, RELEASES_WITH_CHATS, RELEASES_WITH_CLIENTS, unpack
+from tests.releases.release_files import RELEASES, RELEASES_WITH_CHATS, RELEASES_WITH_CLIENTS, run_program, unpack
 
 
 def check_no_breaks(release, subject, breaks):
@@ -63,16 +62,6 @@ async def test_released_routes_respond(release, open_server):
 async def test_released_rest_fields_exist(release, open_server):
     async with open_server() as caller:
         check_list(release, "rest", await interfaces.list_rest_fields(caller))
-
-
-async def run_program(server, *command):
-    """Run a program with the URL of a server. Return its warnings."""
-    async with server as caller, caller.listening() as url:
-        pipes = {"stdout": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
-        program = await asyncio.create_subprocess_exec(*command, url.removesuffix("/graphql"), **pipes)
-        output, errors = await program.communicate()
-    assert (program.returncode, output.decode()) == (0, "done\n"), errors.decode()
-    return errors.decode()
 
 
 async def test_released_client_runs(release, open_server):

@@ -7,8 +7,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from tests.harness.partitions import CREATE
-from tests.releases.release_files import RELEASES_WITH_CHATS, RELEASES_WITH_CLIENTS, unpack
-from tests.releases.test_interfaces import run_program
+from tests.releases.release_files import RELEASES_WITH_CHATS, RELEASES_WITH_CLIENTS, run_program, unpack
 
 pytestmark = pytest.mark.slow
 

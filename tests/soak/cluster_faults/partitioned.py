@@ -43,7 +43,9 @@ ANSWER = f"""mutation ($text: String!, $id: ID!) {{ result: recordAnswer(input: 
     content: $text, givenItems: [{{id: $id, cited: true}}], idempotencyKey: $text
 }}) {{ {_RESULT} }} }}"""
 ERASE = f"""mutation ($id: ID!, $key: String!) {{
-    result: erase(input: {{selection: {{ids: [$id]}}, idempotencyKey: $key}}) {{ {_RESULT} ... on ErasePayload {{ purged }} }}
+    result: erase(input: {{selection: {{ids: [$id]}}, idempotencyKey: $key}}) {{
+        {_RESULT} ... on ErasePayload {{ purged }}
+    }}
 }}"""
 
 
