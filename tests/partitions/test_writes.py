@@ -195,6 +195,26 @@ def test_position_of_a_member_needs_its_journal(memql_db):
     assert list_texts(memql_db) == []
 
 
+def test_member_uses_the_positions_of_their_partition_without_naming_it(memql_db):
+    key = create_key(memql_db, ADA, "MEMBER")
+    query = 'mutation { remember(input: {text: "a"}) { ... on Receipt { position } } }'
+    first, second = (read(memql_db, query, key=key)["remember"]["position"] for _ in range(2))
+    assert read(memql_db, f"{{ memories(asOf: {{position: {first}}}) {{ totalCount }} }}", key=key)["memories"] == {
+        "totalCount": 1
+    }
+    mutate(memql_db, "undo", f"position: {second}", key=key)
+    assert list_texts(memql_db) == ["a"]
+
+
+def test_accepted_proposal_is_erased_with_what_it_wrote_at_home(memql_db):
+    key = create_key(memql_db, BEN, "CONTRIBUTOR")
+    change = '{text: "The code is ouroboul", domain: "organization"}'
+    (id_,) = mutate(memql_db, "propose", f'text: "Add it", command: "Remember", input: {change}', key=key)["ids"]
+    _, memory = mutate(memql_db, "acceptProposal", f'id: "{id_}"')["ids"]
+    mutate(memql_db, "erase", f'selection: {{ids: ["{memory}"]}}')
+    assert find_in_files(memql_db.path / "tenants", "ouroboul") == []
+
+
 def test_private_proposal_for_the_organization_is_accepted_once(memql_db, users):
     key = create_key(memql_db, BEN, "CONTRIBUTOR")
     change = '{text: "Desk opens at nine", domain: "organization", external_key: "desk"}'

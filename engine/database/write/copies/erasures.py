@@ -1,10 +1,11 @@
 """Repeat an erasure of the home in a partition, whose private items may quote what it erases."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from dataclasses import replace
 
 import numpy as np
 
+from engine.database.projections.columns.visibility import Numbers
 from engine.database.write.decide.decision import DecisionView
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.erasure.decision import create_events
@@ -22,7 +23,8 @@ def complete_erasure(view: DecisionView, data: StoredItems, events: Sequence[Eve
     result = StagedView(view, events)
     roots = np.array([event.root for event in events if isinstance(event, ItemErased)], np.int64)
     reduced = [_describe_reduction(result, data, event) for event in events if isinstance(event, VersionsErased)]
-    plan = plan_consequences(data, roots, reduced, COPIER)
+    proposals = _find_accepted_proposals(data, {event.id for event in events if isinstance(event, ItemErased)})
+    plan = plan_consequences(data, np.concatenate([roots, proposals]), reduced, COPIER)
     erased_relations = [root for event in events if isinstance(event, RelationsErased) for root in event.roots]
     plan = replace(plan, relations=np.union1d(plan.relations, np.array(erased_relations, np.int64)))
     copied = (
@@ -33,6 +35,15 @@ def complete_erasure(view: DecisionView, data: StoredItems, events: Sequence[Eve
         if not isinstance(event, RelationsErased)
     )
     return [*copied, *create_events(result, data, plan, "")]
+
+
+def _find_accepted_proposals(data: StoredItems, ids: Set[str]) -> Numbers:
+    """Return the private proposals whose acceptance wrote one of these items at home: they have the same content."""
+    columns = data.columns
+    revisions = np.flatnonzero(columns.column("version") > 1)
+    roots = columns.column("root")[columns.remove_copies(revisions[columns.are_of_kinds(revisions, ["Proposal"])])]
+    results = {root: proposal.properties.get("results") for root, proposal in data.items(np.unique(roots)).items()}
+    return np.array([root for root, it in results.items() if isinstance(it, list) and ids & {*map(str, it)}], np.int64)
 
 
 def _describe_reduction(result: DecisionView, data: StoredItems, event: VersionsErased) -> ReducedItem:
