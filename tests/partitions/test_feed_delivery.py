@@ -1,5 +1,6 @@
 """Subscriptions and webhooks to all journals go on over splits, restarts and failovers, in any process."""
 
+import asyncio
 import json
 from contextlib import ExitStack
 
@@ -103,7 +104,7 @@ async def test_subscription_of_several_processes_counts_once_and_ends_with_a_cur
     later_ids = write(server)
     assert {each["id"] for each in read_events(server, end["after"], 4)} == set(later_ids)
 
-    result = run("export", "--url", server.url, "--tenant", "shop")
+    result = await asyncio.to_thread(run, "export", "--url", server.url, "--tenant", "shop")
     lines = map(json.loads, result.stdout.splitlines())
     assert [it["item"]["id"] for it in lines if it.get("item", {}).get("kind") == "Memory"] == ids + later_ids
 

@@ -13,7 +13,9 @@ pytestmark = pytest.mark.slow
 USERS = ADA, BEN, CAT = name_users(3)
 RESULT = "... on Receipt { ids position } ... on Error { message }"
 ENDS = "__typename ... on Message { at: cursor } ... on ResumeAfter { after } ... on Error { problems { code } }"
-MEMORIES = f"subscription ($after: String) {{ memoryChanged(after: $after) {{ {ENDS} ... on ChangeMessage {{ id }} }} }}"
+MEMORIES = f"""subscription ($after: String) {{
+    memoryChanged(after: $after) {{ {ENDS} ... on ChangeMessage {{ id }} }}
+}}"""
 AUDIT = """query ($first: Int, $after: String, $last: Int, $before: String) {
     audit(first: $first, after: $after, last: $last, before: $before, command: "remember") {
         totalCount pageInfo { hasNextPage hasPreviousPage }
@@ -107,7 +109,7 @@ async def test_journal_that_is_too_fast_ends_the_subscription_with_a_cursor(memq
 
 async def test_private_consequences_of_a_copy_are_sent_and_audited(memql_db):
     section, answers = answer_from_handbook(memql_db)
-    changes = f'subscription {{ itemChanged(kinds: ["Answer"]) {{ {ENDS} ... on ChangeMessage {{ id action }} }} }}'
+    changes = f'subscription {{ itemChanged(kinds: ["AgentAnswer"]) {{ {ENDS} ... on ItemChanged {{ id action }} }} }}'
     records = f'subscription {{ auditRecorded(commands: ["erase"]) {{ {ENDS} ... on RecordAudited {{ partition }} }} }}'
     async with subscribe(memql_db, changes) as socket, subscribe(memql_db, records) as audited:
         await socket.data(), await audited.data()
