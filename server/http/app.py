@@ -45,7 +45,7 @@ from server.config.listener import accepted_hosts, is_host_accepted, normalize_b
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.context_queue import LOCAL_CONCURRENCY, REMOTE_CONCURRENCY, ContextQueue
 from server.graphql.executable_schema import INTERNAL_ERROR, Schema
-from server.graphql.partitions.webhooks import create_handlers
+from server.graphql.journals.webhooks import create_handlers
 from server.graphql.subscriptions.operation_stream import APP_PATH, MAIN_PATH
 from server.graphql.subscriptions.webhook_batches import read_webhook_batch
 from server.graphql.tenant_access import TenantAccess

@@ -49,9 +49,9 @@ from server.graphql.context import Context
 from server.graphql.context_queue import OVERLOADED
 from server.graphql.executable_schema import NO_SUCH_OPERATION, Schema, format_errors
 from server.graphql.execution.documents import resolve_document_id
+from server.graphql.journals.answers import find_outdated_here
+from server.graphql.journals.change_cursors import find_end, find_split
 from server.graphql.mutations.divided_proposals import write_proposed
-from server.graphql.partitions.answers import find_outdated_here
-from server.graphql.partitions.change_cursors import find_end, find_split
 from server.graphql.partitions.dispatch import prepare_dispatch
 from server.graphql.partitions.merges import count_events
 from server.graphql.partitions.parts import answer_call

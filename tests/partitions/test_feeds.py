@@ -116,9 +116,9 @@ async def test_private_consequences_of_a_copy_are_sent_and_audited(memql_db):
         read(memql_db, f'mutation {{ erase(input: {{selection: {{ids: ["{section}"]}}}}) {{ __typename }} }}')
         assert {(it["id"], it["action"]) for it in await receive(socket, 4)} == {(it, "ERASED") for it in answers}
         assert {each["partition"] for each in await receive(audited, 4)} == {"home", "0", "1", "2"}
-    entries = read(memql_db, '{ audit(command: "erase") { nodes { changes { id } } } }')["audit"]["nodes"]
-    ids = [change["id"] for each in entries for change in each["changes"] if change["id"] in (section, *answers)]
-    assert sorted(ids) == sorted([section, *answers])
+    entries = read(memql_db, '{ audit(command: "erase") { nodes { changes { id action } } } }')["audit"]["nodes"]
+    ids = [change["id"] for each in entries for change in each["changes"] if change["action"] == "ERASED"]
+    assert [ids.count(each) for each in (section, *answers)] == [1] * 5
 
 
 async def test_outdated_answers_are_those_of_all_journals(memql_db):

@@ -28,9 +28,9 @@ from server.config.import_limits import ImportLimits
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
+from server.graphql.journals.answers import find_outdated
+from server.graphql.journals.calls import JournalCalls
 from server.graphql.mutations.field import create_mutation
-from server.graphql.partitions.answers import find_outdated
-from server.graphql.partitions.root_field import RootField
 from server.graphql.types.documents import Document, create_document
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field, optional_field
@@ -177,9 +177,9 @@ async def _describe_removals(info: ResolverInfo, receipt: WriteReceipt, events: 
     before = ReadOptions(as_of=receipt.position - 1 if receipt.ids else receipt.position, valid_at=None)
     answers = await info.context.read(read_answers, before) if retirements else []
     if retirements and info.context.route.partitions and info.context.route.partition == HOME:
-        root_field, ids = RootField(info.context, info._raw_info, {}, {}), [event.id for event in retirements]
+        calls, ids = JournalCalls(info.context), [event.id for event in retirements]
         try:
-            private = await find_outdated(root_field, ids, receipt.position if receipt.ids else None)
+            private = await find_outdated(calls, ids, receipt.position if receipt.ids else None)
         except RefusedError as error:
             raise RefusalError(error.refusal) from None
         answers = list(dict.fromkeys([*answers, *private]))

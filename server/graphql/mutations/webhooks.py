@@ -13,9 +13,9 @@ from memql.errors import Refusal, invalid, not_found
 from server.graphql.connections.cursors import ChangeCursor, parse_offset
 from server.graphql.connections.filter_compiler import check_names
 from server.graphql.context import ResolverInfo
+from server.graphql.journals.calls import JournalCalls
+from server.graphql.journals.webhooks import add_copies, list_copies, remove_copies
 from server.graphql.mutations.field import create_mutation
-from server.graphql.partitions.root_field import RootField
-from server.graphql.partitions.webhooks import add_copies, list_copies, remove_copies
 from server.graphql.queries.webhooks import Webhook, get_dispatcher, merge_copies, to_webhook
 from server.graphql.types.fields import field, optional_field
 from server.webhooks import webhook as stored
@@ -78,7 +78,7 @@ async def _create_webhook(info: ResolverInfo, input_: CreateWebhookInput) -> Any
     try:
         if partitions := context.route.partitions:
             webhook = unwrap(await context.run_on_tenant(prepare))
-            copies, secret = await add_copies(RootField(context, info._raw_info, {}, {}), webhook, input_.after)
+            copies, secret = await add_copies(JournalCalls(context), webhook, input_.after)
             payload = CreateWebhookPayload(webhook=merge_copies(context, partitions, copies), secret=secret)
         else:
             payload = unwrap(await context.run_on_tenant(work, for_write=True))
@@ -107,10 +107,10 @@ async def _delete_webhook(info: ResolverInfo, input_: DeleteWebhookInput) -> Any
 
     try:
         if partitions := context.route.partitions:
-            root_field = RootField(context, info._raw_info, {}, {})
-            if not (copies := (await list_copies(root_field)).get(input_.id)):
+            calls = JournalCalls(context)
+            if not (copies := (await list_copies(calls)).get(input_.id)):
                 return not_found("webhook", input_.id[:80], "id")
-            await remove_copies(root_field, input_.id)
+            await remove_copies(calls, input_.id)
             webhook = merge_copies(context, partitions, copies)
         else:
             webhook = unwrap(await context.run_on_tenant(work, for_write=True))

@@ -9,9 +9,10 @@ from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME, Partition
 from server.graphql.execution.selection import requested_fields
+from server.graphql.journals.calls import gather
 from server.graphql.mutations.batch import WriteBatchPayload, check_refusals_are_selected
 from server.graphql.partitions.places import choose_place, find_place, list_ids, list_references, locate
-from server.graphql.partitions.root_field import Answer, FailedPartError, RootField, gather
+from server.graphql.partitions.root_field import Answer, FailedPartError, RootField
 from server.graphql.types.errors import Error, error_of
 from server.graphql.types.scalars import Position
 

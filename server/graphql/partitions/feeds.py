@@ -16,9 +16,10 @@ from graphql import GraphQLResolveInfo
 from graphql.execution.values import VariableValues, get_argument_values
 
 from engine.runtime.refusals import RefusedError, unwrap
-from memql.catalog.partitions import HOME, Partition
+from memql.catalog.partitions import HOME, Partition, PartitionMap
 from server.graphql.execution.selection import read_variables, selects_fields_of
-from server.graphql.partitions.change_cursors import JournalCursors, find_starts, join_cursors
+from server.graphql.journals.calls import JournalCalls
+from server.graphql.journals.change_cursors import JournalCursors, find_starts, join_cursors
 from server.graphql.partitions.places import find_filtered_place
 from server.graphql.partitions.root_field import RootField, require_partition
 from server.graphql.subscriptions.channels import START
@@ -37,27 +38,26 @@ from server.graphql.types.errors import error_of
 async def follow_all(info: GraphQLResolveInfo[Any], source: object, after: str | None) -> AsyncGenerator[Any, None]:
     """Yield the start of a subscription to all journals, or its refusal, and leave the rest to `merge_parts`."""
     stream: StreamContext = info.context
-    field = RootField(stream, info, {}, {})
+    calls = JournalCalls(stream)
     try:
         tenant = unwrap(await stream.get_tenant())
         if isinstance(source, RecordSubscription):
             unwrap(source.feed.check_access(stream, tenant))
-        cursors = await find_starts(field, after, is_timed=not isinstance(source, RecordSubscription))
+        cursors = await find_starts(calls, after, is_timed=not isinstance(source, RecordSubscription))
     except RefusedError as error:
         yield error_of(error.refusal)
         return
-    stream.set_position(START.offset, cursor := join_cursors(field.partitions, cursors))
+    stream.set_position(START.offset, cursor := join_cursors(calls.partitions, cursors))
     stream.used_journals.update(cursors)
-    stream.merge_parts = partial(_merge_parts, field, cursors)
+    stream.merge_parts = partial(_merge_parts, stream, calls.partitions, cursors)
     if after is None and selects_fields_of(info, SubscriptionStarted):
         yield SubscriptionStarted(cursor=cursor)
 
 
 async def _merge_parts(
-    field: RootField, cursors: JournalCursors, run: RunInJournal
+    stream: StreamContext, partitions: PartitionMap, cursors: JournalCursors, run: RunInJournal
 ) -> AsyncGenerator[StreamMessage, None]:
     """Yield the messages of all parts until one ends. Unless that is with an error, set `is_interrupted`."""
-    stream: StreamContext = field.info.context
     # While the client is slow, further messages wait in their journals, which end a part that is too far behind.
     queue = asyncio.Queue[tuple[Partition, StreamMessage | Exception | None]](stream.limits.waiting_messages)
 
@@ -87,7 +87,7 @@ async def _merge_parts(
                 yield replace(message, cursor=stream.position.cursor)
                 return
             cursors[partition] = message.cursor
-            stream.set_position(START.offset, cursor := join_cursors(field.partitions, cursors))
+            stream.set_position(START.offset, cursor := join_cursors(partitions, cursors))
             for value in filter(None, (response["data"] or {}).values()):
                 value.update(dict.fromkeys(note["cursor_keys"], cursor))
             yield StreamMessage(orjson.dumps(response).decode(), cursor=cursor)

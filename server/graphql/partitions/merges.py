@@ -11,8 +11,9 @@ from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import conflict
+from server.graphql.journals.calls import gather
 from server.graphql.partitions.places import find_place, locate
-from server.graphql.partitions.root_field import Answer, RootField, check_answers, gather
+from server.graphql.partitions.root_field import Answer, RootField, check_answers
 from server.graphql.queries.analytics.types import Analytics
 from server.graphql.queries.users import UserList
 

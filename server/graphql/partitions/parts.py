@@ -81,7 +81,7 @@ async def answer_call(
 ) -> Any:
     """Run the part that a call describes in an open journal. The caller was authenticated and charged before."""
     name, partition = parse_journal_name(tenant.name)
-    context = create_context(decode_identity(call["identity"]), Route(name, tenant.catalog.partitions).to(partition))
+    context = create_context(_decode_identity(call["identity"]), Route(name, tenant.catalog.partitions).to(partition))
     part, answer = Part(call["options"]), dict[str, Any]()
     context.is_metered, context.merged_part = False, part if call["is_merged"] else None
     context.execute_root = partial(_execute_root, call, answer)
@@ -154,7 +154,7 @@ def encode_identity(identity: Identity) -> dict[str, Any]:
     }  # fmt: skip
 
 
-def decode_identity(data: Mapping[str, Any]) -> Identity:
+def _decode_identity(data: Mapping[str, Any]) -> Identity:
     principal = Principal(**{**data["principal"], "owners": frozenset(data["principal"]["owners"])})
     scopes, role, kind = frozenset(map(Scope, data["scopes"])), Role(data["role"]), PrincipalKind(data["kind"])
     return LOCAL if data["is_local"] else Identity(principal, scopes, data["tenant"], None, data["key"], role, kind)

@@ -10,7 +10,8 @@ from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import invalid
-from server.graphql.partitions.root_field import RootField, gather
+from server.graphql.journals.calls import gather
+from server.graphql.partitions.root_field import RootField
 from server.graphql.types.scalars import Domain
 
 _REFERENCE_NAMES = ("stream", "source", "target")

@@ -1,26 +1,20 @@
 """A root field of an operation on a partitioned tenant, and the ways to run it in the tenant's journals."""
 
-import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from contextlib import nullcontext
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 import structlog
 from graphql import GraphQLResolveInfo, OperationType
 
 from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError
-from memql.catalog.partitions import HOME, Partition, PartitionMap
+from memql.catalog.partitions import Partition
 from memql.errors import Refusal, invalid
-from server.graphql.context import Context
+from server.graphql.journals.calls import JournalCalls, gather
 from server.graphql.partitions.parts import decode_value, encode_identity
 from server.partitions.peers import decode_refusal
 from server.partitions.routing import PARTITION_HEADER, PARTITION_REQUIRED, spans_partitions
-
-T = TypeVar("T")
-
-_CONCURRENT_PARTS = 16
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,18 +50,12 @@ def require_partition(message: str, alternative: str = "") -> RefusedError:
 
 
 @dataclass(frozen=True, slots=True)
-class RootField:
+class RootField(JournalCalls):
     """`arguments` have their names in the schema. `operation` is what a journal needs to run the operation."""
 
-    context: Context
     info: GraphQLResolveInfo[Any]
     arguments: Mapping[str, Any]
     operation: Mapping[str, Any]
-
-    @property
-    def partitions(self) -> PartitionMap:
-        assert self.context.route.partitions
-        return self.context.route.partitions
 
     @property
     def spans_partitions(self) -> bool:
@@ -77,28 +65,12 @@ class RootField:
     def own_partition(self) -> int:
         return self.partitions.partition_of(self.context.principal.id)
 
-    @property
-    def journals(self) -> list[Partition]:
-        """Those in which the caller may see something, the home first."""
-        principal = self.context.principal
-        if principal.admin:
-            return self.partitions.partitions
-        return [HOME, *sorted(set(map(self.partitions.partition_of, (principal.id, *principal.owners))))]
-
     def read(self, path: str) -> Any:
         """Return the argument at a path such as `input.stream`; None if it is missing."""
         value: Any = self.arguments
         for name in filter(None, path.split(".")):
             value = value.get(name) if isinstance(value, Mapping) else None
         return value
-
-    async def call(self, partition: Partition, handler: str, argument: Any, *, is_repeatable: bool = True) -> Any:
-        """Call a handler of `Peers` in one journal. A part has a deadline of its own."""
-        context = self.context
-        with context.deadline.paused() if context.deadline else nullcontext():
-            return await context.tenants.peers.call(
-                context.tenant_name, self.partitions, partition, handler, argument, is_repeatable=is_repeatable
-            )
 
     async def run(
         self, partition: Partition, changes: Mapping[str, Any] | None = None, *, is_merged: bool = True, **options: Any
@@ -131,20 +103,6 @@ class RootField:
     async def run_in_all(self, changes: Mapping[str, Any] | None = None, **options: Any) -> list[Answer]:
         """Run the field in all `journals`. Raise `FailedPartError` if one fails."""
         return check_answers(await gather(lambda each: self.run(each, changes, **options), self.journals))
-
-
-async def gather(work: Callable[[Any], Awaitable[T]], journals: Iterable[Partition]) -> list[T]:
-    """Return the results for some journals. A failure is raised when all have ended, so that no write outlives it."""
-    slots = asyncio.Semaphore(_CONCURRENT_PARTS)
-
-    async def run(partition: Partition) -> T:
-        async with slots:
-            return await work(partition)
-
-    results: list[Any] = await asyncio.gather(*map(run, journals), return_exceptions=True)
-    if failure := next((each for each in results if isinstance(each, BaseException)), None):
-        raise failure
-    return results
 
 
 def check_answers(answers: list[Answer]) -> list[Answer]:

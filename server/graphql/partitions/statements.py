@@ -9,7 +9,8 @@ from memql.catalog.partitions import HOME
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 from memql.syntax.traversal import walk_syntax
-from server.graphql.partitions.root_field import Answer, RootField, check_answers, gather, require_partition
+from server.graphql.journals.calls import gather
+from server.graphql.partitions.root_field import Answer, RootField, check_answers, require_partition
 from server.graphql.queries.memql import MemqlColumn, MemqlResult
 
 _READING = (

@@ -10,9 +10,9 @@ from memql.catalog.partitions import PartitionMap, describe_partition
 from memql.errors import Refusal, unavailable
 from server.graphql.connections.cursors import ChangeCursor, format_cursor
 from server.graphql.context import Context, ResolverInfo
-from server.graphql.partitions.change_cursors import join_cursors
-from server.graphql.partitions.root_field import RootField
-from server.graphql.partitions.webhooks import WebhookCopies, list_copies
+from server.graphql.journals.calls import JournalCalls
+from server.graphql.journals.change_cursors import join_cursors
+from server.graphql.journals.webhooks import WebhookCopies, list_copies
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Position, Timestamp
@@ -72,7 +72,7 @@ def merge_copies(context: Context, partitions: PartitionMap, copies: WebhookCopi
 async def _list_webhooks(info: ResolverInfo) -> list[Webhook]:
     if partitions := info.context.route.partitions:
         try:
-            copies = await list_copies(RootField(info.context, info._raw_info, {}, {}))
+            copies = await list_copies(JournalCalls(info.context))
         except RefusedError as error:
             raise RefusalError(error.refusal) from None
         return [merge_copies(info.context, partitions, each) for each in copies.values()]

@@ -13,7 +13,7 @@ from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from memql.errors import invalid
 from server.graphql.connections.cursors import ChangeCursor, format_cursor, parse_cursor, parse_offset
-from server.graphql.partitions.root_field import RootField, gather
+from server.graphql.journals.calls import JournalCalls, gather
 
 JournalCursors: TypeAlias = dict[Partition, str]
 
@@ -24,16 +24,16 @@ def join_cursors(partitions: PartitionMap, cursors: Mapping[Partition, str]) -> 
     return ".".join((_PREFIX + partitions.checksum, *(cursors.get(each, "") for each in partitions.partitions)))
 
 
-async def find_starts(field: RootField, after: str | None, *, is_timed: bool = False) -> JournalCursors:
+async def find_starts(calls: JournalCalls, after: str | None, *, is_timed: bool = False) -> JournalCursors:
     """Return where each of the caller's journals begins: behind `after`, or else now. Reminders have cursors that are
     timed. Raise `RefusedError`."""
-    journals, partitions = field.journals, field.partitions
+    journals, partitions = calls.journals, calls.partitions
 
     def parse(text: str) -> ChangeCursor | TimedCursor:
         return unwrap(parse_cursor(TimedCursor, text)) if is_timed else unwrap(parse_offset(text))
 
     if after is None:
-        ends = await gather(lambda each: field.call(each, "find_end", None), journals)
+        ends = await gather(lambda each: calls.call(each, "find_end", None), journals)
         starts = (TimedCursor(position, at) if is_timed else ChangeCursor(position) for position, at in ends)
         return dict(zip(journals, map(format_cursor, starts), strict=True))
     if after.startswith(_PREFIX):
@@ -43,7 +43,7 @@ async def find_starts(field: RootField, after: str | None, *, is_timed: bool = F
         cursors = dict(zip(partitions.partitions, texts, strict=True))
         return {each: format_cursor(parse(cursors[each])) for each in journals}
     start = parse(after)
-    if start.position and start.position >= await field.call(HOME, "find_split", None):
+    if start.position and start.position >= await calls.call(HOME, "find_split", None):
         raise _refuse_cursor("this is a place in one journal, but the request covers all partitions of the tenant")
     if isinstance(start, ChangeCursor) and start.change < RECORD_END:
         start = ChangeCursor(max(start.position - 1, 0))  # The split may have divided the changes of its record.

@@ -15,8 +15,8 @@ from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import Reason, invalid
 from server.graphql.connections.cursors import parse_offset
-from server.graphql.partitions.change_cursors import find_starts
-from server.graphql.partitions.root_field import RootField, gather
+from server.graphql.journals.calls import JournalCalls, gather
+from server.graphql.journals.change_cursors import find_starts
 from server.partitions.peers import Handler
 from server.webhooks.dispatcher import DeliveryStatus, WebhookDispatcher
 from server.webhooks.webhook import Webhook, decode_webhook
@@ -24,35 +24,35 @@ from server.webhooks.webhook import Webhook, decode_webhook
 WebhookCopies = dict[Partition, tuple[Webhook, DeliveryStatus]]
 
 
-async def list_copies(field: RootField) -> dict[str, WebhookCopies]:
+async def list_copies(calls: JournalCalls) -> dict[str, WebhookCopies]:
     """Return what the journals have of each webhook, by its id. Raise `RefusedError`, like the next two functions."""
-    lists = await gather(lambda each: field.call(each, "list_webhooks", None), field.journals)
+    lists = await gather(lambda each: calls.call(each, "list_webhooks", None), calls.journals)
     copies: dict[str, WebhookCopies] = {}
-    for partition, entries in zip(field.journals, lists, strict=True):
+    for partition, entries in zip(calls.journals, lists, strict=True):
         for fields, status in entries:
             copies.setdefault(fields["id"], {})[partition] = decode_webhook(fields), DeliveryStatus(**status)
     return copies
 
 
-async def add_copies(field: RootField, webhook: Webhook, after: str | None) -> tuple[WebhookCopies, str]:
+async def add_copies(calls: JournalCalls, webhook: Webhook, after: str | None) -> tuple[WebhookCopies, str]:
     """Give a webhook to every journal. Return these copies, and its secret."""
-    starts = await find_starts(field, after)
+    starts = await find_starts(calls, after)
     copies = {each: replace(webhook, offset=(*unwrap(parse_offset(starts[each])),)) for each in starts}
-    field.context.note_effects()
+    calls.context.note_effects()
     try:
-        secret = await field.call(HOME, "add_webhook", asdict(copies[HOME]))
-        await gather(lambda each: field.call(each, "add_webhook", asdict(copies[each])), field.journals[1:])
+        secret = await calls.call(HOME, "add_webhook", asdict(copies[HOME]))
+        await gather(lambda each: calls.call(each, "add_webhook", asdict(copies[each])), calls.journals[1:])
     except RefusedError:
         with suppress(RefusedError):  # Then `webhooks` shows it as incomplete.
-            await remove_copies(field, webhook.id)
+            await remove_copies(calls, webhook.id)
         raise
     return {partition: (each, DeliveryStatus()) for partition, each in copies.items()}, secret
 
 
-async def remove_copies(field: RootField, id_: str) -> None:
-    field.context.note_effects()
-    for journals in (field.journals[1:], [HOME]):
-        await gather(lambda each: field.call(each, "remove_webhook", id_), journals)
+async def remove_copies(calls: JournalCalls, id_: str) -> None:
+    calls.context.note_effects()
+    for journals in (calls.journals[1:], [HOME]):
+        await gather(lambda each: calls.call(each, "remove_webhook", id_), journals)
 
 
 def create_handlers(dispatcher: WebhookDispatcher) -> dict[str, Handler]:

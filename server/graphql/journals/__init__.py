@@ -1,0 +1,1 @@
+"""The calls by which resolvers and rules reach the other journals of a partitioned tenant."""

@@ -1,0 +1,56 @@
+"""Call the journals in which the caller of a request may see something."""
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable
+from contextlib import nullcontext
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+from memql.catalog.partitions import HOME, Partition, PartitionMap
+from server.graphql.context import Context
+
+T = TypeVar("T")
+
+_CONCURRENT_PARTS = 16
+
+
+@dataclass(frozen=True, slots=True)
+class JournalCalls:
+    """Those of a request to a partitioned tenant."""
+
+    context: Context
+
+    @property
+    def partitions(self) -> PartitionMap:
+        assert self.context.route.partitions
+        return self.context.route.partitions
+
+    @property
+    def journals(self) -> list[Partition]:
+        """Those in which the caller may see something, the home first."""
+        principal = self.context.principal
+        if principal.admin:
+            return self.partitions.partitions
+        return [HOME, *sorted(set(map(self.partitions.partition_of, (principal.id, *principal.owners))))]
+
+    async def call(self, partition: Partition, handler: str, argument: Any, *, is_repeatable: bool = True) -> Any:
+        """Call a handler of `Peers` in one journal. A part has a deadline of its own."""
+        context = self.context
+        with context.deadline.paused() if context.deadline else nullcontext():
+            return await context.tenants.peers.call(
+                context.tenant_name, self.partitions, partition, handler, argument, is_repeatable=is_repeatable
+            )
+
+
+async def gather(work: Callable[[Any], Awaitable[T]], journals: Iterable[Partition]) -> list[T]:
+    """Return the results for some journals. A failure is raised when all have ended, so that no write outlives it."""
+    slots = asyncio.Semaphore(_CONCURRENT_PARTS)
+
+    async def run(partition: Partition) -> T:
+        async with slots:
+            return await work(partition)
+
+    results: list[Any] = await asyncio.gather(*map(run, journals), return_exceptions=True)
+    if failure := next((each for each in results if isinstance(each, BaseException)), None):
+        raise failure
+    return results
