@@ -91,6 +91,8 @@ class Peers:
             return tenant
         try:
             if tenant.catalog.partitions is None or tenant.catalog.partitions.id != call["map"]:
+                if not tenant.log.is_current():  # It has moved while it was opened, and may have no records here.
+                    return NOT_OWNER
                 message = f"`{name}` belongs to another tenant of this name"
                 return unavailable("PARTITION_DIFFERS", message, "restore the whole tenant from one backup")
             return await self.handlers[call["name"]](tenant, call["argument"])
