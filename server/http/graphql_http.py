@@ -50,6 +50,7 @@ from server.graphql.context_queue import OVERLOADED
 from server.graphql.executable_schema import NO_SUCH_OPERATION, Schema, format_errors
 from server.graphql.execution.documents import resolve_document_id
 from server.graphql.journals.answers import find_outdated_here
+from server.graphql.journals.calls import list_relation_names_here
 from server.graphql.journals.change_cursors import find_end, find_split
 from server.graphql.mutations.divided_proposals import write_proposed
 from server.graphql.partitions.dispatch import prepare_dispatch
@@ -128,6 +129,7 @@ class Endpoint(GraphQL[Context, None]):
         tenants.peers.handlers |= {
             "field": partial(answer_call, self._create_part_context, self._execute_part),
             "locate": locate_here,
+            "list_relation_names": list_relation_names_here,
             "find_end": find_end,
             "find_split": find_split,
             "find_outdated": find_outdated_here,

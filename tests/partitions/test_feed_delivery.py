@@ -134,7 +134,9 @@ def test_webhook_of_several_processes_survives_a_kill(start, receiver):
 
 def test_interrupted_creation_or_deletion_is_shown_and_can_be_repeated(start, receiver):
     server = start()
-    id_ = create_webhook(server, receiver, kinds=["Task"])
+    statement = {"query": 'mutation { memqlWrite(input: {statement: "CREATE (:A)-[:ABOVE]->(:B)"}) { __typename } }'}
+    httpx.post(server.url, json=statement, headers={"x-memql-tenant": "shop"})
+    id_ = create_webhook(server, receiver, kinds=["ABOVE"])  # Only one partition has this kind.
     (server.data / "tenants/shop.1/webhooks.json").unlink()
     assert "missing in partition 1" in list_webhooks(server)[0]["problem"]
     assert "webhook" in server.execute(DELETE, "shop", id=id_)["deleteWebhook"]

@@ -149,6 +149,15 @@ async def test_reminders_come_once_and_resume(memql_db):
     assert sorted(it["item"]["id"] for each in messages for it in each["reminders"]) == sorted(ids)
 
 
+async def test_relation_kind_of_one_partition_can_be_named(memql_db):
+    memql_db.user(BEN).execute("CREATE (:Shelf {row: 1})-[:ABOVE]->(:Shelf {row: 2})")
+    query = f'subscription ($kinds: [String!]) {{ relationChanged(kinds: $kinds, after: "0") {{ {ENDS} }} }}'
+    async with subscribe(memql_db, query, kinds=["ABOVE"]) as socket:
+        assert (await receive(socket, 1))[0]["__typename"] == "RelationChanged"
+    async with subscribe(memql_db, query, kinds=["BELOW"]) as socket:
+        assert (await socket.data())["problems"] == [{"code": "UNKNOWN_RELATION"}]
+
+
 async def test_typed_subscriptions(memql_db):
     memql_db.apply_typedefs("type Product @node(domain: ORGANIZATION) { name: String! } type Cart @node { n: Int! }")
     carts = "subscription { cartChanged { ... on Message { cursor } ... on CartChanged { cart { n } } } }"

@@ -2,28 +2,25 @@
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict
 from typing import Any
 
 from engine.database.read.answers import find_consequences
 from engine.database.read.read_options import ReadOptions
-from engine.model.commands import Principal
 from engine.model.events import ItemRetired
 from engine.tenant.tenant import Tenant
-from server.graphql.journals.calls import JournalCalls, gather
+from server.graphql.journals.calls import JournalCalls, decode_principal, encode_principal, gather
 
 
 async def find_outdated(calls: JournalCalls, ids: Sequence[str], position: int | None) -> list[str]:
     """Return the IDs of the answers that the caller may see, and that relied on the items which the home's record at
     `position` has retired. None is for a dry run. Raise `RefusedError`."""
-    principal = asdict(calls.context.principal) | {"owners": sorted(calls.context.principal.owners)}
-    call = {"principal": principal, "ids": ids, "position": position}
+    call = {"principal": encode_principal(calls.context.principal), "ids": ids, "position": position}
     lists = await gather(lambda each: calls.call(each, "find_outdated", call), calls.journals[1:])
     return [id_ for each in lists for id_ in each]
 
 
 async def find_outdated_here(tenant: Tenant, call: Mapping[str, Any]) -> list[str]:
-    principal = Principal(**{**call["principal"], "owners": frozenset(call["principal"]["owners"])})
+    principal = decode_principal(call["principal"])
 
     def find() -> list[str]:
         with tenant.read_view(principal) as view:

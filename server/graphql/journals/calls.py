@@ -1,11 +1,13 @@
 """Call the journals in which the caller of a request may see something."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import nullcontext
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from typing import Any, TypeVar
 
+from engine.model.commands import Principal
+from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from server.graphql.context import Context
 
@@ -40,6 +42,25 @@ class JournalCalls:
             return await context.tenants.peers.call(
                 context.tenant_name, self.partitions, partition, handler, argument, is_repeatable=is_repeatable
             )
+
+
+def encode_principal(principal: Principal) -> dict[str, Any]:
+    return asdict(principal) | {"owners": sorted(principal.owners)}
+
+
+def decode_principal(fields: Mapping[str, Any]) -> Principal:
+    return Principal(**{**fields, "owners": frozenset(fields["owners"])})
+
+
+async def list_relation_names(calls: JournalCalls) -> list[str]:
+    """Return the relation kinds that the caller's filter may name. Each journal has its own plain relations."""
+    principal = encode_principal(calls.context.principal)
+    lists = await gather(lambda each: calls.call(each, "list_relation_names", principal), calls.journals)
+    return sorted({name for each in lists for name in each})
+
+
+async def list_relation_names_here(tenant: Tenant, principal: Mapping[str, Any]) -> list[str]:
+    return (await asyncio.to_thread(tenant.catalog_for, decode_principal(principal))).relation_names
 
 
 async def gather(work: Callable[[Any], Awaitable[T]], journals: Iterable[Partition]) -> list[T]:

@@ -1,5 +1,6 @@
 """The mutations that create and delete webhooks."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -13,7 +14,7 @@ from memql.errors import Refusal, invalid, not_found
 from server.graphql.connections.cursors import ChangeCursor, parse_offset
 from server.graphql.connections.filter_compiler import check_names
 from server.graphql.context import ResolverInfo
-from server.graphql.journals.calls import JournalCalls
+from server.graphql.journals.calls import JournalCalls, list_relation_names
 from server.graphql.journals.webhooks import add_copies, list_copies, remove_copies
 from server.graphql.mutations.field import create_mutation
 from server.graphql.queries.webhooks import Webhook, get_dispatcher, merge_copies, to_webhook
@@ -60,9 +61,10 @@ async def _create_webhook(info: ResolverInfo, input_: CreateWebhookInput) -> Any
         message = f"the kinds have more than {MAX_KIND_CHARACTERS:,} characters"
         return invalid("INVALID_VALUE", message, "kinds", "leave them out to get all")
 
-    def prepare(tenant: Tenant) -> stored.Webhook | Refusal:
+    def prepare(tenant: Tenant, other_names: Sequence[str] = ()) -> stored.Webhook | Refusal:
         catalog = tenant.catalog_for(context.principal)
-        if refusal := check_names("kind", kinds, [*catalog.kind_names, *catalog.relation_names], catalog.open):
+        names = [*catalog.kind_names, *catalog.relation_names, *other_names]
+        if refusal := check_names("kind", kinds, names, catalog.open):
             return refusal
         return stored.Webhook(
             f"whk_{create_ulid(tenant.clock)}", input_.url, kinds, input_.include_texts, context.principal.id,
@@ -77,7 +79,8 @@ async def _create_webhook(info: ResolverInfo, input_: CreateWebhookInput) -> Any
 
     try:
         if partitions := context.route.partitions:
-            webhook = unwrap(await context.run_on_tenant(prepare))
+            names = await list_relation_names(JournalCalls(context))
+            webhook = unwrap(await context.run_on_tenant(lambda tenant: prepare(tenant, names)))
             copies, secret = await add_copies(JournalCalls(context), webhook, input_.after)
             payload = CreateWebhookPayload(webhook=merge_copies(context, partitions, copies), secret=secret)
         else:

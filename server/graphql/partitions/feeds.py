@@ -17,8 +17,9 @@ from graphql.execution.values import VariableValues, get_argument_values
 
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.catalog.partitions import HOME, Partition, PartitionMap
+from server.graphql.connections.filter_compiler import check_names
 from server.graphql.execution.selection import read_variables, selects_fields_of
-from server.graphql.journals.calls import JournalCalls
+from server.graphql.journals.calls import JournalCalls, list_relation_names
 from server.graphql.journals.change_cursors import JournalCursors, find_starts, join_cursors
 from server.graphql.partitions.places import find_filtered_place
 from server.graphql.partitions.root_field import RootField, require_partition
@@ -32,6 +33,7 @@ from server.graphql.subscriptions.operation_stream import (
     StreamContext,
     StreamMessage,
 )
+from server.graphql.subscriptions.relations import RelationFeed
 from server.graphql.types.errors import error_of
 
 
@@ -43,6 +45,8 @@ async def follow_all(info: GraphQLResolveInfo[Any], source: object, after: str |
         tenant = unwrap(await stream.get_tenant())
         if isinstance(source, RecordSubscription):
             unwrap(source.feed.check_access(stream, tenant))
+            if isinstance(feed := source.feed, RelationFeed) and feed.kinds:
+                unwrap(check_names("relation kind", feed.kinds, await list_relation_names(calls), tenant.catalog.open))
         cursors = await find_starts(calls, after, is_timed=not isinstance(source, RecordSubscription))
     except RefusedError as error:
         yield error_of(error.refusal)

@@ -7,7 +7,7 @@ their responses, since only the journal that has an item can read what is nested
 
 import sys
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import asdict, dataclass, fields, is_dataclass
+from dataclasses import dataclass, fields, is_dataclass
 from enum import Enum
 from functools import partial
 from typing import Any
@@ -20,7 +20,6 @@ from graphql.execution.values import get_argument_values
 from graphql.pyutils import Path
 
 from engine.database.journal.record_log import NOT_OWNER
-from engine.model.commands import Principal
 from engine.model.partitions import MisplacedWrite
 from engine.tenant.partition_journals import parse_journal_name
 from engine.tenant.tenant import Tenant
@@ -29,6 +28,7 @@ from server.auth.identity import LOCAL, Identity, PrincipalKind, Role, Scope
 from server.graphql.context import Context
 from server.graphql.execution.executor.executor import CompilingExecutor
 from server.graphql.execution.selection import path_of
+from server.graphql.journals.calls import decode_principal, encode_principal
 from server.graphql.types.errors import Error, RefusalError, error_of
 from server.graphql.types.nodes import Node
 from server.partitions.peers import decode_refusal, encode_refusal
@@ -147,7 +147,7 @@ def _replace(arguments: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[s
 
 def encode_identity(identity: Identity) -> dict[str, Any]:
     """Return what decides the rights of a caller, without its credentials."""
-    principal = asdict(identity.principal) | {"owners": sorted(identity.principal.owners)}
+    principal = encode_principal(identity.principal)
     return {
         "principal": principal, "scopes": [each.value for each in identity.scopes], "tenant": identity.tenant,
         "key": identity.key, "role": identity.role.value, "kind": identity.kind.value, "is_local": identity is LOCAL,
@@ -155,7 +155,7 @@ def encode_identity(identity: Identity) -> dict[str, Any]:
 
 
 def _decode_identity(data: Mapping[str, Any]) -> Identity:
-    principal = Principal(**{**data["principal"], "owners": frozenset(data["principal"]["owners"])})
+    principal = decode_principal(data["principal"])
     scopes, role, kind = frozenset(map(Scope, data["scopes"])), Role(data["role"]), PrincipalKind(data["kind"])
     return LOCAL if data["is_local"] else Identity(principal, scopes, data["tenant"], None, data["key"], role, kind)
 

@@ -50,6 +50,8 @@ class RelationFeed:
     fields: Sequence[RequestedField]
 
     def check_access(self, stream: StreamContext, tenant: Tenant) -> Refusal | None:
+        if stream.stream_rule or stream.caller.is_part:  # The kinds are compared with those of all journals.
+            return None
         catalog = tenant.catalog_for(stream.principal)
         return check_names("relation kind", self.kinds, catalog.relation_names, catalog.open)
 
