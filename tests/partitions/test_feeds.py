@@ -137,6 +137,28 @@ async def test_outdated_answers_are_those_of_all_journals(memql_db):
         assert {each["answer"]["id"] for each in await receive(socket, 4)} == set(answers)
 
 
+def test_preview_of_a_write_has_the_outdated_answers_of_all_journals(memql_db):
+    section, answers = answer_from_handbook(memql_db)
+    query = """query ($write: WriteInput!, $first: Int!) { writePreview(write: $write, first: $first) {
+        counts { count } effects { node { id } } outdatedAnswers { totalCount nodes { id } } } }"""
+
+    def preview(write, first=10, **options):
+        return read(memql_db, query, {"write": write, "first": first}, **options)["writePreview"]
+
+    forget = {"forgetItem": {"id": section}}
+    whole = preview(forget)
+    assert {"node": {"id": section}} in whole["effects"]
+    assert whole["outdatedAnswers"] == {"totalCount": 4, "nodes": [{"id": each} for each in reversed(answers)]}
+    assert preview(forget, 1)["outdatedAnswers"] == {"totalCount": 4, "nodes": [{"id": answers[-1]}]}
+    own = preview(forget, key=create_key(memql_db, f'principal: "{BEN}", role: CURATOR'))["outdatedAnswers"]
+    assert {each["id"] for each in own["nodes"]} == set(answers[::2])
+    for harmless in (
+        {"rememberEntity": {"name": "Returns", "domain": "ORGANIZATION"}},
+        {"forgetItem": {"id": answers[1]}},
+    ):
+        assert preview(harmless)["outdatedAnswers"] == {"totalCount": 0, "nodes": []}
+
+
 async def test_reminders_come_once_and_resume(memql_db):
     query = f"""subscription ($after: String) {{
         reminders(after: $after) {{ {ENDS} ... on RemindersDue {{ reminders {{ item {{ id }} }} }} }} }}"""

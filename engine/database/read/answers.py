@@ -176,9 +176,13 @@ def find_outdated_answers(view: ReadView) -> Numbers:
     return np.unique(np.array([source.relation.source for source in sources if source.change], np.int64))
 
 
-def find_consequences(view: ReadView, events: Sequence[Event]) -> dict[int, list[int]]:
-    """Return the visible answers that the events of a record outdate, each with the roots of the changed items on which
-    it relied. `view` is the state before the record."""
+def find_changed_items(view: ReadView, events: Sequence[Event]) -> list[ItemState]:
+    """Return the visible items that the events of a record change in a way that outdates answers."""
+    return view.last_known_items(_find_changes(view, events)[1])
+
+
+def _find_changes(view: ReadView, events: Sequence[Event]) -> tuple[dict[int, ItemState], list[int]]:
+    """Return the next state of the items that the events end or replace, and the roots of those that really differ."""
     changes = [event for event in events if isinstance(event, ItemRecorded | ItemRetired)]
     changes = [event for event in changes if isinstance(event, ItemRetired) or event.previous]
     before = {item.root: item for item in view.last_known_items({event.root for event in changes})}
@@ -192,6 +196,13 @@ def find_consequences(view: ReadView, events: Sequence[Event]) -> dict[int, list
         for root, item in after.items()
         if find_change(before[root], item) or read_shown(view.catalog, before[root]) != read_shown(view.catalog, item)
     ]
+    return after, changed
+
+
+def find_consequences(view: ReadView, events: Sequence[Event]) -> dict[int, list[int]]:
+    """Return the visible answers that the events of a record outdate, each with the roots of the changed items on which
+    it relied. `view` is the state before the record."""
+    after, changed = _find_changes(view, events)
     rows = list_ended_rows(events)
     ends = np.setdiff1d(_list_ends(view, rows[rows < view.adjacency.count]), changed)
     ends = ends[ends < view.scope.count]

@@ -8,11 +8,12 @@ from typing import Any
 from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME, Partition
-from server.graphql.execution.selection import requested_fields
+from server.graphql.execution.selection import nested_fields, requested_fields
 from server.graphql.journals.calls import gather
 from server.graphql.mutations.batch import WriteBatchPayload, check_refusals_are_selected
+from server.graphql.partitions.merges import add_up
 from server.graphql.partitions.places import choose_place, find_place, list_ids, list_references, locate
-from server.graphql.partitions.root_field import Answer, FailedPartError, RootField
+from server.graphql.partitions.root_field import FailedPartError, RootField, check_answers
 from server.graphql.types.errors import Error, error_of
 from server.graphql.types.scalars import Position
 
@@ -21,8 +22,21 @@ def _list_references(write: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     return [each for input_ in write.values() if input_ for each in list_references(input_)]
 
 
-async def preview_write(field: RootField) -> Answer:
-    return await field.run_alone(await find_place(field, _list_references(field.read("write"))))
+async def preview_write(field: RootField) -> Any:
+    """A change of the organization's items also outdates answers in every partition."""
+    place = await find_place(field, _list_references(field.read("write")))
+    if not nested_fields(requested_fields(field.info), "outdatedAnswers"):
+        return await field.run_alone(place)
+    answer = await field.run(place)
+    if isinstance(answer.refusal, MisplacedWrite):
+        answer = await field.run(answer.refusal.partition)
+    preview = check_answers([answer])[0].value
+    if ids := answer.notes["changed_ids"]:
+        others = check_answers(await gather(lambda each: field.run(each, changed_ids=ids), field.journals[1:]))
+        answers = add_up([each.value.outdated_answers for each in (answer, *others)])
+        answers.nodes = sorted(answers.nodes, key=lambda each: each.recorded_at, reverse=True)[: field.read("first")]
+        preview.outdated_answers = answers
+    return preview
 
 
 async def write_batch(field: RootField) -> Any:

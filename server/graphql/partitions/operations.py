@@ -116,7 +116,7 @@ TABLE: Mapping[Rule, str] = {
         acceptProposal rejectProposal correctItem supersedeItem forgetItem pinItem correctRelation forgetRelation
         createGrant acceptGrant revokeGrant blockSharer unblockSharer""",
     Rule(_run_where_named, "Runs in the journal of its `run`. A position needs a name.", True): "undo undoPreview",
-    Rule(batches.preview_write, "Runs where the write would.", True): "writePreview",
+    Rule(batches.preview_write, "Runs where the write would. Outdated answers come from all.", True): "writePreview",
     Rule(_run_with_items, "Runs in the journal of its events."): "turnChanges undoChange",
     Rule(
         batches.write_batch,

@@ -7,10 +7,11 @@ from typing import Annotated, Any
 import strawberry
 
 from engine.database.query.write_summary import Change, describe_changes
-from engine.database.read.answers import find_consequences
+from engine.database.read.answers import find_changed_items, find_consequences
 from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
+from engine.model.partitions import is_shared
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, over_limit
 from server.graphql.connections.answers import list_answers
@@ -70,7 +71,19 @@ async def read_write_preview(
     if isinstance(command, Refusal):
         raise RefusalError(command)
 
+    part = context.merged_part
+
+    def preview_copy(tenant: Tenant, ids: Sequence[str]) -> WritePreview:
+        """Return only the private answers of a partition that relied on the items which the home would change."""
+        with tenant.read_view(context.principal, ANY_TIME) as view:
+            ends = [ItemRetired(it.id, it.root, it.dense) for it in map(view.index.item, ids) if it]
+            roots = [it.root for it in view.last_known_items(find_consequences(view, ends)) if not is_shared(it)]
+            answers = list_answers(context.response_builder(view), [roots], first, answer_fields)[0]
+            return WritePreview(position=Position(view.position), counts=[], effects=[], outdated_answers=answers)
+
     def preview(tenant: Tenant) -> WritePreview | Refusal:
+        if part and (changed_ids := part.options.get("changed_ids")):
+            return preview_copy(tenant, changed_ids)
         if not 0 <= first <= tenant.limits.read_rows:
             return over_limit("read_rows", tenant.limits.read_rows, first, "first")
         decision = tenant.preview(command, context.principal)
@@ -80,6 +93,8 @@ async def read_write_preview(
             events = _visible_events(view, decision.events)
             changes = describe_changes(view, events)
             consequences = find_consequences(view, events) if answer_fields else {}
+            if part:
+                part.notes["changed_ids"] = [each.id for each in find_changed_items(view, events) if is_shared(each)]
             builder = context.response_builder(view)
             nodes = builder.nodes([change.id or "" for change in changes[:first]], fields, includes_ended=True)
             return WritePreview(
