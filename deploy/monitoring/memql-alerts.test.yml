@@ -142,7 +142,7 @@ tests:
             exp_annotations:
               summary: The server a is overloaded, and refuses requests for contexts.
               action: >-
-                Run `memql doctor`. Spread the users over more tenants and processes, or use faster processors. If no
+                Run `memql doctor`. Spread the users over more partitions and processes, or use faster processors. If no
                 person waits for these contexts, raise `requests.context_queue_ms`.
 
   - name: a tenant was restored to an earlier position
@@ -242,6 +242,25 @@ tests:
             exp_annotations:
               summary: Shards of the cluster have no owner, so their tenants are not served.
               action: Run `memql cluster status`, which says what is wrong. Start or resume nodes, and check etcd.
+
+  - name: one partition gets no copies, while another keeps up with a busy home
+    interval: 1m
+    input_series:
+      - series: memql_journal_position{instance="a", tenant="t", partition="home", process="0"}
+        values: 0+10x20
+      - series: memql_copy_lag_records{instance="a", tenant="t", partition="0", process="0"}
+        values: 2x20
+      - series: memql_copy_lag_records{instance="a", tenant="t", partition="1", process="0"}
+        values: 0+10x20
+    alert_rule_test:
+      - { alertname: MemqlCopiesBehind, eval_time: 5m, exp_alerts: [] }
+      - alertname: MemqlCopiesBehind
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a, tenant: t, partition: "1" }
+            exp_annotations:
+              summary: Partition 1 of the tenant t lacks changes of the organization.
+              action: Read its problem on the console's page Operate. Run `memql doctor`, or `memql cluster status`.
 
   - name: the language model is down
     interval: 1m

@@ -65,6 +65,22 @@ groups:
             If its lag falls, as after an import or a rebuild, wait. Otherwise read its problem in /readyz with the
             administrator's key, and run `memql doctor`, which tries the models.
 
+      # As above: the partition lacks more records than its home has written in 5 minutes.
+      - alert: MemqlCopiesBehind
+        expr: |
+          max without (process) (memql_copy_lag_records)
+          > ignoring (partition) group_left ()
+          clamp_min(
+            max without (process) (memql_journal_position{partition="home"})
+            - max without (process) (memql_journal_position{partition="home"} offset 5m),
+            0
+          )
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Partition {{ $labels.partition }} of the tenant {{ $labels.tenant }} lacks changes of the organization.
+          action: Read its problem on the console's page Operate. Run `memql doctor`, or `memql cluster status`.
+
       # This is the worker `facts`. Writes, searches and contexts work without it.
       - alert: MemqlModelBehind
         expr: max without (process) (memql_model_waiting_seconds) > 900
@@ -84,7 +100,7 @@ groups:
         annotations:
           summary: The server {{ $labels.instance }} is overloaded, and refuses requests for contexts.
           action: >-
-            Run `memql doctor`. Spread the users over more tenants and processes, or use faster processors. If no person
+            Run `memql doctor`. Spread the users over more partitions and processes, or use faster processors. If no person
             waits for these contexts, raise `requests.context_queue_ms`.
 
       - alert: MemqlDiskLow

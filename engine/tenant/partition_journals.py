@@ -6,7 +6,7 @@ client can name.
 
 import re
 import zlib
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
@@ -34,6 +34,13 @@ def parse_journal_name(name: str) -> tuple[str, Partition]:
     """Return the tenant to which a journal belongs, and its partition. A tenant without partitions is its own home."""
     match = PARTITION_NAME.match(name)
     return (match[1], int(match[2])) if match else (name, HOME)
+
+
+def label_journals(names: Collection[str]) -> dict[str, tuple[str, str | None]]:
+    """Return the tenant and the partition of each of all journals; None for that of a tenant without partitions."""
+    places = {name: parse_journal_name(name) for name in names}
+    partitioned = {tenant for tenant, partition in places.values() if partition != HOME}
+    return {name: (tenant, str(it) if tenant in partitioned else None) for name, (tenant, it) in places.items()}
 
 
 def find_journals(root: Path, tenant: str) -> dict[str, Path]:

@@ -31,7 +31,7 @@ MOVE_SECONDS = 60.0
 """Longest wait for a tenant that moves: its next node opens it first."""
 
 NodeName = Annotated[str, typer.Argument(metavar="NODE", help="Name of the node, as in `memql cluster status`.")]
-TenantName = Annotated[str, typer.Argument(metavar="TENANT", help="Name of the tenant.")]
+TenantName = Annotated[str, typer.Argument(metavar="TENANT", help="Name of the tenant; shop.3 for a partition.")]
 
 
 def start_cluster(
@@ -129,9 +129,15 @@ def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "t
 
     [bold]memql cluster tenants[/bold]
     """
+    from engine.tenant.partition_journals import label_journals
+
+    journals = _fetch_tenants(connection)
+    labels = label_journals([it["name"] for it in journals])  # A server of an older release has no such fields.
+    columns = ("tenant", "partition") if any(partition for _, partition in labels.values()) else ("tenant",)
     rows = [
-        {"tenant": it["name"], "shard": it["shard"], "node": it["node"], "pinned to": it["pinnedNode"]}
-        for it in _fetch_tenants(connection)
+        dict(zip(columns, labels[it["name"]], strict=False))
+        | {"shard": it["shard"], "node": it["node"], "pinned to": it["pinnedNode"]}
+        for it in journals
     ]
     print_rows(rows, output_format)
 

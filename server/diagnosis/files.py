@@ -14,13 +14,13 @@ from engine.database.journal.rollback import ROLLBACK
 from engine.database.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
-from engine.tenant.tenant_source import TENANT_NAME
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE
 from server.auth.key_backup import read_key_files
 from server.backup_schedule import find_backup_age, has_tenants
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.diagnosis.finding import Finding, describe_problem
+from server.diagnosis.partitions import describe_journal, list_journals
 
 _GIGABYTE = 10**9
 _MIN_FREE_BYTES, _MIN_FREE_SHARE = _GIGABYTE // 2, 0.1
@@ -97,28 +97,29 @@ def check_keys(settings: Settings) -> Iterator[Finding]:
 
 
 def check_tenants(settings: Settings) -> Iterator[Finding]:
-    directories = sorted(path for path in settings.data.glob("tenants/*") if TENANT_NAME.match(path.name))
-    intact_count = 0
-    for directory in directories:
-        name = directory.name
+    tenants = list_journals(settings)
+    intact = set(tenants)
+    for name, directory in ((name, each) for name, journals in tenants.items() for each in journals.values()):
+        journal = describe_journal(directory)
         try:
             inspection = inspect_journal(directory)
         except JOURNAL_READ_ERRORS:
-            yield Finding("problem", f"the journal of `{name}` can't be read", f"memql verify --tenant {name}")
+            intact.discard(name)
+            yield Finding("problem", f"the journal of {journal} can't be read", f"memql verify --tenant {name}")
             continue
         if isinstance(inspection, JournalDamage):
+            intact.discard(name)
             problem = inspection.to_refusal(name).problems[0]
-            yield Finding("problem", problem.message, problem.hint)
-        else:
-            intact_count += 1
+            place = "" if directory.name == name else f"in {journal}: "
+            yield Finding("problem", place + problem.message, problem.hint)
         if (copy := directory / ROLLBACK).exists():
             yield Finding(
-                "warning", f"`{name}` has its files from before a migration", f"if all is well, delete {copy}"
+                "warning", f"{journal} has its files from before a migration", f"if all is well, delete {copy}"
             )
-    if not directories:
+    if not tenants:
         yield Finding("ok", f"{settings.data} has none yet")
-    elif intact_count:
-        yield Finding("ok", f"the newest records of {intact_count:,} of {len(directories):,} tenants are intact")
+    elif intact:
+        yield Finding("ok", f"the newest records of {len(intact):,} of {len(tenants):,} tenants are intact")
 
 
 def check_erasure(settings: Settings) -> Iterator[Finding]:

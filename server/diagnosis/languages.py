@@ -10,11 +10,11 @@ from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record, decode_record
-from engine.tenant.tenant_source import TENANT_NAME
 from engine.text.languages.detection import are_often_foreign
 from server.config.embedder_choice import FOREIGN_TEXTS, MULTILINGUAL_ADVICE, SAMPLED_MESSAGES
 from server.config.settings import Settings
 from server.diagnosis.finding import Finding
+from server.diagnosis.partitions import list_journals
 
 _MAX_RECORDS = 1_000
 """Records of a tenant among which its newest messages are looked for."""
@@ -25,9 +25,9 @@ def check_languages(settings: Settings) -> Iterator[Finding]:
     if settings.embedder not in ("auto", "minilm"):
         return
     names = [
-        directory.name
-        for directory in sorted(settings.data.glob("tenants/*"))
-        if TENANT_NAME.match(directory.name) and are_often_foreign(_read_sample(directory))
+        name
+        for name, journals in list_journals(settings).items()
+        if are_often_foreign([text for directory in journals.values() for text in _read_sample(directory)])
     ]
     if names:
         named = ", ".join(f"`{name}`" for name in names[:_MAX_NAMED_TENANTS])

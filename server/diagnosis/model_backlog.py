@@ -13,10 +13,11 @@ from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.reading_backlog import BackfillEstimator, count_waiting, list_unread
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.runtime.clock import SystemClock
-from engine.tenant.tenant_source import TENANT_NAME
+from engine.tenant.partition_journals import parse_journal_name
 from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings
 from server.diagnosis.finding import Finding
+from server.diagnosis.partitions import describe_journal, list_journals
 from server.installation import program_name
 
 _MAX_WAITING_SECONDS = 900
@@ -28,7 +29,7 @@ def check_model_backlog(settings: Settings) -> Iterator[Finding]:
     if (extractor := create_fact_extractor(settings, SystemClock())) is None:
         return
     findings: list[Finding] = []
-    for directory in sorted(path for path in settings.data.glob("tenants/*") if TENANT_NAME.match(path.name)):
+    for directory in (each for journals in list_journals(settings).values() for each in journals.values()):
         with suppress(*JOURNAL_READ_ERRORS):  # The check of the tenants reports it.
             findings += _check_tenant(directory, extractor, settings.limits.consolidation_events)
     yield from findings or [Finding("ok", "no message waits for the language model")]
@@ -43,11 +44,11 @@ def _check_tenant(directory: Path, extractor: ModelFactExtractor, batch_size: in
         unread = BackfillEstimator(scope, index, load_catalog(index), extractor).estimate(
             list_unread(scope), batch_size
         )
-    name = directory.name
+    name, journal = parse_journal_name(directory.name)[0], describe_journal(directory)
     if waiting.count:
         age = f"the oldest for {waiting.seconds / 60:,.0f} min"
-        message = f"in `{name}`, events wait for the language model: {waiting.count:,}, {age}"
+        message = f"in {journal}, events wait for the language model: {waiting.count:,}, {age}"
         is_late = waiting.seconds > _MAX_WAITING_SECONDS
         yield Finding("warning", message, _WAITING_REMEDY) if is_late else Finding("ok", message)
     if unread.calls:
-        yield Finding("warning", f"in `{name}`, {unread.describe()}", f"{program_name()} consolidate --tenant {name}")
+        yield Finding("warning", f"in {journal}, {unread.describe()}", f"{program_name()} consolidate --tenant {name}")

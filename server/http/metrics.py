@@ -18,6 +18,8 @@ from starlette.responses import Response
 
 from engine.runtime.priorities import Priority
 from engine.runtime.worker import WorkerPhase
+from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.auth.identity import Identity
 from server.auth.metrics_token import has_metrics_token
@@ -32,6 +34,7 @@ if TYPE_CHECKING:
 
 LATENCY_BOUNDS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0)
 """Upper bounds of the buckets for the duration of requests, in seconds."""
+_JOURNAL_LABELS = "tenant", "partition"
 
 
 class RequestStatistics:
@@ -118,13 +121,16 @@ class MetricsEndpoint:
     def _collect_tenants(self) -> "Iterator[Metric]":
         from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 
-        registry = self._tenants.registry
-        records = GaugeMetricFamily("memql_journal_position", "Position of the last record.", labels=["tenant"])
-        waiting = GaugeMetricFamily("memql_waiting_writes", "Writes that wait for a commit.", labels=["tenant"])
+        registry, labels = self._tenants.registry, _JOURNAL_LABELS
+        records = GaugeMetricFamily("memql_journal_position", "Position of the last record.", labels=labels)
+        waiting = GaugeMetricFamily("memql_waiting_writes", "Writes that wait for a commit.", labels=labels)
         failures = CounterMetricFamily(
-            "memql_write_failures", "Writes that failed by the server's fault.", labels=["tenant"]
+            "memql_write_failures", "Writes that failed by the server's fault.", labels=labels
         )
-        labels = ["tenant", "worker"]
+        copies = GaugeMetricFamily(
+            "memql_copy_lag_records", "Records of its home that a partition lacks.", labels=labels
+        )
+        labels = ["worker", *labels]
         lag = GaugeMetricFamily("memql_worker_lag_records", "Records that a store or worker is behind.", labels=labels)
         failed = GaugeMetricFamily("memql_worker_failed", "1 if a store or worker has failed.", labels=labels)
         names = registry.open_names()
@@ -132,24 +138,27 @@ class MetricsEndpoint:
             if (tenant := registry.acquire_if_open(name)) is None:
                 continue
             try:
-                records.add_metric([name], tenant.position)
-                waiting.add_metric([name], tenant.committer.pending_count)
-                failures.add_metric([name], tenant.committer.failure_count)
+                journal = _label_journal(tenant)
+                records.add_metric(journal, tenant.position)
+                waiting.add_metric(journal, tenant.committer.pending_count)
+                failures.add_metric(journal, tenant.committer.failure_count)
+                for number, position in self._tenants.copier.find_positions(tenant).items():
+                    copies.add_metric([name, str(number)], tenant.position - (position or 1))
                 for status in tenant.statuses():
-                    lag.add_metric([name, status.name], status.target - status.position)
-                    failed.add_metric([name, status.name], status.phase is WorkerPhase.FAILED)
+                    lag.add_metric([status.name, *journal], status.target - status.position)
+                    failed.add_metric([status.name, *journal], status.phase is WorkerPhase.FAILED)
             finally:
                 registry.release(name)
         yield GaugeMetricFamily("memql_open_tenants", "Open tenants.", len(names))
         yield GaugeMetricFamily(
             "memql_failed_tenants", "Tenants that can't be opened.", len(self._tenants.open_failures)
         )
-        yield from (records, waiting, failures, lag, failed)
+        yield from (records, waiting, failures, copies, lag, failed)
 
     def _collect_model(self) -> "Iterator[Metric]":
         from prometheus_client.core import GaugeMetricFamily
 
-        registry, labels = self._tenants.registry, ["tenant"]
+        registry, labels = self._tenants.registry, _JOURNAL_LABELS
         events = GaugeMetricFamily("memql_model_waiting_events", "Events that wait for the model.", labels=labels)
         age = GaugeMetricFamily("memql_model_waiting_seconds", "Age of the oldest of them.", labels=labels)
         failing = GaugeMetricFamily("memql_model_failing", "1 if a failure or a limit delays them.", labels=labels)
@@ -157,11 +166,11 @@ class MetricsEndpoint:
             if (tenant := registry.acquire_if_open(name)) is None:
                 continue
             try:
-                worker = tenant.fact_worker
+                worker, journal = tenant.fact_worker, _label_journal(tenant)
                 waiting = worker.count_waiting() if worker else None
-                events.add_metric([name], waiting.count if waiting else 0)
-                age.add_metric([name], waiting.seconds if waiting else 0)
-                failing.add_metric([name], bool(worker and worker.problem))
+                events.add_metric(journal, waiting.count if waiting else 0)
+                age.add_metric(journal, waiting.seconds if waiting else 0)
+                failing.add_metric(journal, bool(worker and worker.problem))
             finally:
                 registry.release(name)
         yield from (events, age, failing)
@@ -203,6 +212,12 @@ class MetricsEndpoint:
             ("longest_renewal_seconds", "Longest time between two renewals.", status["longest_renewal_interval"]),
         ):
             yield GaugeMetricFamily(f"memql_cluster_{name}", description, float(value))
+
+
+def _label_journal(journal: Tenant) -> list[str]:
+    """Return the values of `_JOURNAL_LABELS`. A series lacks a label without a value."""
+    tenant, partition = parse_journal_name(journal.name)
+    return [tenant, str(partition)] if journal.catalog.partitions else [tenant]
 
 
 async def _check_access(request: Request) -> Refusal | None:

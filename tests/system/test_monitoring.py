@@ -12,6 +12,7 @@ import httpx
 import pytest
 import yaml
 
+from tests.harness.partitions import CREATE
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import requires_etcd, run_etcd
 from tests.harness.servers.prometheus_process import Prometheus, requires_prometheus, requires_promtool, run_prometheus
@@ -46,6 +47,12 @@ def prometheus(tmp_path_factory) -> Iterator[Prometheus]:
             key = {"authorization": f"Bearer {(each.data / 'admin.key').read_text().strip()}"}
             request = {"query": 'mutation { remember(input: {text: "tea"}) { __typename } }'}
             assert "RememberPayload" in httpx.post(each.url, json=request, headers=key, timeout=MAX_SECONDS).text
+        partitioned = {"query": CREATE, "variables": {"input": {"name": "shop", "partitions": 2}}}
+        httpx.post(server.url, json=partitioned, headers=key, timeout=MAX_SECONDS)
+        headers = key | {"x-memql-tenant": "shop"}
+        assert (
+            "data" in httpx.post(server.url, json={"query": "{ position }"}, headers=headers, timeout=MAX_SECONDS).text
+        )
 
         configuration = yaml.safe_load((MONITORING / "prometheus.yml").read_text())
         configuration["global"] = {"scrape_interval": "1s", "evaluation_interval": "1s"}

@@ -10,7 +10,7 @@ from graphql import FieldNode, Visitor, visit
 
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME
-from server.graphql.partitions import batches, erasure, merges, pages, statements
+from server.graphql.partitions import batches, erasure, merges, pages, report, statements
 from server.graphql.partitions.places import find_common_place, find_filtered_place, find_place, list_references
 from server.graphql.partitions.root_field import RootField, require_partition
 
@@ -126,6 +126,7 @@ TABLE: Mapping[Rule, str] = {
     Rule(merges.list_users, "Merges the users of all partitions."): "users",
     Rule(merges.read_analytics, "Adds up all journals, and merges their rankings."): "analytics",
     Rule(merges.read_consolidation, "Adds up all journals."): "consolidation",
+    Rule(report.read_operations, "Adds up all journals, and lists their load in `partitions`."): "operations",
     Rule(merges.read_catalog, "Has the plain names of all journals."): "catalog",
     Rule(merges.read_position, "Is that of the home. With `waitForMemories`, it waits for all journals."): "position",
     Rule(merges.preview_labels, "Adds up all journals, and merges their examples."): "labelPreview",
@@ -149,7 +150,6 @@ TABLE: Mapping[Rule, str] = {
     Rule(_run_for_owner, "Is refused without an `owner`."): "graph coMentionSentences",
     REFUSED: """
         embeddingMap memqlDiff shortestPaths
-        operations
         audit export webhooks createWebhook deleteWebhook
         answerOutdated auditRecorded factChanged goalChanged insightChanged itemChanged memoryChanged proposalChanged
         relationChanged reminders taskChanged memqlLive searchStream""",

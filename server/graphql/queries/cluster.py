@@ -5,6 +5,7 @@ from enum import Enum
 
 import strawberry
 
+from engine.tenant.partition_journals import label_journals
 from memql.errors import Refusal, conflict
 from server.cluster.status import ClusterState, ClusterStatus, EtcdMember, NodeState, NodeStatus
 from server.graphql.context import ResolverInfo
@@ -67,9 +68,11 @@ class ClusterProblem:
     is_critical: bool = field("Whether some tenants can't be used.")
 
 
-@strawberry.type(description="A tenant of a cluster, and the node that has it.")
+@strawberry.type(description="A tenant of a cluster, or one journal of a partitioned one, and the node that has it.")
 class ClusterTenant:
-    name: str = field("Name of the tenant.")
+    name: str = field("Its name for `moveTenant`: that of the tenant, or for a partition one such as `shop.3`.")
+    tenant: str = field("Name of the tenant.")
+    partition: str | None = field("`home` or the number of the partition; null if the tenant has no partitions.")
     shard: int = field("Its shard. All tenants of a shard have the same node.")
     node: str | None = field("The node that owns it; null while there is none.")
     pinned_node: str | None = field("The node to which `moveTenant` has pinned the shard; null if there is none.")
@@ -80,7 +83,14 @@ async def _read_tenants(info: ResolverInfo) -> list[ClusterTenant] | None:
     placements = await asyncio.to_thread(info.context.tenants.cluster.administration.list_tenants)
     if isinstance(placements, Refusal):
         return None
-    return [ClusterTenant(name=it.name, shard=it.shard, node=it.node, pinned_node=it.pinned_node) for it in placements]
+    labels = label_journals([each.name for each in placements])
+    return [
+        ClusterTenant(
+            name=it.name, tenant=labels[it.name][0], partition=labels[it.name][1], shard=it.shard, node=it.node,
+            pinned_node=it.pinned_node,
+        )
+        for it in placements
+    ]  # fmt: skip
 
 
 @strawberry.type(name="Cluster", description="The state of a cluster, as one of its nodes sees it.")

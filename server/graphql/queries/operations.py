@@ -8,7 +8,7 @@ from typing import Any, cast
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.database.backup.backup_log import read_backup_log
+from engine.database.backup.backup_log import BackupEntry, read_backup_log
 from engine.database.read.read_options import ANY_TIME
 from engine.database.read.read_view import ReadView
 from engine.database.read.slow_queries import SlowQuery as MeasuredQuery
@@ -27,7 +27,9 @@ from server.config.embedder_choice import FOREIGN_TEXTS, MULTILINGUAL_ADVICE, SA
 from server.config.setting_descriptions import setting_descriptions
 from server.config.settings import LoadedSettings, setting_fields, setting_value, variable_name
 from server.graphql.context import Context, ResolverInfo
+from server.graphql.execution.selection import requested_fields
 from server.graphql.queries.analytics.performance import Performance, measure_performance
+from server.graphql.queries.partition_load import PartitionState, measure_partition
 from server.graphql.tenant_access import TenantAccess
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
@@ -94,6 +96,7 @@ class Backup:
     place: str | None = field("A directory or a bucket; null unless you administer all tenants of the server.")
     position: Position = field("Position of the last journal record in it.")
     created_at: Timestamp = field("When it was made.")
+    newer_records: int = field("Number of records that were written since, in all journals of the tenant.")
 
 
 @strawberry.type(description="A setting of the server.")
@@ -108,7 +111,7 @@ class Setting:
 @strawberry.type(description="The state of a tenant and of its server.")
 class Operations:
     version: str = field("Version of the server.")
-    position: Position = field("Position of the last journal record.")
+    position: Position = field("Position of the last journal record, with partitions that of the home.")
     workers: list[WorkerProgress] = field("The stores, and consolidation and the models if they are on.")
     pending_events: int = field("Number of events that have not been consolidated yet.")
     performance: Performance = field("Latency, throughput, cache hits and the lag of consolidation.")
@@ -125,6 +128,10 @@ class Operations:
     )
     settings: list[Setting] | None = field(
         "All settings of the server, without secrets; null unless you administer all of its tenants."
+    )
+    partitions: list[PartitionState] = field(
+        "The home and the partitions; empty if the tenant has none. If you select this, an unavailable one is reported "
+        "here and left out of the other fields. Otherwise the request fails."
     )
 
 
@@ -193,11 +200,17 @@ async def read_operations(info: ResolverInfo) -> Any:
     """Return the state of the tenant and of the server. Only administrators may call this."""
     context, tenants = info.context, info.context.tenants
     is_server_administrator = context.identity.tenant is None
+    lists_partitions = context.route.partitions and "partitions" in (it.name for it in requested_fields(info._raw_info))
 
     def work(tenant: Tenant) -> Operations | Refusal:
         with tenant.read_view(context.principal, ANY_TIME) as view:
             pending_events, performance = len(find_pending_events(view.scope)), measure_performance(tenant, view)
-            embedder = _embedder_state(tenants, view)
+            embedder, partitions = _embedder_state(tenants, view), []
+            if lists_partitions:
+                partitions.append(measure_partition(tenants, tenant, view, pending_events, performance.last_hour))
+        backups = read_backup_log(tenant.directory)
+        if context.merged_part:
+            context.merged_part.notes.update(_note_for_merge(tenants, tenant, backups))
         return Operations(
             version=__version__,
             position=Position(tenant.position),
@@ -212,14 +225,24 @@ async def read_operations(info: ResolverInfo) -> Any:
             embedder=embedder,
             language_model=_language_model_state(tenants.registry.extractor),
             model_backlog=_model_backlog(tenant.fact_worker) if tenant.fact_worker else None,
-            backups=_list_backups(tenant, with_places=is_server_administrator),
+            backups=_list_backups(backups, tenant.position, with_places=is_server_administrator),
             settings=_list_settings(tenants.settings) if is_server_administrator else None,
+            partitions=partitions,
         )
 
     result = await context.run_on_tenant(work)
     if isinstance(result, Refusal):
         raise RefusalError(result)
     return result
+
+
+def _note_for_merge(tenants: TenantAccess, tenant: Tenant, backups: list[BackupEntry]) -> dict[str, Any]:
+    positions = tenants.copier.find_positions(tenant)
+    return {
+        "minutes": [(start, list(it.steps.items())) for start, it in tenant.request_times.read_last_hour().items()],
+        "backups": {each.place: each.position for each in backups},
+        "copy_lags": {str(number): tenant.position - it for number, it in positions.items() if it is not None},
+    }
 
 
 def _worker_progress(status: WorkerStatus) -> WorkerProgress:
@@ -245,13 +268,13 @@ def _slow_query(query: MeasuredQuery) -> SlowQuery:
     )  # fmt: skip
 
 
-def _list_backups(tenant: Tenant, *, with_places: bool) -> list[Backup]:
+def _list_backups(entries: list[BackupEntry], position: int, *, with_places: bool) -> list[Backup]:
     return [
         Backup(
             place=_URL_CREDENTIALS.sub("", entry.place) if with_places else None, position=Position(entry.position),
-            created_at=Timestamp(entry.created_at),
+            created_at=Timestamp(entry.created_at), newer_records=max(position - entry.position, 0),
         )
-        for entry in read_backup_log(tenant.directory)
+        for entry in entries
     ]  # fmt: skip
 
 

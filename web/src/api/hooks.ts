@@ -11,7 +11,7 @@ import type { ApiError } from "./errors";
 import type { Operation } from "./operation";
 import { actingFor, request } from "./request";
 import { subscribe, type ConnectionState } from "./subscribe";
-import { useTenant } from "./tenant";
+import { refreshTenant, useTenant } from "./tenant";
 
 /** Read data in the current tenant. It is read again when something changes; meanwhile the old data stays.
  *
@@ -41,7 +41,7 @@ export function useWrite<Result, Variables>(
   const queryClient = useQueryClient();
   return useMutation<Result, ApiError, Variables>({
     mutationFn: (variables) => request(operation, variables, tenant),
-    onSuccess: () => queryClient.invalidateQueries({ queryKey: [tenant] }),
+    onSuccess: () => refreshTenant(queryClient, tenant),
   });
 }
 

@@ -3,13 +3,32 @@ import { readEvents } from "./eventStream";
 import { fetchResponse, readJson } from "./http";
 import type { Operation } from "./operation";
 import { authorizationHeaders, viewedPrincipal } from "./session";
+import { splitTenant } from "./tenant";
 
 /** Header of a request to which the node that gets it responds, whichever has the tenant. */
 export const THIS_NODE = { "x-memql-node": "local" };
 
 const GRAPHQL_URL = new URL("graphql", document.baseURI);
 
+/** Operations that concern the whole tenant, also on a page that shows one partition. The server finds their journals. */
+const TENANT_OPERATIONS = [
+  "ItemToCurate",
+  "RunWrites",
+  "PreviewWrite",
+  "PreviewAnswers",
+  "Erase",
+  "PreviewErasure",
+];
+
+/** The key of a result under which `request` notes its journal. No field of GraphQL has such a name. */
+export const JOURNAL = "__journal";
+
+/** Return the journal of a partitioned tenant from which a result came; `each` if it came from several. */
+export const journalOf = (result: object | undefined) =>
+  (result as { [JOURNAL]?: string } | undefined)?.[JOURNAL];
+
 interface GraphqlResponse<Result> {
+  extensions?: { partition?: string };
   data?: Result | null;
   errors?: { message: string; extensions?: { code?: string; problems?: Problem[]; retryable?: boolean } }[];
 }
@@ -23,7 +42,9 @@ export async function request<Result, Variables>(
   extraHeaders?: Record<string, string>,
 ): Promise<Result> {
   const response = await send(operation, variables, tenant, "application/json", signal, extraHeaders);
-  return dataOf(await readJson<GraphqlResponse<Result>>(response));
+  const body = await readJson<GraphqlResponse<Result>>(response);
+  const journal = body.extensions?.partition;
+  return journal ? { ...dataOf(body), [JOURNAL]: journal } : dataOf(body);
 }
 
 /** Run a subscription that ends by itself, such as a search that sends its results in steps, and yield its messages.
@@ -56,10 +77,13 @@ function send<Result, Variables>(
   signal?: AbortSignal,
   extraHeaders?: Record<string, string>,
 ): Promise<Response> {
+  const { partition } = splitTenant(tenant);
+  const isRouted = extraHeaders?.["x-memql-principal"] ?? TENANT_OPERATIONS.includes(operation.name ?? "");
   const headers = {
     "content-type": "application/json",
     accept,
     ...callerHeaders(tenant),
+    ...(partition && !isRouted && { "x-memql-partition": encodeHeader(partition) }),
     ...extraHeaders,
   };
   const body = JSON.stringify({ query: operation.text, operationName: operation.name, variables });
@@ -68,9 +92,10 @@ function send<Result, Variables>(
 
 /** Return the headers that say who sends a request, and for which tenant. */
 export function callerHeaders(tenant: string | undefined): Record<string, string> {
+  const { name } = splitTenant(tenant);
   return {
     ...authorizationHeaders(),
-    ...(tenant && { "x-memql-tenant": tenant }),
+    ...(name && { "x-memql-tenant": name }),
     ...(viewedPrincipal && actingFor(viewedPrincipal)),
   };
 }

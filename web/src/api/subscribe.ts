@@ -1,6 +1,7 @@
 import { createClient, type Client } from "graphql-ws";
 import type { Operation } from "./operation";
 import { authorizationHeaders, viewedPrincipal } from "./session";
+import { splitTenant } from "./tenant";
 
 /** `waiting`: not connected yet, or connecting again. Nothing is lost meanwhile. */
 export type ConnectionState = "waiting" | "live" | "failed";
@@ -31,9 +32,15 @@ function clientOf(tenant: string | undefined): Client {
   if (!client) {
     const url = new URL("graphql", document.baseURI);
     url.protocol = url.protocol.replace("http", "ws");
+    const { name, partition } = splitTenant(tenant);
     client = createClient({
       url: url.href,
-      connectionParams: () => ({ ...authorizationHeaders(), tenant, principal: viewedPrincipal }),
+      connectionParams: () => ({
+        ...authorizationHeaders(),
+        tenant: name,
+        partition,
+        principal: viewedPrincipal,
+      }),
       retryAttempts: Infinity,
       retryWait: (retries) =>
         new Promise((resolve) => setTimeout(resolve, Math.min(250 * 2 ** retries, 5000))),

@@ -4,7 +4,7 @@ import { unwrap, type ApiError } from "../api/errors";
 import { useRead } from "../api/hooks";
 import { Erase, PreviewErasure, type EraseMutation, type ErasureSelection } from "../api/operations";
 import { request } from "../api/request";
-import { useTenant } from "../api/tenant";
+import { refreshTenant, useTenant } from "../api/tenant";
 import { describeCounts } from "../domain/changeCounts";
 import { Button } from "../ui/Button";
 import { Checkbox, TextField } from "../ui/Field";
@@ -59,7 +59,7 @@ export function EraseDialog({ selection, title = text.eraseTitle, isEntity, onCl
       notify({ text: receipt.join(" "), tenant, positions: [], isLasting: true });
       onClose();
     },
-    onSettled: () => void queryClient.invalidateQueries({ queryKey: [tenant] }),
+    onSettled: () => void refreshTenant(queryClient, tenant),
   });
 
   return (

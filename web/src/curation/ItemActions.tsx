@@ -13,6 +13,7 @@ import { availableActions, canPin, type Action } from "./actions";
 import { CorrectDialog } from "./CorrectDialog";
 import { EraseDialog } from "./EraseDialog";
 import { ForgetDialog } from "./ForgetDialog";
+import { InJournalOf } from "./InJournalOf";
 import { LinkDialog } from "./LinkDialog";
 import { PinButton } from "./PinButton";
 import { ReplaceDialog } from "./ReplaceDialog";
@@ -67,7 +68,11 @@ export function ItemActions({ id }: { id: string }) {
           <ActionMenu actions={actions} onAction={(action) => setOpened({ action, item })} />
         </MenuTrigger>
       )}
-      {ItemDialog && <ItemDialog item={item ?? opened.item} onClose={() => setOpened(undefined)} />}
+      {ItemDialog && (
+        <InJournalOf id={id}>
+          <ItemDialog item={item ?? opened.item} onClose={() => setOpened(undefined)} />
+        </InJournalOf>
+      )}
     </>
   );
 }
@@ -111,7 +116,12 @@ function ActionDialog({ id, action, onClose }: LineChoice & { onClose: () => voi
   const ItemDialog = DIALOGS[action];
   // A cached version may be from before the last correction.
   if (isFetching && !isFetchedAfterMount) return null;
-  if (data?.item) return <ItemDialog item={data.item} onClose={onClose} />;
+  if (data?.item)
+    return (
+      <InJournalOf id={id}>
+        <ItemDialog item={data.item} onClose={onClose} />
+      </InJournalOf>
+    );
   if (!error) return null;
   return (
     <Dialog title={text.actions} isOpen onOpenChange={onClose}>

@@ -4,6 +4,7 @@ import { useEffect, useEffectEvent, useLayoutEffect, useState, type ReactNode } 
 import { unwrap, type ApiError } from "../api/errors";
 import { UndoRecords } from "../api/operations";
 import { request } from "../api/request";
+import { refreshTenant } from "../api/tenant";
 import { isTyping } from "../shell/useShortcuts";
 import { Button } from "../ui/Button";
 import styles from "./curation.module.css";
@@ -39,7 +40,7 @@ function UndoBar({ notice, onChange }: { notice: Notice; onChange: (notice?: Not
     },
     onSuccess: (undone) =>
       onChange({ text: isUndo ? text.redone : text.undone, tenant, positions: undone, isUndo: !isUndo }),
-    onSettled: () => void queryClient.invalidateQueries({ queryKey: [tenant] }),
+    onSettled: () => void refreshTenant(queryClient, tenant),
   });
   const canUndo = positions.length > 0 && !undo.isPending && !undo.error;
 

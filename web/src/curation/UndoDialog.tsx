@@ -4,7 +4,7 @@ import { unwrap, type ApiError } from "../api/errors";
 import { useRead } from "../api/hooks";
 import { PreviewUndo, UndoRecords } from "../api/operations";
 import { request } from "../api/request";
-import { useTenant } from "../api/tenant";
+import { refreshTenant, useTenant } from "../api/tenant";
 import { undoneDifferences } from "../domain/versions";
 import { Button } from "../ui/Button";
 import { Differences } from "../ui/Differences";
@@ -45,7 +45,7 @@ export function UndoDialog({ position, run, isRestoring = false, onClose }: Undo
       notify({ text: done, tenant, positions: [undone], isUndo: true });
       onClose();
     },
-    onSettled: () => void queryClient.invalidateQueries({ queryKey: [tenant] }),
+    onSettled: () => void refreshTenant(queryClient, tenant),
   });
   return (
     <Dialog title={isRestoring ? text.restoreTitle : text.undoTitle} isOpen onOpenChange={onClose}>

@@ -1,8 +1,8 @@
 import { useMutation, useQueryClient, type UseMutationResult } from "@tanstack/react-query";
 import { ApiError, unwrap } from "../api/errors";
 import { RunWrites, type WriteInput } from "../api/operations";
-import { request } from "../api/request";
-import { useTenant } from "../api/tenant";
+import { journalOf, request } from "../api/request";
+import { inPartition, refreshTenant, useTenant } from "../api/tenant";
 import { useNotify } from "./notices";
 import { text } from "./text";
 
@@ -22,10 +22,11 @@ export function useCurate(): UseMutationResult<number[], ApiError, Change> {
   const notify = useNotify();
   return useMutation<number[], ApiError, Change>({
     mutationFn: async ({ writes, done, isAtomic = false }) => {
-      const { writeBatch } = await request(RunWrites, { writes, atomic: isAtomic }, tenant);
+      const response = await request(RunWrites, { writes, atomic: isAtomic }, tenant);
+      const journal = journalOf(response);
       const positions = new Set<number>();
       let problem: unknown;
-      for (const result of unwrap(writeBatch).results) {
+      for (const result of unwrap(response.writeBatch).results) {
         try {
           const receipt = unwrap(result);
           if (receipt.unchangedIds.length < receipt.ids.length) positions.add(receipt.position);
@@ -36,13 +37,14 @@ export function useCurate(): UseMutationResult<number[], ApiError, Change> {
       if (positions.size)
         notify({
           text: typeof done === "string" ? done : done(positions.size),
-          tenant,
-          positions: [...positions],
+          tenant: inPartition(tenant, journal),
+          // The response doesn't say which of several journals a position belongs to.
+          positions: journal === "each" ? [] : [...positions],
         });
       else if (!problem) notify({ text: text.unchanged, tenant, positions: [] });
       if (problem) throw problem;
       return [...positions];
     },
-    onSettled: () => void queryClient.invalidateQueries({ queryKey: [tenant] }),
+    onSettled: () => void refreshTenant(queryClient, tenant),
   });
 }

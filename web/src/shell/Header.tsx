@@ -47,7 +47,7 @@ export function Header({ tenant, tenants }: { tenant: string | undefined; tenant
           isLabelHidden
           options={Object.fromEntries(tenants.map((name) => [name, name]))}
           value={tenant}
-          onChange={(name) => void navigate({ to: "/", search: { tenant: name } })}
+          onChange={(name) => void navigate({ to: "/", search: { tenant: name, partition: undefined } })}
         />
       )}
       <SearchField />

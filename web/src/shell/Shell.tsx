@@ -1,12 +1,13 @@
-import { Outlet } from "@tanstack/react-router";
+import { Outlet, useSearch } from "@tanstack/react-router";
 import { Suspense, useState } from "react";
-import { TenantContext } from "../api/tenant";
+import { inPartition, TenantContext } from "../api/tenant";
 import { Skeleton } from "../ui/States";
 import { Connection } from "./Connection";
 import { FileDrop } from "./FileDrop";
 import { Header } from "./Header";
 import { EntryTabs, Navigation } from "./Navigation";
 import { Overlays, type Overlay } from "./Overlays";
+import { PartitionChoice } from "./PartitionChoice";
 import { PastBanner } from "./TimeControl";
 import { useIsEndUser, useSession } from "./session";
 import styles from "./shell.module.css";
@@ -17,7 +18,9 @@ import { CONTENT, useShortcuts } from "./useShortcuts";
 
 /** The frame around all pages: navigation, search, tenant and point in time. */
 export function Shell() {
-  const { tenant, tenants } = useCurrentTenant();
+  const { tenant, tenants, partitionCount } = useCurrentTenant();
+  const { partition = "home" } = useSearch({ from: "__root__" });
+  const searchedPartition = partition === "each" ? "home" : partition;
   const [overlay, setOverlay] = useState<Overlay>();
   useShortcuts(setOverlay);
   const isEndUser = useIsEndUser();
@@ -42,15 +45,19 @@ export function Shell() {
           {tenant && (
             <>
               <Connection key={tenant} />
-              <Suspense fallback={<Skeleton />}>
-                <Outlet />
-              </Suspense>
+              <PartitionChoice count={partitionCount}>
+                <Suspense fallback={<Skeleton />}>
+                  <Outlet />
+                </Suspense>
+              </PartitionChoice>
             </>
           )}
         </main>
       </div>
       <FileDrop />
-      <Overlays open={overlay} onOpen={setOverlay} tenants={tenants} />
+      <TenantContext value={inPartition(tenant, partitionCount ? searchedPartition : undefined)}>
+        <Overlays open={overlay} onOpen={setOverlay} tenants={tenants} />
+      </TenantContext>
     </TenantContext>
   );
 }

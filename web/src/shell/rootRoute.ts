@@ -8,16 +8,19 @@ export interface RootSearch extends ReadTimeSearch {
   tenant?: string;
   /** The user whose view is shown; see `viewedPrincipal`. */
   as?: string;
+  /** What the pages show that can't merge the partitions of a tenant; see `PartitionChoice`. */
+  partition?: string;
 }
 
 export const rootRoute = createRootRoute({
   validateSearch: (search: Record<string, unknown>): RootSearch => ({
     tenant: optionalText(search.tenant),
     as: optionalText(search.as),
+    partition: optionalText(search.partition),
     asOf: optionalText(search.asOf),
     validAt: optionalText(search.validAt),
   }),
-  search: { middlewares: [retainSearchParams(["tenant", "as", "asOf", "validAt"])] },
+  search: { middlewares: [retainSearchParams(["tenant", "as", "partition", "asOf", "validAt"])] },
   component: Shell,
   errorComponent: Failure,
   notFoundComponent: NotFound,

@@ -3,7 +3,7 @@ import { useEffect, useRef } from "react";
 import { useSubscription } from "../api/hooks";
 import { AnyChange } from "../api/operations";
 import type { ConnectionState } from "../api/subscribe";
-import { useTenant } from "../api/tenant";
+import { refreshTenant, useTenant } from "../api/tenant";
 import { useReadTime } from "./useReadTime";
 
 /** Milliseconds between two refreshes while data keeps changing, for example during an import. */
@@ -22,7 +22,7 @@ export function useChangeRefresh(): { state: ConnectionState | "unneeded" } {
     () => {
       timer.current ??= setTimeout(() => {
         timer.current = undefined;
-        void queryClient.invalidateQueries({ queryKey: [tenant] });
+        void refreshTenant(queryClient, tenant);
       }, INTERVAL);
     },
     { isEnabled: !isPast },

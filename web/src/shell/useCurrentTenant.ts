@@ -9,10 +9,14 @@ import { useScope, useSession } from "./session";
 const STORAGE_KEY = "memql.tenant";
 const TENANTS_POLL_MS = 1000;
 
-/** Return the tenant of the address, and all that the caller may open.
+/** Return the tenant of the address, all that the caller may open, and for administrators its number of partitions.
  *
  * An address without a tenant gets one, so that it shows the same to whoever receives it. */
-export function useCurrentTenant(): { tenant: string | undefined; tenants: string[] } {
+export function useCurrentTenant(): {
+  tenant: string | undefined;
+  tenants: string[];
+  partitionCount: number;
+} {
   const { caller, isLoadingExamples } = useSession();
   const search = useSearch({ from: "__root__" });
   const navigate = useNavigate();
@@ -37,5 +41,6 @@ export function useCurrentTenant(): { tenant: string | undefined; tenants: strin
     else if (initial)
       void navigate({ to: ".", search: (old) => ({ ...old, tenant: initial }), replace: true });
   }, [selected, initial, navigate]);
-  return { tenant: selected, tenants: tenants.map(({ name }) => name) };
+  const partitionCount = tenants.find(({ name }) => name === selected)?.partitions ?? 0;
+  return { tenant: selected, tenants: tenants.map(({ name }) => name), partitionCount };
 }

@@ -39,8 +39,7 @@ class Performance:
 
 def measure_performance(tenant: Tenant, view: ReadView) -> Performance:
     """Return the performance of the tenant. The view must be an administrator's."""
-    minutes = tenant.request_times.read_last_hour()
-    hour = Durations(sum((each.steps for each in minutes.values()), Counter[int]()))
+    last_hour, minutes = summarize_minutes(tenant.request_times.read_last_hour())
     recorded_at = view.scope.columns.column("recorded_at")[find_pending_events(view.scope)]
     caches = {
         "items": (tenant.item_cache.hit_count, tenant.item_cache.miss_count),
@@ -48,11 +47,17 @@ def measure_performance(tenant: Tenant, view: ReadView) -> Performance:
         "properties": (tenant.properties.hit_count, tenant.properties.miss_count),
     }
     return Performance(
-        last_hour=_summarize(min(minutes), hour),
-        minutes=[_summarize(start, durations) for start, durations in minutes.items()],
+        last_hour=last_hour,
+        minutes=minutes,
         caches=[CacheLookups(name=name, hits=hits, misses=misses) for name, (hits, misses) in caches.items()],
         consolidation_lag_seconds=round((view.now - int(recorded_at.min(initial=view.now))) / 1e6, 3),
     )
+
+
+def summarize_minutes(minutes: dict[int, Durations]) -> tuple[RequestLoad, list[RequestLoad]]:
+    """Return the load of all these minutes, and that of each."""
+    hour = Durations(sum((each.steps for each in minutes.values()), Counter[int]()))
+    return _summarize(min(minutes), hour), [_summarize(start, durations) for start, durations in minutes.items()]
 
 
 def _summarize(start: int, durations: Durations) -> RequestLoad:

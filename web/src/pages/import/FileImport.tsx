@@ -1,6 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import type { ApiError } from "../../api/errors";
+import { refreshTenant } from "../../api/tenant";
 import { Button, ButtonLink } from "../../ui/Button";
 import { ErrorPanel, Skeleton } from "../../ui/States";
 import styles from "./import.module.css";
@@ -26,7 +27,7 @@ export function FileImport({ id, file, tenant }: { id: number; file: File; tenan
   });
   const run = useMutation<Input[], ApiError>({
     mutationFn: () => uploadFile(file, options, tenant, { isDryRun: false }),
-    onSettled: () => queryClient.invalidateQueries({ queryKey: [tenant] }),
+    onSettled: () => refreshTenant(queryClient, tenant),
   });
   const inputs = run.data ?? preview.data ?? [];
   const records = total(inputs, "records");

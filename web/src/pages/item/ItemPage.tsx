@@ -1,6 +1,7 @@
 import { useParams } from "@tanstack/react-router";
 import { useRead } from "../../api/hooks";
 import { ItemPage as ItemPageQuery } from "../../api/operations";
+import { journalOf } from "../../api/request";
 import { useReadTime } from "../../shell/useReadTime";
 import { Page } from "../../ui/Page";
 import { ErrorPanel, Skeleton } from "../../ui/States";
@@ -15,7 +16,7 @@ export function ItemPage() {
   const read = useRead(ItemPageQuery, { id, ...useReadTime() });
   const node = read.data?.node;
   if (node?.__typename === "Relation") return <RelationView key={node.id} relation={node} />;
-  if (node) return <ItemView key={node.id} item={node} />;
+  if (node) return <ItemView key={node.id} item={node} partition={journalOf(read.data)} />;
   if (read.data && !read.isPlaceholderData) return <MissingItem id={id} />;
   return (
     <Page title={text.item}>

@@ -28,7 +28,7 @@ import { Work } from "./Work";
 const NAMED_KINDS = new Set(["Entity", "Stream", "Goal", "Task", "CustomItem"]);
 
 /** An item: its text, where it comes from, what belongs to its kind, its versions and its relations. */
-export function ItemView({ item }: { item: ShownItemFragment }) {
+export function ItemView({ item, partition }: { item: ShownItemFragment; partition: string | undefined }) {
   const title = itemTitle(item);
   const hasTitle =
     NAMED_KINDS.has(item.__typename) ||
@@ -50,11 +50,11 @@ export function ItemView({ item }: { item: ShownItemFragment }) {
               {text.share}
             </ButtonLink>
           )}
-          <ButtonLink to="/graph" search={{ around: item.id }}>
+          <ButtonLink to="/graph" search={{ around: item.id, partition }}>
             {text.graph}
           </ButtonLink>
           {canAudit && (
-            <ButtonLink to="/audit" search={{ item: item.id }}>
+            <ButtonLink to="/audit" search={{ item: item.id, partition }}>
               {text.audit}
             </ButtonLink>
           )}

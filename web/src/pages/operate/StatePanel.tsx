@@ -41,10 +41,11 @@ export function StatePanel() {
             </Fact>
             {operations.modelBacklog && <ModelBacklog backlog={operations.modelBacklog} />}
           </dl>
+          {operations.partitions.length > 0 && <Partitions partitions={operations.partitions} />}
           <Workers workers={operations.workers} />
           <SlowQueries queries={operations.slowQueries} />
           <Subscriptions subscriptions={operations.subscriptions} />
-          <Backups backups={operations.backups} position={operations.position} />
+          <Backups backups={operations.backups} />
         </div>
       )}
     </Loaded>
@@ -86,6 +87,36 @@ function ModelBacklog({ backlog }: { backlog: NonNullable<State["modelBacklog"]>
         </Fact>
       )}
     </>
+  );
+}
+
+function Partitions({ partitions }: { partitions: State["partitions"] }) {
+  return (
+    <Section title={text.partitions}>
+      <Table label={text.partitions} columns={text.partitionColumns}>
+        {partitions.map(({ name, load, copyLag, problem }) => (
+          <tr key={name}>
+            <th scope="row">{text.partitionName(name)}</th>
+            {load ? (
+              <>
+                <td>{load.server ?? text.onlyProcess}</td>
+                <td>{load.users.toLocaleString()}</td>
+                <td>{load.items.toLocaleString()}</td>
+                <td>{load.lastHour.requests.toLocaleString()}</td>
+                <td>{text.requestTime(load.lastHour.medianMilliseconds)}</td>
+                <td>{text.requestTime(load.lastHour.p95Milliseconds)}</td>
+                <td>{load.pendingEvents.toLocaleString()}</td>
+              </>
+            ) : (
+              <td colSpan={text.partitionColumns.length - 2} data-problem>
+                {text.unavailablePartition} <CodeText>{problem ?? ""}</CodeText>
+              </td>
+            )}
+            <td>{copyLag === 0 ? text.upToDate : copyLag && text.records(copyLag)}</td>
+          </tr>
+        ))}
+      </Table>
+    </Section>
   );
 }
 
@@ -155,8 +186,8 @@ function SlowQueries({ queries }: { queries: State["slowQueries"] }) {
   );
 }
 
-/** The last backup to each place, and the command that makes one. `position` is that of the last record. */
-function Backups({ backups, position }: { backups: State["backups"]; position: number }) {
+/** The last backup to each place, and the command that makes one. */
+function Backups({ backups }: { backups: State["backups"] }) {
   return (
     <Section title={text.backups}>
       {backups.length > 0 && (
@@ -167,7 +198,7 @@ function Backups({ backups, position }: { backups: State["backups"]; position: n
                 <Time value={backup.createdAt} />
               </th>
               <td className={styles.value}>{backup.place}</td>
-              <td>{position > backup.position ? text.records(position - backup.position) : text.none}</td>
+              <td>{backup.newerRecords ? text.records(backup.newerRecords) : text.none}</td>
             </tr>
           ))}
         </Table>

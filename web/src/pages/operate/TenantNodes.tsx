@@ -45,7 +45,10 @@ export function TenantNodes({ nodes }: { nodes: readonly string[] }) {
       >
         {matches.slice(0, MAX_ROWS).map((tenant) => (
           <tr key={tenant.name}>
-            <th scope="row">{tenant.name}</th>
+            <th scope="row">
+              {tenant.tenant}
+              {tenant.partition && `, ${text.partitionName(tenant.partition)}`}
+            </th>
             <td>{tenant.shard}</td>
             <td data-problem={!tenant.node || undefined}>{tenant.node ?? text.noOwner}</td>
             <td>{tenant.pinnedNode}</td>

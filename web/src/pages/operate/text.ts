@@ -29,6 +29,23 @@ export const text = {
     failed: "Failed",
   } as Readonly<Record<string, string>>,
 
+  partitions: "Partitions",
+  partitionColumns: [
+    "Name",
+    "Served by",
+    "Users",
+    "Items",
+    "Requests in the last hour",
+    "Median",
+    "95 %",
+    "Waiting events",
+    "Behind the home",
+  ],
+  partitionName: (name: string) => (name === "home" ? name : `partition ${name}`),
+  onlyProcess: "the only process",
+  requestTime: (time: number | null) => (time === null ? "" : `${Math.round(time).toLocaleString()} ms`),
+  unavailablePartition: "Unavailable, and left out of the other figures:",
+
   stores: "Stores",
   worker: "Name",
   phase: "State",

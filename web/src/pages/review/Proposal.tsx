@@ -1,5 +1,6 @@
 import { useState } from "react";
 import type { OpenProposalFragment } from "../../api/operations";
+import { InJournalOf } from "../../curation/InJournalOf";
 import { UndoDialog } from "../../curation/UndoDialog";
 import { WritePreview } from "../../curation/WritePreview";
 import { itemText } from "../../domain/kinds";
@@ -107,11 +108,13 @@ function Details({ proposal, items, isPending, onDecide }: ProposalProps) {
             {isErasure && <Button onPress={() => setIsRestoring(true)}>{text.restore}</Button>}
           </form>
           {isRestoring && (
-            <UndoDialog
-              position={proposal.provenance.position}
-              isRestoring
-              onClose={() => setIsRestoring(false)}
-            />
+            <InJournalOf id={proposal.id}>
+              <UndoDialog
+                position={proposal.provenance.position}
+                isRestoring
+                onClose={() => setIsRestoring(false)}
+              />
+            </InJournalOf>
           )}
         </>
       )}

@@ -1,7 +1,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import type { ApiError } from "../../../api/errors";
-import { request } from "../../../api/request";
+import { JOURNAL, request } from "../../../api/request";
 import { useTenant } from "../../../api/tenant";
 import { Button } from "../../../ui/Button";
 import { Empty, ErrorPanel } from "../../../ui/States";
@@ -24,7 +24,10 @@ export function GraphqlResult({ document, variables }: GraphqlResultProps) {
   const type = "type" in operation ? operation.type : undefined;
   const name = "type" in operation ? operation.name : undefined;
   const [queryKey] = useState(() => ["graphql", tenant, document, variables, Date.now()]);
-  const send = (signal?: AbortSignal) => request({ name, text: document }, variables, tenant, signal);
+  const send = async (signal?: AbortSignal) => {
+    const result = await request<object, object>({ name, text: document }, variables, tenant, signal);
+    return Object.fromEntries(Object.entries(result).filter(([key]) => key !== JOURNAL));
+  };
   const read = useRun<unknown>({
     queryKey,
     queryFn: ({ signal }) => send(signal),

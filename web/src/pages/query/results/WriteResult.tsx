@@ -4,9 +4,10 @@ import { unwrap, type ApiError, type Problem } from "../../../api/errors";
 import { useWrite } from "../../../api/hooks";
 import { PreviewMemqlWrite, WriteMemql, type WriteMemqlMutation } from "../../../api/operations";
 import { request } from "../../../api/request";
-import { useTenant } from "../../../api/tenant";
+import { splitTenant, useTenant } from "../../../api/tenant";
 import { useScope } from "../../../shell/session";
 import { Button } from "../../../ui/Button";
+import { Empty } from "../../../ui/States";
 import { withPrefix } from "../queryText";
 import type { QueryRun } from "../tabs/tabs";
 import { QueryProblems } from "./QueryProblems";
@@ -27,6 +28,7 @@ export function WriteResult({
   onSelectProblem: (problem: Problem) => void;
 }) {
   const tenant = useTenant();
+  const isInEach = splitTenant(tenant).partition === "each";
   const mayWrite = useScope("WRITE");
   // Repeating a request whose answer was lost writes nothing twice.
   const [idempotencyKey] = useState(() => `console ${String(Date.now())} ${String(Math.random())}`);
@@ -43,9 +45,10 @@ export function WriteResult({
       const variables = { query: withPrefix("EXPLAIN", run.query), params: run.params };
       return unwrap((await request(PreviewMemqlWrite, variables, tenant, signal)).memql);
     },
-    enabled: !write.isPending && !write.data,
+    enabled: !isInEach && !write.isPending && !write.data,
   });
 
+  if (isInEach) return <Empty title={text.choosePartition} />;
   if (write.data) return <WriteReceipt outcome={write.data} />;
   return (
     <RunState

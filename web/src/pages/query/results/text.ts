@@ -28,6 +28,7 @@ export const text = {
   resume: "Resume",
   updates: (count: number) => `${count.toLocaleString()} ${count === 1 ? "update" : "updates"}`,
   newUpdates: (count: number) => `${text.updates(count)} since the pause`,
+  choosePartition: "A statement that writes runs in one partition. Choose it above.",
   writeTitle: "This statement writes. Nothing has changed yet.",
   nothingToChange: "It would change nothing: no row matches, or everything is in this state already.",
   moreChanges: (count: number) => `and ${count.toLocaleString()} more`,
