@@ -61,7 +61,7 @@ def test_report_and_metrics_have_one_tenant_with_its_partitions(server, tmp_path
 @pytest.mark.slow
 def test_a_damaged_partition_is_reported_and_never_left_out_in_silence(server):
     server.stop()
-    (server.data / "tenants" / "shop.1" / "journal.sqlite").write_bytes(b"damaged" * 1000)
+    (server.data / "tenants" / "shop.1" / "journal.db").write_bytes(b"damaged" * 1000)
     server.start()
     partitions = server.execute(REPORT, "shop")["operations"]["partitions"]
     assert [each["name"] for each in partitions if each["problem"] and not each["load"]] == ["1"]
