@@ -9,7 +9,7 @@ import asyncio
 import math
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from contextlib import aclosing
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
 
 import orjson
 import structlog
@@ -41,6 +41,8 @@ from server.partitions.routing import Route
 if TYPE_CHECKING:
     from server.http.http_protocol import HttpProtocol
     from server.http.node_client import NodeClient, NodeResponse
+
+T = TypeVar("T")
 
 log = structlog.get_logger("memql")
 
@@ -76,6 +78,14 @@ class _ForwardedRequest(NamedTuple):
     is_repeatable: bool = False
 
 
+class PeerKey(Protocol):
+    """Proves that a request comes from another process or node of this server."""
+
+    async def create_headers(self) -> dict[str, str]: ...
+
+    async def is_peer(self, request: Request) -> bool: ...
+
+
 def find_endpoint(connection: HTTPConnection) -> str:
     """Return which of the GraphQL endpoints a request is for."""
     return APP_PATH if connection.scope["path"].endswith(APP_PATH) else MAIN_PATH
@@ -88,6 +98,7 @@ class RequestForwarder:
         self._tenants = tenants
         self._documents = documents
         self._clock = clock
+        self.peer_key: PeerKey | None = None
         # The first forwarded request should not have to wait for the imports.
         self._client = self._create_client() if tenants.cluster else None
 
@@ -159,6 +170,8 @@ class RequestForwarder:
         }
         headers = {"accept": EVENT_STREAM, "content-type": "application/json", "x-request-id": caller.request_id}
         headers |= dict(caller.headers) | caller.route.headers | ({AFTER_HEADER: after} if after else {})
+        if caller.is_part and self.peer_key:
+            headers |= await self.peer_key.create_headers()
         content = orjson.dumps({name: value for name, value in body.items() if value is not None})
         request = _ForwardedRequest("POST", headers, b"", content, caller.path)
         try:
@@ -260,21 +273,21 @@ async def read_messages(response: "NodeResponse", closing: asyncio.Event) -> Asy
     """Yield the messages of an operation that runs on another node, until this one is `closing`. Raises
     `OwnerLostError` if the connection is lost."""
     async with aclosing(_parse_messages(response)) as messages:
-        while message := await _read_message(messages, closing):
+        while message := await wait_unless_closing(anext(messages, None), closing):
             yield message
 
 
-async def _read_message(messages: AsyncGenerator[StreamMessage, None], closing: asyncio.Event) -> StreamMessage | None:
-    """Return the next message; None after the last one, and as soon as this node is `closing`."""
-    message_task, closing_task = asyncio.ensure_future(anext(messages, None)), asyncio.create_task(closing.wait())
+async def wait_unless_closing(work: Awaitable[T], closing: asyncio.Event) -> T | None:
+    """Return the result of `work`; None as soon as this node is `closing`."""
+    task, closing_task = asyncio.ensure_future(work), asyncio.create_task(closing.wait())
     try:
-        await asyncio.wait([message_task, closing_task], return_when=asyncio.FIRST_COMPLETED)
-        return message_task.result() if message_task.done() else None
+        await asyncio.wait([task, closing_task], return_when=asyncio.FIRST_COMPLETED)
+        return task.result() if task.done() else None
     finally:
-        # The generator can't be closed before its task has ended.
-        message_task.cancel()
+        # A generator can't be closed before its task has ended.
+        task.cancel()
         closing_task.cancel()
-        await asyncio.gather(message_task, closing_task, return_exceptions=True)
+        await asyncio.gather(task, closing_task, return_exceptions=True)
 
 
 async def _parse_messages(response: "NodeResponse") -> AsyncGenerator[StreamMessage, None]:
