@@ -13,7 +13,9 @@ pytestmark = pytest.mark.slow
 USERS = ADA, BEN, CAT = name_users(3)
 RESULT = "... on Receipt { ids position } ... on Error { message }"
 ENDS = "__typename ... on Message { at: cursor } ... on ResumeAfter { after } ... on Error { problems { code } }"
-MEMORIES = f"subscription ($after: String) {{ memoryChanged(after: $after) {{ {ENDS} ... on ChangeMessage {{ id }} }} }}"
+MEMORIES = (
+    f"subscription ($after: String) {{ memoryChanged(after: $after) {{ {ENDS} ... on ChangeMessage {{ id }} }} }}"
+)
 AUDIT = """query ($first: Int, $after: String, $last: Int, $before: String) {
     audit(first: $first, after: $after, last: $last, before: $before, command: "remember") {
         totalCount pageInfo { hasNextPage hasPreviousPage }

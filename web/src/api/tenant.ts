@@ -13,6 +13,9 @@ export function splitTenant(tenant: string | undefined): { name?: string; partit
   return { name, partition: rest.join("/") || undefined };
 }
 
+/** Return whether the page covers each partition of its tenant, so that a position alone says nothing. */
+export const useIsInEach = () => splitTenant(useTenant()).partition === "each";
+
 /** Return a tenant with a value of the header `X-MemQL-Partition`; without one, the whole tenant. */
 export function inPartition(tenant: string | undefined, partition: string | undefined): string | undefined {
   const { name } = splitTenant(tenant);

@@ -2,6 +2,7 @@ import { useEffect, useState } from "react";
 import { ComboBox, Input, Label, ListBox, ListBoxItem, Popover } from "react-aria-components";
 import { useRead } from "../api/hooks";
 import { FindItems, type FindItemsQuery, type ItemSummaryFragment } from "../api/operations";
+import { useIsInEach } from "../api/tenant";
 import { itemTitle, KINDS } from "../domain/kinds";
 import { Button } from "../ui/Button";
 import controls from "../ui/controls.module.css";
@@ -38,9 +39,10 @@ export function ItemPicker({
 }: ItemPickerProps) {
   const [input, setInput] = useState("");
   const query = usePaused(input.trim());
+  const isInEach = useIsInEach();
   const found = useRead(
     FindItems,
-    { text: query, id: query, kinds: [...kinds] },
+    { text: query, id: query, kinds: [...kinds], isInEach },
     { isEnabled: query !== "" },
   );
   const isSearching = query !== input.trim() || found.isPending || found.isPlaceholderData;
@@ -69,7 +71,7 @@ export function ItemPicker({
       autoFocus={autoFocus}
     >
       <Label className={controls.label}>{label}</Label>
-      <Input className={controls.input} placeholder={text.find} />
+      <Input className={controls.input} placeholder={isInEach ? text.findById : text.find} />
       <Popover className={controls.popover}>
         <ListBox<ItemSummaryFragment>
           className={controls.list}
@@ -97,9 +99,12 @@ function selectable(
   kinds: readonly string[],
   excludedId?: string,
 ): ItemSummaryFragment[] {
-  const items = [found.item, found.entity, ...found.entities.nodes, ...found.search.nodes].filter(
-    (item) => item !== null,
-  );
+  const items = [
+    found.item,
+    found.entity,
+    ...(found.entities?.nodes ?? []),
+    ...(found.search?.nodes ?? []),
+  ].filter((item) => item !== null);
   const byId = new Map(items.map((item) => [item.id, item]));
   if (excludedId) byId.delete(excludedId);
   return [...byId.values()].filter(({ kind, retiredAt }) => kinds.includes(kind) && !retiredAt);

@@ -154,6 +154,7 @@ export const text = {
 
   // Choosing an item
   find: "Search by text, name or id",
+  findById: "Paste an id, or choose a partition to search",
   finding: "Searching…",
   findNone: "Nothing found. Try other words, or paste an id.",
   other: "Choose another one",

@@ -7,23 +7,29 @@ import styles from "./shell.module.css";
 import { text } from "./text";
 import { useReadTime } from "./useReadTime";
 
-/** Pages that can't merge the partitions. */
-const PARTITION_PAGES = ["/ask", "/graph", "/query", "/changes", "/audit", "/live"];
+/** The pages with a choice. Those that can also cover each partition have a text for that. */
+const PAGES: Record<string, string | undefined> = {
+  "/ask": undefined,
+  "/graph": undefined,
+  "/changes": undefined,
+  "/query": text.eachPartition,
+  "/audit": text.allPartitions,
+  "/live": text.allPartitions,
+};
 /** Pages that never read the past, and so need no journal for a position. */
 const TIMELESS_PAGES = ["/operate", "/import", "/cluster"];
 const USER = "user:";
 
-/** Let an administrator choose which of `count` partitions the page shows, if it can't show all. */
+/** Let an administrator choose which of `count` partitions the page shows. */
 export function PartitionChoice({ count, children }: { count: number; children: ReactNode }) {
   const tenant = useTenant();
   const path = useLocation({ select: ({ pathname }) => pathname });
   const search = useSearch({ strict: false });
   const hasPosition = "position" in (useReadTime().asOf ?? {});
-  if (!count || !(PARTITION_PAGES.includes(path) || (hasPosition && !TIMELESS_PAGES.includes(path))))
-    return children;
+  if (!count || !(path in PAGES || (hasPosition && !TIMELESS_PAGES.includes(path)))) return children;
 
   const options: Record<string, string> = { home: text.homePartition };
-  if (path === "/query" && !hasPosition) options.each = text.eachPartition;
+  if (PAGES[path] && !hasPosition) options.each = PAGES[path];
   for (let number = 0; number < count; number++) options[number] = text.partitionNumber(number);
   const chosen = (path === "/graph" && search.user ? USER + search.user : search.partition) ?? "";
   if (chosen.startsWith(USER)) options[chosen] = text.partitionOf(chosen.slice(USER.length));

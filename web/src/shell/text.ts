@@ -28,6 +28,7 @@ export const text = {
   showsPartition: "This page shows",
   homePartition: "The organization's items (home)",
   eachPartition: "The rows of each partition",
+  allPartitions: "All partitions",
   partitionNumber: (number: number) => `Partition ${number}`,
   partitionOf: (user: string) => `The partition of ${user}, with its other users`,
   userId: "ID of a user",

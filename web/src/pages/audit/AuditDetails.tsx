@@ -1,7 +1,8 @@
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { useRead } from "../../api/hooks";
-import { AuditRecord, type AuditRecordQuery } from "../../api/operations";
+import { AuditRecord, type AuditLineFragment, type AuditRecordQuery } from "../../api/operations";
+import { inPartition, TenantContext, useTenant } from "../../api/tenant";
 import { ChangedNode } from "../../curation/ChangeList";
 import { UndoDialog } from "../../curation/UndoDialog";
 import { versionDifferences } from "../../domain/versions";
@@ -18,7 +19,9 @@ type Change = AuditRecordQuery["audit"]["nodes"][number]["changes"][number];
 const MAX_CHANGES = 50;
 
 /** What a record changed: each item and relation before and after it. */
-export function AuditDetails({ position, actor }: { position: number; actor: string }) {
+export function AuditDetails({ record: line }: { record: AuditLineFragment }) {
+  const { position, actor, partition, homePosition } = line;
+  const tenant = useTenant();
   const record = useRead(AuditRecord, { position });
   const [isUndoing, setIsUndoing] = useState(false);
   const canUndo = useScope("WRITE");
@@ -48,12 +51,18 @@ export function AuditDetails({ position, actor }: { position: number; actor: str
         {canUndo && <Button onPress={() => setIsUndoing(true)}>{text.undo}</Button>}
         <span className={styles.muted}>
           {text.position} {position}
+          {partition && text.inJournal(partition)}
         </span>
         <Link to="/audit" search={{ actor }}>
           {text.byActor} {actor}
         </Link>
       </p>
-      {isUndoing && <UndoDialog position={position} onClose={() => setIsUndoing(false)} />}
+      {isUndoing && (
+        // A copy is undone where its original is.
+        <TenantContext value={homePosition ? inPartition(tenant, "home") : tenant}>
+          <UndoDialog position={homePosition ?? position} onClose={() => setIsUndoing(false)} />
+        </TenantContext>
+      )}
     </div>
   );
 }

@@ -2,6 +2,7 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useRef } from "react";
 import { useRead } from "../../api/hooks";
 import { AuditRecord, AuditSubjects, type AuditLineFragment } from "../../api/operations";
+import { useIsInEach } from "../../api/tenant";
 import { mainChange } from "../../domain/auditSubject";
 import { Button } from "../../ui/Button";
 import { Page } from "../../ui/Page";
@@ -12,7 +13,7 @@ import { Filters } from "./Filters";
 import styles from "./audit.module.css";
 import type { AuditSearch } from "./route";
 import { text } from "./text";
-import { useAuditLog } from "./useAuditLog";
+import { placeOf, useAuditLog } from "./useAuditLog";
 
 /** Who changed what, when and why. */
 export function AuditPage() {
@@ -22,9 +23,15 @@ export function AuditPage() {
   useListKeys(list);
   const { log, findCorrected, newerCount, showNewer } = useAuditLog(search);
   const records = log.data?.flatMap(({ nodes }) => nodes) ?? [];
-  const undone = new Set(records.flatMap(({ undonePositions }) => undonePositions));
+  const undone = new Set(
+    records.flatMap(({ partition, undonePositions }) =>
+      undonePositions.map((position) => placeOf({ partition, position })),
+    ),
+  );
+  const isInEach = useIsInEach();
   // A link may lead to a record that isn't on the pages read so far.
   const isElsewhere =
+    !isInEach &&
     log.data !== undefined &&
     search.record !== undefined &&
     !records.some(({ position }) => position === search.record);
@@ -48,16 +55,17 @@ export function AuditPage() {
 
   const rowOf = (record: AuditLineFragment) => {
     const { position } = record;
-    const isOpen = search.record === position;
+    const journal = (isInEach && record.partition) || undefined;
+    const isOpen = search.record === position && (!journal || search.journal === journal);
     return (
       <AuditRow
-        key={position}
+        key={placeOf(record)}
         record={record}
         subjects={subjectsById}
         differences={isOpen ? [] : findCorrected(position, mainChange(record.changes)?.id)}
         isOpen={isOpen}
-        isUndone={undone.has(position)}
-        onToggle={() => change({ record: isOpen ? undefined : position })}
+        isUndone={undone.has(placeOf(record))}
+        onToggle={() => change({ record: isOpen ? undefined : position, journal })}
       />
     );
   };

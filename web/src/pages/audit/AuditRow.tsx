@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import type { AuditLineFragment, ChangedNodeFragment } from "../../api/operations";
+import { inPartition, TenantContext, useTenant } from "../../api/tenant";
 import { mainChange } from "../../domain/auditSubject";
 import { itemTitle } from "../../domain/kinds";
 import { propertyLabel } from "../../domain/properties";
@@ -24,7 +25,8 @@ interface AuditRowProps {
 
 /** A record in a line, with its changes below if it is open. */
 export function AuditRow({ record, subjects, differences, isOpen, isUndone, onToggle }: AuditRowProps) {
-  const { position, recordedAt, actor, command, reason, undonePositions, changes } = record;
+  const { recordedAt, actor, command, reason, undonePositions, changes } = record;
+  const tenant = inPartition(useTenant(), record.partition ?? undefined);
   const change = mainChange(changes);
   const subject = subjects.get(change?.id ?? "");
   // A new text takes the place of the title, and says what the other new values of a fact would repeat.
@@ -55,7 +57,11 @@ export function AuditRow({ record, subjects, differences, isOpen, isUndone, onTo
           {isUndone && <span className={styles.undone}>{text.wasUndone}</span>}
         </span>
       </button>
-      {isOpen && <AuditDetails position={position} actor={actor} />}
+      {isOpen && (
+        <TenantContext value={tenant}>
+          <AuditDetails record={record} />
+        </TenantContext>
+      )}
     </li>
   );
 }

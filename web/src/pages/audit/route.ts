@@ -16,9 +16,11 @@ export interface AuditSearch {
   withoutServer?: boolean;
   /** Position of the record that is open. */
   record?: number;
+  /** Its partition, if the page shows all. */
+  journal?: string;
 }
 
-const PARAMETERS = ["actor", "command", "item", "since", "until"] as const;
+const PARAMETERS = ["actor", "command", "item", "since", "until", "journal"] as const;
 
 export const auditRoute = createRoute({
   getParentRoute: () => rootRoute,

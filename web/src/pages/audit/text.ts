@@ -68,6 +68,7 @@ export const text = {
   position: "Position",
   statement: "Statement",
   history: "All changes of this item",
+  inJournal: (name: string) => (name === "home" ? " of the home" : ` of partition ${name}`),
   byActor: "Everything by",
   undo: "Undo…",
   noDetails: "Only derived values such as access counts were updated.",

@@ -4,7 +4,7 @@ import type { ApiError } from "../../api/errors";
 import { useRead, useSubscription } from "../../api/hooks";
 import { AuditCorrections, AuditPage, NewAuditRecords, type AuditPageQuery } from "../../api/operations";
 import { request } from "../../api/request";
-import { useTenant } from "../../api/tenant";
+import { useIsInEach, useTenant } from "../../api/tenant";
 import { versionDifferences } from "../../domain/versions";
 import { useReadTime } from "../../shell/useReadTime";
 import type { AuditSearch } from "./route";
@@ -14,11 +14,16 @@ const COUNT_UPDATES = ["foldState", "recordUse"];
 
 const CONSOLIDATION = "memql:consolidation";
 
+/** Return what tells a record from those of other partitions. */
+export const placeOf = ({ partition, position }: { partition: string | null; position: number }) =>
+  `${partition ?? ""} ${position}`;
+
 /** Read the records that match the filters, newest first.
  *
  * Records that are written later are only counted, so that the list doesn't move while it is read. */
 export function useAuditLog({ actor, command, item, since, until, withoutServer }: AuditSearch) {
   const tenant = useTenant();
+  const isInEach = useIsInEach();
   const { asOf } = useReadTime();
   const [start, setStart] = useState(0);
   const exceptCommands = command ? null : COUNT_UPDATES;
@@ -44,13 +49,13 @@ export function useAuditLog({ actor, command, item, since, until, withoutServer 
   });
 
   const position = log.data?.[0]?.position;
-  const newer = useNewerRecords({ ...filters, withoutServer }, position);
+  const newer = useNewerRecords({ ...filters, withoutServer }, position, start);
   const corrections =
     log.data?.flatMap(({ nodes }) => nodes).filter((line) => line.command === "correctItem") ?? [];
   const corrected = useRead(
     AuditCorrections,
     { actor, exceptActors, item, position: corrections[0]?.position ?? 0, count: corrections.length },
-    { isEnabled: corrections.length > 0 },
+    { isEnabled: corrections.length > 0 && !isInEach },
   );
 
   /** Return the values of an item that the record at a position corrected; none for other records. */
@@ -66,24 +71,34 @@ export function useAuditLog({ actor, command, item, since, until, withoutServer 
 }
 
 /** Return the number of matching records after a position, while they are written. */
-function useNewerRecords(filters: AuditSearch & { asOf?: object }, position: number | undefined): number {
-  const [latest, setLatest] = useState<{ since: number; positions: readonly number[] }>();
+function useNewerRecords(
+  filters: AuditSearch & { asOf?: object },
+  position: number | undefined,
+  start: number,
+): number {
+  const [latest, setLatest] = useState<{ since: string; positions: readonly string[] }>();
+  const since = `${start} ${position ?? ""}`;
   const { actor, command, item, until, asOf, withoutServer } = filters;
   useSubscription(
     NewAuditRecords,
-    { actors: actor ? [actor] : null, commands: command ? [command] : null, after: String(position) },
+    {
+      actors: actor ? [actor] : null,
+      commands: command ? [command] : null,
+      after: useIsInEach() ? null : String(position),
+    },
     ({ auditRecorded }) => {
       if (!("position" in auditRecorded) || position === undefined) return;
-      const { position: recorded, ids } = auditRecorded;
+      const { ids } = auditRecorded;
+      const recorded = placeOf(auditRecorded);
       if (item && !ids.includes(item)) return;
       if (withoutServer && auditRecorded.actor === CONSOLIDATION) return;
       if (!command && COUNT_UPDATES.includes(auditRecorded.command)) return;
       setLatest((old) => ({
-        since: position,
-        positions: [...new Set([...(old?.since === position ? old.positions : []), recorded])],
+        since,
+        positions: [...new Set([...(old?.since === since ? old.positions : []), recorded])],
       }));
     },
     { isEnabled: position !== undefined && !asOf && !until },
   );
-  return latest?.since === position ? (latest?.positions.length ?? 0) : 0;
+  return latest?.since === since ? latest.positions.length : 0;
 }

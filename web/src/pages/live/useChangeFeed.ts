@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "react";
 import { useSubscription } from "../../api/hooks";
 import { ItemChanges, type ItemChangesSubscription } from "../../api/operations";
+import { useIsInEach } from "../../api/tenant";
 import { EMPTY_FEED, addEntries, releaseHeld, type Feed } from "../../domain/feed";
 
 export type ItemChange = Extract<ItemChangesSubscription["itemChanged"], { __typename: "ItemChanged" }>;
@@ -11,9 +12,9 @@ export type Entry = ItemChange | { __typename: "Interruption"; cursor: string; s
 /** Milliseconds between two updates of the list. An import sends hundreds of changes in that time. */
 const INTERVAL = 150;
 
-/** Receive all changes after a journal position. While `isHeld`, new ones are counted and not shown. */
+/** Receive all changes after a journal position, or those of all partitions from now on. While `isHeld`, new ones are counted and not shown. */
 export function useChangeFeed(position: number, isHeld: boolean) {
-  const [after] = useState(String(position));
+  const [after] = useState(useIsInEach() ? null : String(position));
   const [feed, setFeed] = useState<Feed<Entry>>(EMPTY_FEED);
   const arrived = useRef<Entry[]>([]);
   const interruptedAt = useRef<number>(undefined);

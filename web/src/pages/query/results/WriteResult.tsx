@@ -4,7 +4,7 @@ import { unwrap, type ApiError, type Problem } from "../../../api/errors";
 import { useWrite } from "../../../api/hooks";
 import { PreviewMemqlWrite, WriteMemql, type WriteMemqlMutation } from "../../../api/operations";
 import { request } from "../../../api/request";
-import { splitTenant, useTenant } from "../../../api/tenant";
+import { useIsInEach, useTenant } from "../../../api/tenant";
 import { useScope } from "../../../shell/session";
 import { Button } from "../../../ui/Button";
 import { Empty } from "../../../ui/States";
@@ -28,7 +28,7 @@ export function WriteResult({
   onSelectProblem: (problem: Problem) => void;
 }) {
   const tenant = useTenant();
-  const isInEach = splitTenant(tenant).partition === "each";
+  const isInEach = useIsInEach();
   const mayWrite = useScope("WRITE");
   // Repeating a request whose answer was lost writes nothing twice.
   const [idempotencyKey] = useState(() => `console ${String(Date.now())} ${String(Math.random())}`);
