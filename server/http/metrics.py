@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 LATENCY_BOUNDS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0)
 """Upper bounds of the buckets for the duration of requests, in seconds."""
-_JOURNAL_LABELS = "tenant", "partition"
+_JOURNAL_LABELS = ["tenant", "partition"]
 
 
 class RequestStatistics:

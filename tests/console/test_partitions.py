@@ -60,7 +60,7 @@ def test_a_record_is_undone_in_its_own_journal(page: Page, example_server: Serve
         assert read_texts(example_server) == texts
 
 
-def test_an_item_is_forgotten_and_restored_in_its_partition(page: Page, example_server: ServerProcess) -> None:
+def test_an_item_is_forgotten_restored_and_erased_in_its_partition(page: Page, example_server: ServerProcess) -> None:
     input_ = {"text": "Coffee.", "owner": USERS[1]}
     (memory,) = example_server.execute(REMEMBER, "shop", input=input_)["remember"]["ids"]
     page.goto(f"/item/{memory}?tenant=shop")
@@ -70,3 +70,23 @@ def test_an_item_is_forgotten_and_restored_in_its_partition(page: Page, example_
         page.get_by_role("dialog").get_by_role("button", name=action, exact=True).click()
         expect(page.get_by_role("dialog")).to_be_hidden()
         assert ("Coffee." in read_texts(example_server)) == is_there
+    page.get_by_role("button", name="Edit").click()
+    page.get_by_role("menuitem", name="Erase…").click()
+    page.get_by_text("I have read what will be erased").click()
+    page.get_by_role("button", name="Erase permanently").click()
+    expect(page.get_by_text("No file of this tenant holds the content any more.")).to_be_visible()
+
+
+def test_a_statement_is_saved_for_the_tenant_and_written_in_one_partition(page: Page) -> None:
+    page.goto("/query?tenant=shop&q=CREATE (m:Memory {text: 'Cocoa.', domain: 'organization'})")
+    expect(page.get_by_text("runs in one partition")).to_be_visible()
+    page.get_by_role("button", name="The rows of each partition").click()
+    page.get_by_role("option", name="home").click()
+    page.get_by_role("button", name="Make this change").click()
+    page.get_by_role("button", name="Undo").click()
+    expect(page.get_by_text("Undone at position")).to_be_visible()
+    page.get_by_role("button", name="Save…").click()
+    page.get_by_role("textbox", name="Name").fill("Add cocoa")
+    page.get_by_role("button", name="Save", exact=True).click()
+    page.get_by_role("button", name="Open…").click()
+    expect(page.get_by_role("button", name="Add cocoa", exact=True)).to_be_visible()

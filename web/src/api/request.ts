@@ -18,6 +18,10 @@ const TENANT_OPERATIONS = [
   "PreviewAnswers",
   "Erase",
   "PreviewErasure",
+  "SavedQueries",
+  "SaveQuery",
+  "ReplaceSavedQuery",
+  "DeleteSavedQuery",
 ];
 
 /** The key of a result under which `request` notes its journal. No field of GraphQL has such a name. */

@@ -3,8 +3,8 @@ import { useState } from "react";
 import { unwrap, type ApiError, type Problem } from "../../../api/errors";
 import { useWrite } from "../../../api/hooks";
 import { PreviewMemqlWrite, WriteMemql, type WriteMemqlMutation } from "../../../api/operations";
-import { request } from "../../../api/request";
-import { useIsInEach, useTenant } from "../../../api/tenant";
+import { journalOf, request } from "../../../api/request";
+import { inPartition, TenantContext, useIsInEach, useTenant } from "../../../api/tenant";
 import { useScope } from "../../../shell/session";
 import { Button } from "../../../ui/Button";
 import { Empty } from "../../../ui/States";
@@ -49,7 +49,12 @@ export function WriteResult({
   });
 
   if (isInEach) return <Empty title={text.choosePartition} />;
-  if (write.data) return <WriteReceipt outcome={write.data} />;
+  if (write.data)
+    return (
+      <TenantContext value={inPartition(tenant, journalOf(sendWrite.data))}>
+        <WriteReceipt outcome={write.data} />
+      </TenantContext>
+    );
   return (
     <RunState
       run={preview}
