@@ -1,5 +1,6 @@
 """Subscriptions and webhooks to all journals go on over splits, restarts and failovers, in any process."""
 
+import asyncio
 import json
 from contextlib import ExitStack
 
@@ -103,7 +104,7 @@ async def test_subscription_of_several_processes_counts_once_and_ends_with_a_cur
     later_ids = write(server)
     assert {each["id"] for each in read_events(server, end["after"], 4)} == set(later_ids)
 
-    result = run("export", "--url", server.url, "--tenant", "shop")
+    result = await asyncio.to_thread(run, "export", "--url", server.url, "--tenant", "shop")
     lines = map(json.loads, result.stdout.splitlines())
     assert [it["item"]["id"] for it in lines if it.get("item", {}).get("kind") == "Memory"] == ids + later_ids
 
@@ -133,7 +134,9 @@ def test_webhook_of_several_processes_survives_a_kill(start, receiver):
 
 def test_interrupted_creation_or_deletion_is_shown_and_can_be_repeated(start, receiver):
     server = start()
-    id_ = create_webhook(server, receiver, kinds=["Task"])
+    statement = {"query": 'mutation { memqlWrite(input: {statement: "CREATE (:A)-[:ABOVE]->(:B)"}) { __typename } }'}
+    httpx.post(server.url, json=statement, headers={"x-memql-tenant": "shop"})
+    id_ = create_webhook(server, receiver, kinds=["ABOVE"])  # Only one partition has this kind.
     (server.data / "tenants/shop.1/webhooks.json").unlink()
     assert "missing in partition 1" in list_webhooks(server)[0]["problem"]
     assert "webhook" in server.execute(DELETE, "shop", id=id_)["deleteWebhook"]

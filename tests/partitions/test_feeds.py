@@ -13,9 +13,9 @@ pytestmark = pytest.mark.slow
 USERS = ADA, BEN, CAT = name_users(3)
 RESULT = "... on Receipt { ids position } ... on Error { message }"
 ENDS = "__typename ... on Message { at: cursor } ... on ResumeAfter { after } ... on Error { problems { code } }"
-MEMORIES = (
-    f"subscription ($after: String) {{ memoryChanged(after: $after) {{ {ENDS} ... on ChangeMessage {{ id }} }} }}"
-)
+MEMORIES = f"""subscription ($after: String) {{
+    memoryChanged(after: $after) {{ {ENDS} ... on ChangeMessage {{ id }} }}
+}}"""
 AUDIT = """query ($first: Int, $after: String, $last: Int, $before: String) {
     audit(first: $first, after: $after, last: $last, before: $before, command: "remember") {
         totalCount pageInfo { hasNextPage hasPreviousPage }
@@ -109,16 +109,16 @@ async def test_journal_that_is_too_fast_ends_the_subscription_with_a_cursor(memq
 
 async def test_private_consequences_of_a_copy_are_sent_and_audited(memql_db):
     section, answers = answer_from_handbook(memql_db)
-    changes = f'subscription {{ itemChanged(kinds: ["Answer"]) {{ {ENDS} ... on ChangeMessage {{ id action }} }} }}'
+    changes = f'subscription {{ itemChanged(kinds: ["AgentAnswer"]) {{ {ENDS} ... on ItemChanged {{ id action }} }} }}'
     records = f'subscription {{ auditRecorded(commands: ["erase"]) {{ {ENDS} ... on RecordAudited {{ partition }} }} }}'
     async with subscribe(memql_db, changes) as socket, subscribe(memql_db, records) as audited:
         await socket.data(), await audited.data()
         read(memql_db, f'mutation {{ erase(input: {{selection: {{ids: ["{section}"]}}}}) {{ __typename }} }}')
         assert {(it["id"], it["action"]) for it in await receive(socket, 4)} == {(it, "ERASED") for it in answers}
         assert {each["partition"] for each in await receive(audited, 4)} == {"home", "0", "1", "2"}
-    entries = read(memql_db, '{ audit(command: "erase") { nodes { changes { id } } } }')["audit"]["nodes"]
-    ids = [change["id"] for each in entries for change in each["changes"] if change["id"] in (section, *answers)]
-    assert sorted(ids) == sorted([section, *answers])
+    entries = read(memql_db, '{ audit(command: "erase") { nodes { changes { id action } } } }')["audit"]["nodes"]
+    ids = [change["id"] for each in entries for change in each["changes"] if change["action"] == "ERASED"]
+    assert [ids.count(each) for each in (section, *answers)] == [1] * 5
 
 
 async def test_outdated_answers_are_those_of_all_journals(memql_db):
@@ -147,6 +147,15 @@ async def test_reminders_come_once_and_resume(memql_db):
     async with subscribe(memql_db, query, after=messages[0]["at"]) as socket:
         assert (await receive(socket, 1))[0]["reminders"] == messages[1]["reminders"]
     assert sorted(it["item"]["id"] for each in messages for it in each["reminders"]) == sorted(ids)
+
+
+async def test_relation_kind_of_one_partition_can_be_named(memql_db):
+    memql_db.user(BEN).execute("CREATE (:Shelf {row: 1})-[:ABOVE]->(:Shelf {row: 2})")
+    query = f'subscription ($kinds: [String!]) {{ relationChanged(kinds: $kinds, after: "0") {{ {ENDS} }} }}'
+    async with subscribe(memql_db, query, kinds=["ABOVE"]) as socket:
+        assert (await receive(socket, 1))[0]["__typename"] == "RelationChanged"
+    async with subscribe(memql_db, query, kinds=["BELOW"]) as socket:
+        assert (await socket.data())["problems"] == [{"code": "UNKNOWN_RELATION"}]
 
 
 async def test_typed_subscriptions(memql_db):
