@@ -10,6 +10,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from server.auth.startup import startup_problems
 from server.config.auth_settings import Auth
 from server.config.settings import Settings
+from tests.harness.partitions import CREATE
 from tests.harness.repository import ROOT
 from tests.server.conftest import needs_owner
 
@@ -42,7 +43,8 @@ async def test_metrics_count_requests_and_show_tenants(caller: Any) -> None:
 @needs_owner
 async def test_every_metric_is_documented(caller: Any) -> None:
     """Those of a cluster only exist there."""
-    await caller.ask("{ position }")
+    await caller.ask(CREATE, None, input={"name": "shop", "partitions": 2})
+    await caller.http.post("/graphql", json={"query": "{ position }"}, headers={"x-memql-tenant": "shop"})
     names = {name for name in await read_metrics(caller) if name.startswith("memql_")}
     page = (ROOT / "docs/reference/metrics.md").read_text("utf-8")
     suffixes = re.compile("_(bucket|count|sum|created)$")
