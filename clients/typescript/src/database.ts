@@ -67,7 +67,8 @@ export class Database extends Queries {
    * tenant without partitions ignores it.
    */
   inPartition(partition: number | "home" | "each" | { readonly user: string | number | bigint }): Database {
-    const journal = typeof partition === "object" ? `user:${this.user(partition.user).id}` : String(partition);
+    const journal =
+      typeof partition === "object" ? `user:${this.user(partition.user).id}` : String(partition);
     // `fetch` removes spaces at the ends, which could give another user's partition.
     if (journal !== journal.trim()) throw new TypeError("the ID of a user must not end with whitespace");
     return new Database(this.connection.inPartition(journal), this.directory);
