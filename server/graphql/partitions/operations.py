@@ -10,7 +10,7 @@ from graphql import FieldNode, Visitor, visit
 
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME
-from server.graphql.partitions import batches, erasure, feeds, merges, pages, statements
+from server.graphql.partitions import batches, erasure, feeds, merges, pages, report, statements
 from server.graphql.partitions.places import find_common_place, find_filtered_place, find_place, list_references
 from server.graphql.partitions.root_field import RootField, require_partition
 
@@ -132,6 +132,7 @@ TABLE: Mapping[Rule, str] = {
     Rule(merges.list_users, "Merges the users of all partitions."): "users",
     Rule(merges.read_analytics, "Adds up all journals, and merges their rankings."): "analytics",
     Rule(merges.read_consolidation, "Adds up all journals."): "consolidation",
+    Rule(report.read_operations, "Adds up all journals, and lists their load in `partitions`."): "operations",
     Rule(merges.read_catalog, "Has the plain names of all journals."): "catalog",
     Rule(merges.read_position, "Is that of the home. With `waitForMemories`, it waits for all journals."): "position",
     Rule(merges.preview_labels, "Adds up all journals, and merges their examples."): "labelPreview",
@@ -160,10 +161,7 @@ TABLE: Mapping[Rule, str] = {
         relationChanged reminders taskChanged""",
     Rule(_run_here, "Needs a filter, as `search` does.", start_stream=feeds.follow_filter): "searchStream",
     Rule(_refuse_export, "Is refused. The command `memql export` joins all journals."): "export",
-    REFUSED: """
-        embeddingMap memqlDiff shortestPaths
-        operations
-        memqlLive""",
+    REFUSED: "embeddingMap memqlDiff shortestPaths memqlLive",
 }  # fmt: skip
 """The rules, each with its fields of Query, Mutation and Subscription at `/graphql`."""
 RULES = {name: rule for rule, names in TABLE.items() for name in names.split()}

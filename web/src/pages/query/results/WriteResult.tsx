@@ -3,10 +3,11 @@ import { useState } from "react";
 import { unwrap, type ApiError, type Problem } from "../../../api/errors";
 import { useWrite } from "../../../api/hooks";
 import { PreviewMemqlWrite, WriteMemql, type WriteMemqlMutation } from "../../../api/operations";
-import { request } from "../../../api/request";
-import { useTenant } from "../../../api/tenant";
+import { journalOf, request } from "../../../api/request";
+import { inPartition, TenantContext, useIsInEach, useTenant } from "../../../api/tenant";
 import { useScope } from "../../../shell/session";
 import { Button } from "../../../ui/Button";
+import { Empty } from "../../../ui/States";
 import { withPrefix } from "../queryText";
 import type { QueryRun } from "../tabs/tabs";
 import { QueryProblems } from "./QueryProblems";
@@ -27,6 +28,7 @@ export function WriteResult({
   onSelectProblem: (problem: Problem) => void;
 }) {
   const tenant = useTenant();
+  const isInEach = useIsInEach();
   const mayWrite = useScope("WRITE");
   // Repeating a request whose answer was lost writes nothing twice.
   const [idempotencyKey] = useState(() => `console ${String(Date.now())} ${String(Math.random())}`);
@@ -43,10 +45,16 @@ export function WriteResult({
       const variables = { query: withPrefix("EXPLAIN", run.query), params: run.params };
       return unwrap((await request(PreviewMemqlWrite, variables, tenant, signal)).memql);
     },
-    enabled: !write.isPending && !write.data,
+    enabled: !isInEach && !write.isPending && !write.data,
   });
 
-  if (write.data) return <WriteReceipt outcome={write.data} />;
+  if (isInEach) return <Empty title={text.choosePartition} />;
+  if (write.data)
+    return (
+      <TenantContext value={inPartition(tenant, journalOf(sendWrite.data))}>
+        <WriteReceipt outcome={write.data} />
+      </TenantContext>
+    );
   return (
     <RunState
       run={preview}
