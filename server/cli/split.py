@@ -69,7 +69,10 @@ def split_tenant(
                     typer.echo(f"{name} has these partitions and groups already")
                     return
                 plan = split.create_plan(new_map)
-                _report(plan, drop_links=drop_links, notes=_describe_keys(settings, name, new_map))
+                notes = _describe_keys(settings, name, new_map)
+                if unknown := [user for _, users in named_groups for user in users if user not in plan.owners]:
+                    notes.append(f"Users of these groups who have no items: {len(unknown):,}, such as {unknown[0]!r}")
+                _report(plan, drop_links=drop_links, notes=notes)
                 if not dry_run:
                     _carry_out(split, plan, name)
         except RefusedError as error:

@@ -29,9 +29,13 @@ Groups = Annotated[
 
 def parse_groups(options: list[str] | None) -> list[tuple[str, list[str]]]:
     """Return the name and the users of each `--group`. Exit if one lacks either."""
-    groups = [(name, users.split(",")) for name, _, users in (each.partition("=") for each in options or ())]
-    if not all(name and all(users) for name, users in groups):
-        exit_with_problems(["--group needs a name and users, such as --group family=ada,ben"], ExitCode.USAGE)
+    groups = []
+    for option in options or ():
+        name, _, users = option.partition("=")
+        groups.append((name.strip(), [each.strip() for each in users.split(",") if each.strip()]))
+        if not all(groups[-1]):
+            message = f"--group needs a name and users, such as --group family=ada,ben, but got {option!r}"
+            exit_with_problems([message], ExitCode.USAGE)
     return groups
 
 

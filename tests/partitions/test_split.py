@@ -192,7 +192,8 @@ def test_current_relation_blocks_and_an_ended_one_needs_consent(shop, tmp_path):
     assert (result.exit_code, "In the way: relations between groups: 1" in result.stdout) == (ExitCode.FAILED, True)
     assert f"--group {min(USERS)}={','.join(sorted(USERS))}" in result.stdout
     shutil.copytree(shop.data, (grouped := Shop(tmp_path / "grouped")).data)
-    (tmp_path / "groups").write_text(f"pair={','.join(USERS)}\n\n")
+    (tmp_path / "groups").write_text(f"pair = {', '.join(USERS)}, zoe,\n\n")
+    assert "no items: 1, such as 'zoe'" in split(grouped, 2, "--dry-run", "--groups", tmp_path / "groups").stdout
     assert split(grouped, 2, "--groups", tmp_path / "groups").exit_code == split(grouped, 3).exit_code == 0
     assert list_versions(grouped) == list_versions(shop)
     assert "already" in split(grouped, 3).stdout
