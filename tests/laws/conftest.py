@@ -1,5 +1,5 @@
 """Fixtures of the laws."""
 
-from tests.server.conftest import caller, open_server, restore_logging
+from tests.server.conftest import caller, open_server
 
-__all__ = ["caller", "open_server", "restore_logging"]
+__all__ = ["caller", "open_server"]

@@ -8,9 +8,9 @@ from server.config.request_limits import RequestLimits
 from server.graphql.schema import make_schema
 from tests.harness.rule_extractor import commands_use_rules
 from tests.releases.release_files import RELEASES
-from tests.server.conftest import restore_logging, run_server
+from tests.server.conftest import run_server
 
-__all__ = ["commands_use_rules", "restore_logging"]
+__all__ = ["commands_use_rules"]
 
 
 @pytest.fixture(params=RELEASES, ids=lambda path: path.name)

@@ -7,10 +7,9 @@ process of the server, which has no tenant and passes the connections on.
 """
 
 import asyncio
-import logging
 import os
 import socket
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import replace
 from functools import partial
@@ -19,7 +18,6 @@ from typing import Any
 
 import httpx
 import pytest
-import structlog
 import uvicorn
 from starlette.applications import Starlette
 from starlette.middleware import Middleware
@@ -186,19 +184,6 @@ RECEIPT = """
     ... on Receipt { position recordedAt repeated ids }
     ... on Error { message problems { code message place hint } }
 """
-
-
-@pytest.fixture(autouse=True)
-def restore_logging() -> Iterator[None]:
-    """Restore the logging of the process after each test: commands configure it for themselves, and many run in one
-    process here."""
-    root = logging.getLogger()
-    handlers, level = root.handlers[:], root.level
-    yield
-    root.handlers[:] = handlers
-    root.setLevel(level)
-    logging.captureWarnings(False)
-    structlog.reset_defaults()
 
 
 @asynccontextmanager
