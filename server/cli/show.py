@@ -59,6 +59,7 @@ NODE_QUERY = f"""
                     profile {{ sections {{ title lines {{ text when fact {{ id }} passage {{ text }} }} }} }}
                     facts(first: $relations) {{ totalCount nodes {{ ...Line }} }}
                 }}
+                ... on AgentAnswer {{ outdated givenItems(reliedOnOnly: true) {{ label change item {{ ...Line }} }} }}
                 relations(first: $relations, where: {{ not: {FACT_RELATION} }}) {{
                     totalCount edges {{ node {{ id kind weight source {{ id }} }} other {{ ...Line }} }}
                 }}
@@ -224,7 +225,7 @@ def _format_node(node: Mapping[str, Any]) -> Iterator[str]:
         yield f"{total} facts" + (f", {len(facts)} of them shown (--first shows more)" if total > len(facts) else "")
         yield from (f"  {_format_item(fact)}" for fact in facts)
     yield ""
-    yield from _format_origins(node)
+    yield from _format_answer_sources(node) if node.get("givenItems") else _format_origins(node)
     if node["relations"]["edges"]:
         yield ""
         yield from _format_relations(node)
@@ -283,6 +284,15 @@ def _shorten(text: str, max_characters: int) -> str:
     """Return the beginning of a text in one line."""
     line = " ".join(text.split())
     return line if len(line) <= max_characters else f"{line[:max_characters].rstrip()}…"
+
+
+def _format_answer_sources(answer: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the items on which an answer relied, each with what has happened to it since."""
+    yield "outdated, since it relied on" if answer["outdated"] else "relies on"
+    for source in answer["givenItems"]:
+        label = replace_control_characters(f"[{source['label']}] ") if source["label"] else ""
+        change = f", now {source['change'].lower()}" if source["change"] else ""
+        yield f"  {label}{_format_item(source['item'])}{change}"
 
 
 def _format_origins(node: Mapping[str, Any]) -> Iterator[str]:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import typer
 
+from memql.types.plain_nodes import PLAIN_KIND
 from server.cli.output import OutputFormat, main_text, print_json, print_note, print_rows, replace_control_characters
 
 if TYPE_CHECKING:
@@ -125,7 +126,8 @@ def _build_plan_tree(nodes: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
 
 
 def _to_cell(value: Any) -> Any:
-    """Return the value of a table cell. An item is shown by its kind, ID and text."""
+    """Return the value of a table cell. An item is shown by its kind or labels, its ID and its text."""
     if isinstance(value, dict) and "id" in value and "kind" in value:
-        return f"{value['kind']} {value['id']} {main_text(value) or ''}".rstrip()
+        labels = value.get("labels") if value["kind"] == PLAIN_KIND else None
+        return f"{':'.join(labels) if labels else value['kind']} {value['id']} {main_text(value) or ''}".rstrip()
     return value
