@@ -1,6 +1,6 @@
-"""The demonstration of `memql serve --demo`: import the examples into their own tenants, and show things to try.
+"""The demonstration of `memql serve --demo`: load the examples into their own tenants, and show things to try.
 
-It works from outside, while the server runs: the examples are imported like any files, and the output shown below each
+It works from outside, while the server runs: the examples are loaded through the API, and the output shown below each
 command is what the command really prints. A second start finds the lines recorded and adds nothing.
 """
 
@@ -12,6 +12,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack
 from itertools import chain
 from pathlib import Path
 from typing import Any, TypeVar
@@ -19,9 +20,11 @@ from typing import Any, TypeVar
 import orjson
 
 from engine.runtime.clock import SystemClock
+from memql.client import ClientError, Database
 from memql.errors import Refusal
 from memql.types.values import instant
 from server.auth.startup import requires_local_key
+from server.cli import demo_shop as shop
 from server.cli.connection import Client, connect_to_url, read_key
 from server.cli.demo_dates import move_to_present
 from server.cli.output import abbreviate_home
@@ -41,22 +44,18 @@ T = TypeVar("T")
 TENANT = "demo"
 """The tenant with the records of a cliff railway, which the manuals use."""
 CHATS_TENANT = "demo-chats"
-"""The tenant with an assistant's chats. It sorts after `demo`, since the console opens the first tenant with data."""
+"""The tenant with an assistant's chats."""
 RECENT_USER = "tess"
 """The user whose month ends in the last week. The manual quotes the dates of the other examples."""
 COMMAND_SECONDS = 120.0
 """Timeout for each command: many times what it takes on a slow machine."""
 INDENT = "    "
-SEARCH_QUERY = (
-    "query ($text: String!) { search(input: {text: $text}, first: 1) { edges { score sources { content } } } }"
-)
+LOW_STOCK_QUERY = "{ products(where: {stock: {lt: 5}}) { nodes { name stock supplier { node { name } } } } }"
 FIRST_HOME_QUERY = """{
     facts(where: {owner: {eq: "nora"}, text: {startsWith: "Nora lives in Leeds"}}, validAt: "2026-03-01T10:00:00Z") {
         nodes { id }
     }
 }"""
-PROFILE_ARGUMENTS = ("context", "Draft my weekly update", "--profile", "--as", "ravi")
-SUM_ARGUMENTS = ("context", "How much have I spent on coffee?", "--profile", "--as", "tess")
 
 
 class DemoError(Exception):
@@ -71,7 +70,9 @@ def start_demo(settings: Settings, url: str, is_running: RunningCheck) -> None:
 
 def _run_demo(settings: Settings, url: str, is_running: RunningCheck) -> None:
     # Without dozens of log lines about its own requests.
-    with log_format.suppress_request_logs(TENANT), log_format.suppress_request_logs(CHATS_TENANT):
+    with ExitStack() as stack:
+        for tenant in (shop.TENANT, TENANT, CHATS_TENANT):
+            stack.enter_context(log_format.suppress_request_logs(tenant))
         try:
             for text in run_demo(settings, url):
                 if is_running():
@@ -98,25 +99,14 @@ def run_demo(settings: Settings, url: str) -> Iterator[str]:
         yield f"demo: {key}"
         return
     try:
-        tasks = {task["as"]: task for task in orjson.loads((examples / "questions.json").read_bytes())["try"]}
-        asyncio.run(_create_tenant(CHATS_TENANT, url, key))  # A link to it works while the others are imported.
+        yield from _show_shop(examples / "shop", settings, url, key)
+        # Only now, so that the things to try don't wait for them.
         yield from asyncio.run(import_examples(examples, url, key))
         asyncio.run(_record_answer(TENANT, _describe_reopening, url, key))
-        yield from _run_tasks(tasks, _location_options(settings), url, key)
-        # Only now, so that the first things to try don't wait for it.
         yield from asyncio.run(import_chats(examples, url, key))
         asyncio.run(_record_answer(CHATS_TENANT, _describe_outing, url, key))
-        profile_command = _format_command(PROFILE_ARGUMENTS, CHATS_TENANT, _location_options(settings))
-        yield f"\nWhat an assistant knows about a user after months of chats:\n\n  {profile_command}\n"
-        sum_command = _format_command(SUM_ARGUMENTS, CHATS_TENANT, _location_options(settings))
-        yield f"What a month of another user's chats adds up to:\n\n  {sum_command}\n"
-        body = orjson.dumps({"query": SEARCH_QUERY, "variables": {"text": tasks["search"]["question"]}}).decode()
-        options = f"-H 'content-type: application/json' -H 'x-memql-tenant: {TENANT}' -d {shlex.quote(body)}"
-        key_option = key_header_option(
-            abbreviate_home(settings.data / ADMIN_KEY) if requires_local_key(settings) else ""
-        )
-        yield f"The first search in GraphQL:\n\n  curl -s {url}/graphql{key_option} {options}\n"
-    except DemoError as problem:
+        yield f"The examples of the manual use two more tenants, `{TENANT}` and `{CHATS_TENANT}`, which are ready too."
+    except (DemoError, ClientError) as problem:
         yield f"demo: {problem}"
     except subprocess.TimeoutExpired:
         yield f"demo: a command took too long; check the server at {url}/readyz"
@@ -233,29 +223,29 @@ async def _describe_outing(client: Client) -> dict[str, Any] | None:
 # Three things to try
 
 
-def _run_tasks(tasks: dict[str, Any], location_options: Sequence[str], url: str, key: str) -> Iterator[str]:
-    """Yield each command to paste, with what it prints on this server."""
-    question = tasks["search"]["question"]
-    yield "\nThree things to try, and what they answer:\n"
-    for name, arguments in (
-        ("search", ["search", question, "--first", "3"]),
-        ("memql", ["query", tasks["memql"]["query"].replace("\n", " ")]),
-        ("walk", ["show", _find_first_hit(question, url, key)]),
+def _show_shop(folder: Path, settings: Settings, url: str, key: str) -> Iterator[str]:
+    """Load the shop. Yield each command to paste, with what it prints on this server."""
+    if not folder.is_dir():
+        raise FileNotFoundError(folder)
+    asyncio.run(_create_tenant(shop.TENANT, url, key))
+    with Database.connect(url, key=key, tenant=shop.TENANT, timeout=COMMAND_SECONDS) as db:
+        if shop.load_shop(db, folder, instant(SystemClock().now())):
+            yield f"demo: a shop's graph, handbook and chats are in the tenant `{shop.TENANT}`"
+        answer = shop.find_outdated_answer(db)
+    yield "\nThree things to try, here or on the home page of the console:\n"
+    for title, *arguments in (
+        ("Ask a question that needs two documents:", "search", shop.QUESTION, "--first", "2"),
+        ("Follow complaints to the suppliers:", "query", shop.COMPLAINTS_QUERY.replace("\n", " ")),
+        ("See the source of an answer that a new policy has made outdated:", "show", str(answer), "--first", "0"),
     ):
-        command = _format_command(arguments, TENANT, location_options)
-        yield f"{tasks[name]['say']}\n\n  {command}\n\n{_indent_lines(_run_command(arguments, url, key))}\n"
-
-
-def _find_first_hit(question: str, url: str, key: str) -> str:
-    """Return the ID of the first hit for the question."""
-    hits = orjson.loads(_run_command(["search", question, "--first", "1", "--format", "json"], url, key))["hits"]
-    if not hits:
-        raise DemoError("nothing was found")
-    return str(hits[0]["id"])
-
-
-def _format_command(arguments: Sequence[str], tenant: str, location_options: Sequence[str]) -> str:
-    return " ".join([program_name(), *map(quote_word, [*arguments, "--tenant", tenant, *location_options])])
+        words = [*arguments, "--tenant", shop.TENANT, *_location_options(settings)]
+        command = " ".join([program_name(), *map(quote_word, words)])
+        yield f"{title}\n\n  {command}\n\n{_indent_lines(_run_command(arguments, url, key))}\n"
+    key_option = key_header_option(abbreviate_home(settings.data / ADMIN_KEY) if requires_local_key(settings) else "")
+    headers = f"-H 'content-type: application/json' -H 'x-memql-tenant: {shop.TENANT}'"
+    body = shlex.quote(orjson.dumps({"query": LOW_STOCK_QUERY}).decode())
+    yield "The shop's types have a GraphQL API of their own:\n"
+    yield f"  curl -s {url}/graphql/app{key_option} {headers} -d {body}\n"
 
 
 def quote_word(word: str) -> str:
@@ -273,7 +263,7 @@ def _run_command(arguments: Sequence[str], url: str, key: str) -> str:
     open the data directory itself if the server has just stopped."""
     width = {"COLUMNS": str(shutil.get_terminal_size().columns - len(INDENT))} if sys.stdout.isatty() else {}
     process = subprocess.run(
-        [*PROGRAM, *arguments, "--tenant", TENANT, "--url", url],
+        [*PROGRAM, *arguments, "--tenant", shop.TENANT, "--url", url],
         env=os.environ | width | ({"MEMQL_KEY": key} if key else {}), stdin=subprocess.DEVNULL, capture_output=True,
         text=True, timeout=COMMAND_SECONDS, check=False,
     )  # fmt: skip

@@ -26,7 +26,8 @@ def serve(
     demo: Annotated[
         bool,
         typer.Option(
-            "--demo/--no-demo", help="Import examples into the tenants `demo` and `demo-chats`, and show what to try."
+            "--demo/--no-demo",
+            help="Load examples into the tenants `demo-shop`, `demo` and `demo-chats`, and show what to try.",
         ),
     ] = False,
     until_unused: Annotated[

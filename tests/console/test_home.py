@@ -2,11 +2,16 @@
 
 import re
 import subprocess
+from datetime import UTC, datetime
+from urllib.parse import parse_qs, urlsplit
 
 from playwright.sync_api import Page, expect
 
+import memql
+from server.cli import demo_shop
 from tests.console.api import execute, write
 from tests.harness.accessibility import find_violations
+from tests.harness.repository import ROOT
 from tests.harness.servers.server_process import ServerProcess
 
 
@@ -121,3 +126,28 @@ def test_first_visit(page: Page, example_server: ServerProcess) -> None:
     # Whoever receives the address sees the same.
     second_window.goto(page.url)
     expect(second_window.get_by_role("listitem").filter(has_text="Wren Aldous")).to_contain_text("Leith")
+
+
+def test_the_example_opens_with_three_things_to_try(page: Page, example_server: ServerProcess) -> None:
+    """They are those that the terminal prints."""
+    execute(example_server, 'mutation { createTenant(input: {name: "demo-shop"}) { __typename } }')
+    try:
+        with memql.connect(example_server.url, tenant=demo_shop.TENANT) as db:
+            demo_shop.load_shop(db, ROOT / "examples" / "shop", datetime.now(UTC))
+            assert demo_shop.find_outdated_answer(db)
+        page.goto("/")
+        expect(page.get_by_role("link", name="13 Product")).to_be_visible()
+        assert find_violations(page) == []
+        for link, parameter, result in (
+            ("Ask across two documents", demo_shop.QUESTION, "Nadia Brandt"),
+            ("Follow complaints", demo_shop.COMPLAINTS_QUERY.partition("RETURN")[0], "Brennmark Metal"),
+            ("Trace an outdated answer", "", "within 30 days"),
+        ):
+            page.get_by_role("link", name=link).click()
+            expect(page.get_by_role("main")).to_contain_text(result)
+            assert parse_qs(urlsplit(page.url).query).get("q", [""])[0].startswith(parameter)
+            page.go_back()
+        page.goto("about:blank")
+    finally:
+        # Other tests expect `demo` to open.
+        execute(example_server, 'mutation { deleteTenant(input: {name: "demo-shop"}) { __typename } }')

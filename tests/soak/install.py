@@ -135,7 +135,7 @@ def check_demo(user: User) -> None:
     user.run(user.memql, "setup")
     facts = user.run(user.memql, "parser", "try", "I teach chemistry at a secondary school.", "--format", "json")
     require("Ada teaches chemistry at a secondary school" in facts, "the parser to find a fact")
-    with user.serve("--demo", last_line="x-memql-tenant: demo") as output:
+    with user.serve("--demo", last_line="are ready too") as output:
         hits = user.run(user.memql, "search", QUESTION, "--tenant", "demo", "--first", "1", "--explain")
         require("it's the gull" in hits, "the tour's search to find the gull")
         hits = user.run(user.memql, "search", "seabird", "--tenant", "demo", "--first", "3")
@@ -145,9 +145,12 @@ def check_demo(user: User) -> None:
         printed_command = re.search(r"^  (\S+ show .*)", output, re.MULTILINE)
         require(printed_command, "the demonstration to print a command")
         user.run(*shlex.split(printed_command[1]))
-        profile_command = re.search(r"^  (\S+ context .*)", output, re.MULTILINE)
-        require(profile_command, "the demonstration to print the command for a profile")
-        profile = user.run(*shlex.split(profile_command[1]))
+        require(re.search(r"^ +2 .*Nadia Brandt", output, re.MULTILINE), "the question to lead to the second document")
+        require(
+            re.search(r"Luzerna +Glow Lantern", output), "a complaint to be found by its meaning, with its supplier"
+        )
+        as_ravi = ("--as", "ravi", "--tenant", "demo-chats")
+        profile = user.run(user.memql, "context", "Draft my weekly update", "--profile", *as_ravi)
         require(re.search(r"\[P\d+\] .*bad news first", profile), "a standing instruction in the profile")
         check_console(re.search(r"serves (\S+)graphql", output)[1])
 

@@ -3,7 +3,9 @@
 import asyncio
 import json
 import os
+import re
 import shlex
+import shutil
 import signal
 import subprocess
 from collections.abc import Iterator
@@ -15,9 +17,11 @@ from typing import Any
 import httpx
 import pytest
 
+import memql
 from server.cli import demo
 from server.cli.demo import quote_word
 from server.cli.demo_dates import move_to_present
+from server.cli.demo_shop import load_shop
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.importers.lines import EventLine, Location
@@ -45,14 +49,19 @@ def run_demo(data: Path, environ: dict[str, str]) -> Iterator[list[str]]:
         lines: list[str] = []
         while line := process.stdout.readline():
             lines.append(line.rstrip("\n"))
-            if line.startswith("demo: ") and "are in the tenant" not in line:
-                break
-            if "x-memql-tenant: demo" in line:
+            if "are ready too" in line or (line.startswith("demo: ") and "are in the tenant" not in line):
                 break
         yield lines
     finally:
         process.send_signal(signal.SIGINT)
         process.communicate(timeout=30)
+
+
+def run_command(environ: dict[str, str], *words: str) -> str:
+    command = shared_fork_server().start("server.cli", *words, env=environ, stdout=subprocess.PIPE)
+    output = command.communicate()[0]
+    assert command.returncode == 0
+    return output
 
 
 def run_query(url: str, query: str, tenant: str, key: str = "") -> Any:
@@ -67,58 +76,72 @@ def test_printed_commands_return_the_printed_output(
     """A second start prints the same commands, and records only a tenant that is missing. If requests from this machine
     need a key too, the printed request sends one."""
     with run_demo(tmp_path / "data", environ) as lines:
-        assert sum(line.startswith("demo: ") for line in lines) == 2
+        assert sum(line.startswith("demo: ") for line in lines) == 3
         command_indexes = [n for n, line in enumerate(lines) if line.startswith("  ") and "/run " in line]
-        assert [shlex.split(lines[n])[1] for n in command_indexes] == ["search", "query", "show", "context", "context"]
-        for n in command_indexes[:3]:
-            words = shlex.split(lines[n])
-            command = shared_fork_server().start("server.cli", *words[1:], env=environ, stdout=subprocess.PIPE)
-            output = [f"    {line}".rstrip() for line in command.communicate()[0].strip().splitlines()]
-            assert command.returncode == 0
+        assert [shlex.split(lines[n])[1] for n in command_indexes] == ["search", "query", "show"]
+        for n in command_indexes:
+            printed = run_command(environ, *shlex.split(lines[n])[1:])
+            output = [f"    {line}".rstrip() for line in printed.strip().splitlines()]
             assert lines[n + 2 : n + 2 + len(output)] == output
-        url = lines[0].rpartition(" ")[2].removesuffix("/graphql")
-        position = run_query(url, "{ position }", "demo")["data"]["position"]
-        assert run_query(url, "{ position }", "default") == {"data": {"position": 0}}
-        examples = {
-            example["as"]: example for example in json.loads((ROOT / "examples/questions.json").read_text())["try"]
-        }
         text = "\n".join(lines)
-        assert examples["search"]["answer"] in text
-        for row in examples["memql"]["rows"]:
-            assert row[1] in text
+        assert re.search(r"Brennmark Metal +Ember Stove +My Ember Stove smells of gas", text)
+        assert re.search(r"outdated, since it relied on\n +\[1\] .* within 30 days of delivery.”, now ", text)
+        url = lines[0].rpartition(" ")[2].removesuffix("/graphql")
+        tenants = ("demo-shop", "demo")
+        positions = {tenant: run_query(url, "{ position }", tenant)["data"]["position"] for tenant in tenants}
+        assert run_query(url, "{ position }", "default") == {"data": {"position": 0}}
+        in_shop, in_chats = (("--url", url, "--tenant", tenant) for tenant in ("demo-shop", "demo-chats"))
+        orders = ("query", "MATCH (o:Order {number: 1041})-[:CONTAINS]->(p) RETURN p", *in_shop)
+        assert re.search(r"Product item_\w+ Ridge Tent", run_command(environ, *orders))
+        assert "Ridge Tent" not in run_command(environ, *orders, "--as", "tom")
 
-        words = shlex.split(lines[command_indexes[3]])
-        command = shared_fork_server().start("server.cli", *words[1:], env=environ, stdout=subprocess.PIPE)
-        prompt = command.communicate()[0]
+        prompt = run_command(environ, "context", "Draft my weekly update", "--profile", "--as", "ravi", *in_chats)
         assert prompt.startswith("Profile of Ravi\n")
         assert "Nora" not in prompt
-        words = shlex.split(lines[command_indexes[4]])
-        command = shared_fork_server().start("server.cli", *words[1:], "--explain", env=environ, stdout=subprocess.PIPE)
-        prompt = command.communicate()[0]
+        question = "How much have I spent on coffee?"
+        prompt = run_command(environ, "context", question, "--profile", "--as", "tess", "--explain", *in_chats)
         assert "[S1] coffee: £46.50 in 10 amounts" in prompt
         assert "\n[S1] is computed: MATCH (a:Insight {category: 'amount', unit: 'GBP'})" in prompt
         streams = run_query(url, "{ streams(first: 100) { nodes { owner } } }", "demo-chats")["data"]["streams"]
         assert {stream["owner"] for stream in streams["nodes"]} == {"nora", "ravi", "tess"}
-        for tenant in ("demo", "demo-chats"):
+        for tenant in ("demo-shop", "demo", "demo-chats"):
             answers = run_query(url, "{ answers { nodes { outdated } } }", tenant)["data"]["answers"]
             assert answers["nodes"] == [{"outdated": True}]
         next_month = datetime.now(UTC) + timedelta(days=30)
         monkeypatch.setattr(demo, "instant", lambda _: next_month)
         assert asyncio.run(demo.import_chats(ROOT / "examples", url, "")) == []
-        words = ["tenants", "delete", "demo-chats", "--yes", "--url", url]
-        assert shared_fork_server().start("server.cli", *words, env=environ, stdout=subprocess.DEVNULL).wait() == 0
+        run_command(environ, "tenants", "delete", "demo-chats", "--yes", "--url", url)
 
     with run_demo(tmp_path / "data", environ | {"MEMQL_AUTH__LOCAL": "false"}) as second_lines:
         (message,) = (line for line in second_lines if line.startswith("demo: "))
         assert message.endswith("are in the tenant `demo-chats`")
         assert [line for line in second_lines if "/run " in line] == [line for line in lines if "/run " in line]
-        process = subprocess.run(["sh", "-c", second_lines[-1]], capture_output=True, text=True, timeout=30, check=True)
-        assert "errors" not in json.loads(process.stdout)
+        (request,) = (line for line in second_lines if "/graphql/app" in line)
+        process = subprocess.run(["sh", "-c", request], capture_output=True, text=True, timeout=30, check=True)
+        products = json.loads(process.stdout)["data"]["products"]["nodes"]
+        assert {product["supplier"]["node"]["name"] for product in products} == {"Eiderholm", "Luzerna"}
         url = second_lines[0].rpartition(" ")[2].removesuffix("/graphql")
         key = (tmp_path / "data" / ADMIN_KEY).read_text("ascii").strip()
-        audit = run_query(url, "{ audit(first: 100) { nodes { position command } } }", "demo", key)["data"]["audit"]
-        # Only the searches above were counted since.
-        assert {entry["command"] for entry in audit["nodes"] if entry["position"] > position} <= {"foldState"}
+        for tenant, position in positions.items():
+            audit = run_query(url, "{ audit(first: 100) { nodes { position command } } }", tenant, key)["data"]["audit"]
+            # Only the searches above were counted since.
+            assert {entry["command"] for entry in audit["nodes"] if entry["position"] > position} <= {"foldState"}
+
+
+@pytest.mark.slow
+def test_an_interrupted_start_is_completed_by_the_next(tmp_path: Path) -> None:
+    shop = shutil.copytree(ROOT / "examples" / "shop", tmp_path / "shop")
+    chats = (shop / "chats.jsonl").read_text("utf-8")
+    (shop / "chats.jsonl").write_text(chats + "{", "utf-8")
+    count = "MATCH (n:Product|Order|Event) WHERE n.role IS NULL OR n.role <> 'document' RETURN count(n) AS count"
+    with run_server(tmp_path / "data") as url, memql.connect(url) as db:
+        with pytest.raises(ValueError, match="unexpected"):
+            load_shop(db, shop, datetime.now(UTC))
+        before = list(db.query(count))
+        (shop / "chats.jsonl").write_text(chats, "utf-8")
+        assert load_shop(db, shop, datetime.now(UTC) + timedelta(days=1))
+        assert list(db.query(count)) == before
+        assert not load_shop(db, shop, datetime.now(UTC))
 
 
 @pytest.mark.slow
@@ -155,8 +178,7 @@ def test_demo_reports_missing_examples(tmp_path: Path, monkeypatch: pytest.Monke
     (tmp_path / "examples" / "cliff-lift").mkdir(parents=True)
     (message,) = demo.run_demo(settings, url)
     assert "incomplete" in message
-    (tmp_path / "examples" / "questions.json").write_text('{"try": []}')
-    (tmp_path / "examples" / "cliff-lift" / "b.jsonl").write_text('{"content": "a"}')
+    (tmp_path / "examples" / "shop").mkdir()
     (message,) = demo.run_demo(settings, url)
     assert message.startswith("demo: UNREACHABLE")
 

@@ -197,7 +197,7 @@ class PageRunner:
             url = f"http://127.0.0.1:{self.port}/graphql"
             self.serve(self.replace_port(statement), f"serves {url}")
             if words == ["./run"] or "--demo" in words:
-                self.expect(f"{url} -H 'content-type: application/json' -H 'x-memql-tenant: demo'")
+                self.expect("are ready too")
             return
         if words == ["./run", "cluster"]:
             self.serve(statement, "Ctrl-C stops all.")

@@ -139,9 +139,7 @@ def test_all_hosts_belong_to_example_org() -> None:
         assert all(host.endswith(".example.org") for host in hosts), event
 
 
-@pytest.mark.parametrize(
-    "question", [*QUESTIONS["questions"], *QUESTIONS["try"]], ids=lambda question: question.get("id") or question["as"]
-)
+@pytest.mark.parametrize("question", QUESTIONS["questions"], ids=lambda question: question["id"])
 def test_questions_have_evidence(question: Line) -> None:
     """Every key in the evidence is that of an event, and is listed once."""
     assert question["question"].endswith("?")
@@ -154,28 +152,3 @@ def test_questions_are_unique() -> None:
     """Neither an id nor a text occurs twice."""
     questions = QUESTIONS["questions"]
     assert len({each["id"] for each in questions}) == len({each["question"] for each in questions}) == len(questions)
-
-
-def test_expected_answers_of_the_demo_match_the_events() -> None:
-    """For search, MemQL and walk, the expected answers are the exact texts and times of the events."""
-    search, memql, walk = QUESTIONS["try"]
-    assert [each["as"] for each in QUESTIONS["try"]] == ["search", "memql", "walk"]
-    assert search["answer"] == BY_KEY[search["first"]]["content"]
-
-    pump = next(entity for entity in ENTITIES if entity["name"] == "Pump Two")
-    events = [event for event in EVENTS if event["author"] == "Mina" and mentions(event["content"], pump)]
-    events.sort(key=occurred_at)
-    assert memql["rows"] == [[event["occurredAt"], event["content"]] for event in events]
-    assert memql["evidence"] == [event["externalKey"] for event in events]
-
-    source, following = (BY_KEY[key] for key in walk["evidence"])
-    stream = STREAMS[source["stream"]]
-    assert stream[stream.index(source) + 1] == following
-    expected_row = [
-        source["author"],
-        source["occurredAt"],
-        source["content"],
-        following["author"],
-        following["content"],
-    ]
-    assert walk["rows"] == [expected_row]

@@ -12,6 +12,10 @@ test("a tenant with data is preferred", () => {
   expect(defaultTenant([{ name: "default", position: 1 }, ...tenants], null)).toBe("default");
 });
 
+test("the main example is opened before the others", () => {
+  expect(defaultTenant([...tenants, { name: "demo-shop", position: 2 }], null)).toBe("demo-shop");
+});
+
 test("the tenant that was used last is opened again while it has data", () => {
   expect(defaultTenant(tenants, "work")).toBe("work");
   expect(defaultTenant(tenants, "deleted")).toBe("demo");

@@ -2,6 +2,7 @@ import { Outlet, useSearch } from "@tanstack/react-router";
 import { Suspense, useState } from "react";
 import { inPartition, TenantContext } from "../api/tenant";
 import { Skeleton } from "../ui/States";
+import { EXAMPLE_TENANT } from "../domain/defaultTenant";
 import { Connection } from "./Connection";
 import { FileDrop } from "./FileDrop";
 import { Header } from "./Header";
@@ -36,7 +37,7 @@ export function Shell() {
         <main id={CONTENT} className={styles.content} tabIndex={-1}>
           <UserViewBanner />
           <PastBanner />
-          {isLoadingExamples && (
+          {isLoadingExamples && tenant !== EXAMPLE_TENANT && (
             <p className={styles.past} role="status">
               {text.loadingExamples}
             </p>

@@ -1,6 +1,7 @@
-import { Link } from "@tanstack/react-router";
+import { Link, useSearch } from "@tanstack/react-router";
 import type { HomeQuery, ItemSummaryFragment } from "../../api/operations";
-import { kindStyle, privateOwner } from "../../domain/kinds";
+import { EXAMPLE_TENANT } from "../../domain/defaultTenant";
+import { kindStyle, PLAIN_KIND, privateOwner } from "../../domain/kinds";
 import { useScope } from "../../shell/session";
 import { AnswerList } from "../../ui/Answer";
 import { ButtonLink } from "../../ui/Button";
@@ -10,10 +11,12 @@ import { UserList } from "../../ui/UserList";
 import { Growth } from "./Growth";
 import styles from "./home.module.css";
 import { text } from "./text";
+import { Tour } from "./Tour";
 
 export function Overview({ home, isPast }: { home: HomeQuery; isPast: boolean }) {
   const {
     items,
+    plainNodes,
     events,
     users,
     facts,
@@ -27,11 +30,13 @@ export function Overview({ home, isPast }: { home: HomeQuery; isPast: boolean })
   } = home;
   const { days, weeks, months } = events.aggregate;
   const mayReview = useScope("WRITE");
+  const isExample = useSearch({ from: "__root__" }).tenant === EXAMPLE_TENANT;
   return (
     <>
+      {isExample && !isPast && <Tour answer={outdated.nodes[0]?.id} />}
       {consolidation && !isPast && <Consolidation {...consolidation} />}
       <div className={styles.holdings}>
-        <Counts groups={items.aggregate.groups.nodes} />
+        <Counts kinds={items.aggregate.groups.nodes} labels={plainNodes.aggregate.groups.nodes} />
         <Growth groups={{ day: days, week: weeks, month: months }} />
       </div>
       <div className={styles.columns}>
@@ -117,24 +122,28 @@ const HIDDEN_KINDS = [
   "ModelReading",
 ];
 
-/** How many items there are of each kind, as links to them. */
-function Counts({ groups }: { groups: HomeQuery["items"]["aggregate"]["groups"]["nodes"] }) {
+type Groups = HomeQuery["items"]["aggregate"]["groups"]["nodes"];
+
+/** How many nodes there are of each label, and how many other items of each kind, as links to them. */
+function Counts({ kinds, labels }: { kinds: Groups; labels: Groups }) {
+  const counts = [
+    ...labels.map(({ count, keys: [key] }) => ({ count, kind: PLAIN_KIND, label: key?.value ?? undefined })),
+    ...kinds
+      .map(({ count, keys: [key] }) => ({ count, kind: key?.value ?? "", label: undefined }))
+      .filter(({ kind }) => !HIDDEN_KINDS.includes(kind) && (kind !== PLAIN_KIND || !labels.length)),
+  ];
   return (
     <ul className={styles.counts} aria-label={text.holds}>
-      {groups.map(({ count, keys: [key] }) => {
-        const kind = key?.value ?? "";
-        if (HIDDEN_KINDS.includes(kind)) return null;
-        return (
-          <li key={kind}>
-            <Link to="/items" search={{ kind }}>
-              <b>{count.toLocaleString()}</b>
-              <span>
-                <KindMark kind={kind} /> {kindStyle(kind).plural}
-              </span>
-            </Link>
-          </li>
-        );
-      })}
+      {counts.map(({ count, kind, label }) => (
+        <li key={`${kind}:${label}`}>
+          <Link to="/items" search={{ kind, label }}>
+            <b>{count.toLocaleString()}</b>
+            <span>
+              <KindMark kind={label ?? kind} /> {label ?? kindStyle(kind).plural}
+            </span>
+          </Link>
+        </li>
+      ))}
     </ul>
   );
 }

@@ -27,12 +27,34 @@ export const text = {
   themeSize: (count: number) => `${count} memories`,
   all: (count: number) => `All ${count.toLocaleString()}`,
 
+  tour: {
+    title: "Three things to try",
+    introduction:
+      "This example is a shop for camping equipment. Its products, suppliers and orders are a typed graph, " +
+      "to which MemQL has linked the shop's handbook and its customers' chats.",
+    ask: {
+      title: "Ask across two documents",
+      detail: (question: string) =>
+        `“${question}” One page of the handbook names the team, and another its leader.`,
+    },
+    query: {
+      title: "Follow complaints to suppliers",
+      detail:
+        "One query finds messages by meaning and words, and walks to the products that they name and on to who made them.",
+    },
+    outdated: {
+      title: "Trace an outdated answer",
+      detail:
+        "The assistant told Elin that she has 30 days to return a mat. The policy that it cited now says 14.",
+    },
+  },
+
   empty: (tenant: string) => `Nothing has been recorded in “${tenant}” yet.`,
   emptyHint: "Record a first event. This page shows it as soon as it is there.",
   languages: "Languages",
   copy: "Copy",
   copied: "Copied",
   importFile: "Or import chats, notes or tables that you have.",
-  example: "Or look around in example data, the records of a small railway:",
+  example: "Or look around in example data, the graph, handbook and chats of a small shop:",
   exampleCommand: (command: string) => `${command} serve --demo`,
 } as const;

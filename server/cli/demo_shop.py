@@ -1,0 +1,69 @@
+"""The example of `memql serve --demo`: a shop's typed graph, its handbook and its customers' chats.
+
+It is loaded with the Python client, as an application would do it, so all that is derived is the server's own work.
+"""
+
+from datetime import datetime, timedelta
+from pathlib import Path
+
+import orjson
+
+from memql.client import Database
+
+TENANT = "demo-shop"
+QUESTION = "Who leads the team that deals with leaking stoves?"
+COMPLAINTS_QUERY = """SEARCH m:Memory SIMILAR TO 'a complaint about a product', MATCHES 'leak faulty'
+WHERE m.role = 'user' LIMIT 5
+MATCH (m)-[:MENTIONS]->(product:Product)<-[:SUPPLIES]-(supplier:Supplier)
+RETURN supplier.name, product.name, m.text"""
+"""The home page of the console has these two as well."""
+
+_OLD_TIME_LIMIT, _NEW_TIME_LIMIT = "30 days", "14 days"
+_SECONDS_PER_TURN = 20
+
+
+def load_shop(db: Database, folder: Path, now: datetime) -> bool:
+    """Load the files of `folder`, with the chats in the weeks before `now`. Return false if that was done before.
+
+    The last step makes an answer outdated. A start that was interrupted before it is completed by the next one.
+    """
+    if find_outdated_answer(db):
+        return False
+    db.apply_typedefs((folder / "types.graphql").read_text("utf-8"))
+    if not db.query("MATCH (p:Product) RETURN p.sku LIMIT 1"):
+        db.execute((folder / "graph.cypher").read_text("utf-8"))
+    for file in sorted((folder / "handbook").iterdir()):
+        db.put_document(file.stem, file=file, domain="organization")
+    for line in (folder / "chats.jsonl").read_bytes().splitlines():
+        chat = orjson.loads(line)
+        user = db.user(chat["user"], name=chat["name"])
+        if chat["conversation"] in {conversation.key for conversation in user.conversations()}:
+            continue
+        start = now - timedelta(days=chat["daysAgo"])
+        messages = [
+            {
+                "role": "assistant" if number % 2 else "user",
+                "content": text,
+                "time": start + timedelta(seconds=number * _SECONDS_PER_TURN),
+            }
+            for number, text in enumerate(chat["turns"])
+        ]
+        user.add(messages, conversation=chat["conversation"])
+    _answer_and_change_policy(db, folder / "handbook" / "returns.md")
+    return True
+
+
+def find_outdated_answer(db: Database) -> str | None:
+    """Return the ID of an outdated answer, once all chats and documents are consolidated and linked to their nodes."""
+    query = "{ memories(first: 0, waitForMemories: true) { position } answers(outdated: true) { nodes { id } } }"
+    return next((str(node["id"]) for node in db.graphql(query)["answers"]["nodes"]), None)
+
+
+def _answer_and_change_policy(db: Database, policy: Path) -> None:
+    """Record an answer that cites the time limit for returns, and then shorten that limit."""
+    context = db.user("elin", name="Elin").context("How long do I have to return it?")
+    labels = [line.partition(" ")[0] for line in context.text.splitlines() if _OLD_TIME_LIMIT in line]
+    answer = f"You have {_OLD_TIME_LIMIT} from delivery {''.join(labels)}."
+    context.answered(answer, conversation="wrong-size", author="Assistant")
+    text = policy.read_text("utf-8").replace(_OLD_TIME_LIMIT, _NEW_TIME_LIMIT)
+    db.put_document(policy.stem, file=(policy.name, text.encode()), domain="organization")
