@@ -56,4 +56,4 @@ class LanguageModelSettings(BaseModel):
     """Maximum number of calls in a day (UTC), for all tenants, so that a runaway client does not end up on the bill.
     Further events wait for the next day. The processes of a server share it, but each node of a cluster has all."""
     tokens_per_day: int = Field(10_000_000, ge=1_000)
-    """Maximum number of tokens in a day (UTC), shared in the same way. It starts at 0 with each process."""
+    """Maximum number of tokens in a day (UTC), shared like `calls_per_day`. It starts at 0 with each process."""

@@ -75,7 +75,8 @@ class RequestLimits(BaseModel):
     graph_nodes: int = Field(5_000, ge=1)
     """Maximum number of nodes in a graph. With more, a browser without a graphics processor can't move the picture."""
     graph_relations: int = Field(20_000, ge=0)
-    """Maximum number of relations in a graph, for the same reason."""
+    """Maximum number of relations in a graph. With more, a browser without a graphics processor can't move the
+    picture."""
     writes: int = Field(1_000, ge=1)
     """Maximum number of writes in a batch. They are decided in sequence while other writers wait."""
     rankings: int = Field(128, ge=0)

@@ -1,6 +1,7 @@
 """Write the list of the Python client's calls from their signatures and docstrings."""
 
 import inspect
+import re
 from collections.abc import Callable, Iterator
 
 from memql.client import Context, Conversation, Database, Tools, User
@@ -35,10 +36,10 @@ def list_methods(owner: type) -> Iterator[Callable[..., object]]:
 
 
 def _list_calls(owner: type) -> Iterator[tuple[str, str]]:
-    """Yield each method with its docstring, without the examples, which don't fit into a table."""
+    """Yield each method with the first sentence of its docstring. The page itself explains the parameters."""
     for method in list_methods(owner):
-        paragraphs = (text for text in (inspect.getdoc(method) or "").split("\n\n") if not text.startswith(">>>"))
-        yield f"`{method.__name__}{_format_parameters(method)}`", escape_text(" ".join(paragraphs))
+        summary = re.split(r"(?<=\.)\s", inspect.getdoc(method) or "")[0]
+        yield f"`{method.__name__}{_format_parameters(method)}`", escape_text(summary)
 
 
 def _format_parameters(method: Callable[..., object]) -> str:

@@ -1,5 +1,6 @@
 """Write the tables of the query language: its functions, error codes and fixed limits."""
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 
@@ -31,6 +32,7 @@ FAMILIES: Mapping[str, Sequence[Function | Aggregate]] = {
     "Sentences": sentences.FUNCTIONS,
     "Aggregates": aggregates.AGGREGATES,
 }
+_TIME_TYPE = re.compile(r"\b(?:date|(?:local)?(?:date)?time)(?= from a string| when the query)")
 
 
 def format_functions() -> str:
@@ -41,9 +43,15 @@ def format_functions() -> str:
 
 
 def _list_rows(functions: Sequence[Function | Aggregate]) -> Iterator[tuple[str, str]]:
-    """Yield one row for consecutive functions with the same description."""
-    for description, synonyms in groupby(functions, lambda function: function.doc):
-        yield ", ".join(f"`{function.signature()}`" for function in synonyms), description
+    """Yield one row for consecutive functions whose descriptions are equal, apart from the type of a time."""
+    for description, group in groupby(functions, lambda function: _TIME_TYPE.sub("date or time", function.doc)):
+        yield ", ".join(f"`{_format_signature(function)}`" for function in group), description
+
+
+def _format_signature(function: Function | Aggregate) -> str:
+    """Leave out a result type that says nothing: `any`, or the one after which the function is named."""
+    call, _, result_type = function.signature().partition(" → ")
+    return call if result_type in ("any", function.name.partition(".")[0]) else function.signature()
 
 
 def format_error_codes() -> str:

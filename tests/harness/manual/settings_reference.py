@@ -1,8 +1,10 @@
-"""Write the reference of the settings from their declarations and docstrings."""
+"""Write the reference of the settings from their docstrings. `memql settings` prints these in full."""
 
+import re
+from fnmatch import fnmatchcase
 from pathlib import Path
+from typing import Literal, get_args, get_origin
 
-from annotated_types import Ge, Le, MinLen
 from platformdirs import user_data_path
 from pydantic.fields import FieldInfo
 
@@ -19,41 +21,59 @@ MAIN_SETTINGS = (
     "embedder", "language_model", "llm.calls_per_day", "mask_stored_secrets",
 )  # fmt: skip
 """The settings that most operators need."""
-_HEADER = ("setting", "default", "values", "description")
+DETAILED_NUMBERS = (
+    "auth.passwords.attempts", "embedding.text_characters", "embedding.price", "embedding.spend", "llm.output_tokens",
+    "llm.timeout_seconds", "llm.tokens_per_day", "limits.erased_items", "requests.context_queue_ms",
+    "requests.idle_seconds", "requests.recheck_seconds", "imports.document_bytes", "imports.reader_memory_bytes",
+)  # fmt: skip
+"""The numbers that need their whole description. Of the others, the page says only what they measure."""
+INTERNAL_SETTINGS = (
+    "auth.peers", "auth.cached", "auth.jwt.fetch_*", "auth.jwt.keyset_bytes", "auth.passwords.*_hashes",
+    "*.breaker_failures", "*.rest_seconds", "*.wait_seconds", "cluster.archive_*",
+    "limits.dependency_steps", "limits.state_per_command", "limits.group_*", "limits.text_commit_documents",
+    "limits.graph_*_ms", "limits.graph_versions", "limits.graph_size", "limits.graph_layouts", "limits.pattern_store",
+    "limits.small_tenant_items", "limits.apply_records", "limits.seal_records", "limits.vector_index_rows",
+    "limits.consolidation_*", "limits.similar_relations", "limits.tracked_memories", "limits.theme_*",
+    "limits.profile_facts", "limits.profile_authors", "limits.usage_gather_ms", "limits.retention_items",
+    "limits.search_count_rows", "limits.previewed_items", "limits.named_words", "limits.live_resume",
+    "requests.kept_characters", "requests.rankings", "requests.compiled",
+)  # fmt: skip
+"""Patterns for the settings of caches, batches and background work, of which the page has only the defaults."""
+_HEADER = ("setting", "default", "description")
 
 
 def format_settings() -> str:
     """Return the main settings, then a section with the others for each table of `memql.toml`."""
-    descriptions = {name: escape_text(text) for name, text in setting_descriptions().items()}
+    descriptions = {name: " ".join(escape_text(text).split()) for name, text in setting_descriptions().items()}
     rows = {
-        name: (f"`{name}`", _format_default(declaration), _format_values(declaration), descriptions[name])
+        name: (f"`{name}`", _format_default(declaration), _format_description(name, declaration, descriptions[name]))
         for name, declaration in setting_fields()
     }
     tables: dict[str, list[str]] = {}
     for name in rows:
-        tables.setdefault(name.rpartition(".")[0], []).append(name)
+        if name not in MAIN_SETTINGS:
+            tables.setdefault(name.rpartition(".")[0], []).append(name)
 
     parts = ["## Main settings\n", format_table(_HEADER, (rows[name] for name in MAIN_SETTINGS))]
     for table, names in tables.items():
         parts.append(f"## {table}\n\n{descriptions[table]}\n" if table else "## General\n")
-        if main_names := [f"`{name}`" for name in names if name in MAIN_SETTINGS]:
-            parts.append(f"[Above](#main-settings): {', '.join(main_names)}.\n")
-        if other_rows := [rows[name] for name in names if name not in MAIN_SETTINGS]:
-            parts.append(format_table(_HEADER, other_rows))
+        internal_names = [name for name in names if any(fnmatchcase(name, each) for each in INTERNAL_SETTINGS)]
+        parts.append(format_table(_HEADER, (rows[name] for name in names if name not in internal_names)))
+        if internal_names:
+            defaults = ", ".join(f"`{name}` ({rows[name][1]})" for name in internal_names)
+            parts.append(f"Internal tuning: {defaults}.\n")
     return "\n".join(parts)
 
 
-def _format_values(declaration: FieldInfo) -> str:
-    """Return the valid values; of a whole number, which most settings are, only the range."""
-    match declaration.metadata:
-        case [Ge(ge=minimum)] if declaration.annotation is int:
-            return f"≥ {minimum}"
-        case [Ge(ge=minimum), Le(le=maximum)] if declaration.annotation is int:
-            return f"{minimum} to {maximum}"
-        case [MinLen(min_length=1)]:
-            return "non-empty text"
-        case _:
-            return describe_type(declaration)
+def _format_description(name: str, declaration: FieldInfo, description: str) -> str:
+    """Make sure that a choice names its values. Of a number, keep only what it measures, and what 0 means."""
+    if get_origin(declaration.annotation) is Literal:
+        names_all = all(re.search(rf"\b{choice}\b", description) for choice in get_args(declaration.annotation))
+        return description if names_all else f"{description} Values: {describe_type(declaration)}."
+    if declaration.annotation not in (int, float) or name in MAIN_SETTINGS or name in DETAILED_NUMBERS:
+        return description
+    subject, *clauses = re.split(r"[.:;] |, (?=so |since )", description.removesuffix("."))
+    return "; ".join([subject, *(clause for clause in clauses if clause.startswith("0 "))]) + "."
 
 
 def _format_default(declaration: FieldInfo) -> str:
