@@ -17,8 +17,8 @@ from typing import Any
 
 import memql
 from bench.harness.histories import History, Request, read_histories
+from bench.harness.measure import create_embedder
 from bench.harness.plain_sentences import PlainSentences, find_words
-from bench.locomo import create_embedder
 from engine.memory.context.tokens import BYTES_PER_TOKEN, estimate_prompt_tokens
 from memql.client import User
 

@@ -2,7 +2,7 @@
 
     python -m bench.facts FILE [--sample N] [--embed]
 
-FILE is LoCoMo, as for `bench/locomo.py`, or BEAM, as for `bench.chats`. Each conversation becomes a tenant. LoCoMo has
+FILE is LoCoMo or BEAM, as `python -m bench.inputs` builds them. Each conversation becomes a tenant. LoCoMo has
 observations about its speakers, each with the messages that are its evidence: the share whose evidence gives a fact is
 an upper bound of the recall, since the fact may be another one. Whether facts and entities are right needs a reader:
 --sample prints some of each, chosen at random. With --embed, the CPU time includes MiniLM, as in a server.
@@ -19,9 +19,9 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
+from bench.harness.locomo import read_conversations
 from bench.harness.measure import print_line, temporary_directory
 from bench.inputs.files import read_entries
-from bench.locomo import read_conversations
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.environment import Environment

@@ -28,8 +28,8 @@ from typing import Any, TypeAlias
 import memql
 from bench.contexts import record_history
 from bench.harness.histories import History, read_histories
+from bench.harness.measure import create_embedder
 from bench.harness.plain_sentences import PlainSentences, find_words
-from bench.locomo import create_embedder
 from engine.memory.context.tokens import BYTES_PER_TOKEN
 from memql.client import Database
 

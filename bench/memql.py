@@ -1,11 +1,10 @@
 """Benchmark MemQL against the engines that it is built on, with the same data in one run.
 
-    python bench/memql.py [compile] [reads] [hybrid] [filtered] [conditions] [patterns] [--size 100000] [--rebuild]
+    python bench/memql.py [compile] [reads] [hybrid] [conditions] [patterns] [--size 100000] [--rebuild]
 
 - `compile`: compilation, with an empty and a filled cache.
 - `reads`: point reads and single relation steps, compared with the same Cypher on Kùzu.
 - `hybrid`: a hybrid query, compared with its parts and with Kùzu's vector index.
-- `filtered`: filtered searches, compared with unfiltered ones.
 - `conditions`, `patterns`: conditions on all memories and patterns of relations, compared with the same Cypher.
 
 Times are medians of process CPU time; the alternatives run alternately. Kùzu's vector index is only used for up to
@@ -34,7 +33,6 @@ sys.path.insert(0, str(Path(__file__).parent.parent))
 
 import numpy as np
 
-from bench.filtered_search import measure_filtered_searches
 from bench.harness.measure import ME, print_line, report_ratio
 from bench.harness.sample_databases import WIDTH, BenchmarkDatabases, open_databases
 from engine.database.query.plan_cache import PlanCache
@@ -307,12 +305,6 @@ def compare_with_cypher(runner: QueryRunner, queries: Mapping[str, str]) -> None
         report_ratio(f"{name}, compared with the same Cypher, prepared", costs["memql"], costs["cypher"], 1.5, "ms")
 
 
-def benchmark_filtered_searches(runner: QueryRunner) -> None:
-    """Run semantic searches with filters."""
-    print_line("filtered searches")
-    measure_filtered_searches(runner.databases.tenant, runner.databases.ids, runner.databases.content)
-
-
 def are_equal_rows(memql_rows: Sequence[tuple[Any, ...]], cypher_rows: Sequence[tuple[Any, ...]]) -> bool:
     """Compare rows regardless of their order. The last digits of sums and means may differ."""
     pairs = zip(sorted(memql_rows), sorted(cypher_rows), strict=False)
@@ -326,7 +318,6 @@ def are_equal_rows(memql_rows: Sequence[tuple[Any, ...]], cypher_rows: Sequence[
 BENCHMARKS = {
     "reads": benchmark_point_reads,
     "hybrid": benchmark_hybrid_query,
-    "filtered": benchmark_filtered_searches,
     "conditions": benchmark_conditions,
     "patterns": benchmark_patterns,
 }

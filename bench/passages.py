@@ -22,8 +22,8 @@ from typing import Any
 import numpy as np
 
 import memql
+from bench.harness.measure import create_embedder
 from bench.inputs.files import read_entries
-from bench.locomo import create_embedder
 from engine.database.projections.texts.terms import ANALYZER, normalize_words
 from engine.memory.context.tokens import estimate_prompt_tokens
 from engine.runtime.refusals import unwrap

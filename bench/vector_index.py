@@ -8,6 +8,7 @@ The queries are further rows of the same kind, unless they have a file of their 
 
 import argparse
 import statistics
+from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 
@@ -15,13 +16,21 @@ import numpy as np
 from numpy.typing import NDArray
 
 from bench.harness.measure import median_cpu_ms, print_line, temporary_directory
-from bench.stores import create_records
 from engine.database.projections.vectors.projection import VectorIndex
 from engine.database.search.ranking import MAX_CANDIDATES
 from engine.limits import Limits
+from engine.model.events import ItemRecorded, Vector
+from engine.model.record_format import Record
 from engine.runtime.refusals import unwrap
 
 QUERIES = 60
+
+
+def create_records(rows: NDArray[np.float32]) -> Iterator[Record]:
+    for n, row in enumerate(rows, 1):
+        vector = Vector("bench", row.tobytes())
+        item = ItemRecorded(f"mem_{n}", n, n, 1, 0, "Memory", "usr_bench", "user", n, vector=vector)
+        yield Record(n, n, "usr_bench", "Remember", (item,))
 
 
 def search_all(path: Path, queries: NDArray[np.float32], index_rows: int) -> tuple[list[set[int]], float]:

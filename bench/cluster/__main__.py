@@ -1,6 +1,6 @@
 """Measure a server with several processes, and a cluster on a real etcd.
 
-    python -m bench.cluster [processes] [nodes] [reads] [writes] [log] [--fillings 20] [--memories 100000]
+    python -m bench.cluster [processes] [nodes] [writes] [--processes 2]
 
 Give the parts to measure; by default all. It needs a quiet machine: all servers and members of etcd share the
 processors.
@@ -9,21 +9,17 @@ processors.
 import argparse
 import gc
 
-from bench.cluster.log import measure_log
 from bench.cluster.nodes import measure_nodes
 from bench.cluster.processes import measure_processes
-from bench.cluster.reads import measure_reads
 from bench.cluster.writes import measure_writes
 
-PARTS = ("processes", "nodes", "reads", "writes", "log")
+PARTS = ("processes", "nodes", "writes")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description="Measure several processes, and a cluster.")
     parser.add_argument("parts", nargs="*", help=f"what to measure: {', '.join(PARTS)}")
     parser.add_argument("--processes", type=int, default=2)
-    parser.add_argument("--fillings", type=int, default=20)
-    parser.add_argument("--memories", type=int, default=100_000)
     options = parser.parse_args()
     gc.set_threshold(200_000, 50, 100)  # as in the server
     parts, is_good = options.parts or PARTS, True
@@ -31,12 +27,8 @@ def main() -> None:
         is_good &= measure_processes(options.processes)
     if "nodes" in parts:
         measure_nodes()
-    if "reads" in parts:
-        is_good &= measure_reads()
     if "writes" in parts:
         is_good &= measure_writes()
-    if "log" in parts:
-        is_good &= measure_log(options.fillings, options.memories)
     raise SystemExit(not is_good)
 
 

@@ -11,8 +11,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
+from bench.harness.locomo import CATEGORIES, read_conversations
 from bench.inputs.files import read_entries
-from bench.locomo import CATEGORIES, read_conversations
 
 
 @dataclass(frozen=True)

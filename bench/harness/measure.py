@@ -15,6 +15,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 
@@ -56,6 +57,17 @@ def open_tenant(path: Path, limits: Limits | None = None) -> Tenant:
     tenant = Tenant.open("bench", path, Environment(CLOCK, limits or Limits()))
     assert isinstance(tenant, Tenant), tenant
     return tenant
+
+
+def create_embedder() -> Any:
+    """Return the embedder that the settings of this directory and environment choose."""
+    from engine.runtime.clock import SystemClock
+    from server.config.embedder_choice import create_embedder
+    from server.config.settings import LoadedSettings, load_settings
+
+    loaded = load_settings({}, os.environ, Path.cwd())
+    assert isinstance(loaded, LoadedSettings)
+    return create_embedder(loaded.settings, SystemClock())
 
 
 def median_cpu_ms(function: Callable[[], object], runs: int) -> float:

@@ -2,7 +2,7 @@
 
     python -m bench.inputs NAME CHECKOUT OUTPUT
 
-Nothing is downloaded. docs/reference/performance.md has the licenses, and says which benchmark reads which input.
+Nothing is downloaded. docs/reference/quality.md has the sources and their licenses.
 """
 
 import argparse

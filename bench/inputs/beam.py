@@ -1,4 +1,8 @@
-"""Reads the first six chats of 100,000 tokens of BEAM (Tavakoli et al.), in the form that `bench.chats` describes."""
+"""Reads the first six chats of 100,000 tokens of BEAM (Tavakoli et al.).
+
+Each chat has `conversations`, which are lists of messages (`id`, `role`, `content`, `time_anchor`), and `questions`
+(`kind`, `question`, and the ids of messages as `evidence`).
+"""
 
 import json
 from collections.abc import Iterator

@@ -3,7 +3,7 @@
     python -m bench.peers [--size 3000] [--locomo LOCOMO_JSON] [--vectors FILE] [--only NAME ...]
                           [--chats CHATS_JSON] [--messages 2000] [--turns 100] [--tables NAME ...]
 
-Prints the tables of docs/reference/peer-benchmark.md in Markdown. Each database runs in processes of its own, without
+Prints in Markdown the tables behind docs/reference/performance.md. Each database runs in processes of its own, without
 telemetry, and gets the same vectors. Databases that aren't installed are left out; `pip install --group peers` installs
 them. Times are process CPU time, because wall time depends on what else the machine does. The exit code is 1 if a
 measurement failed.
@@ -33,8 +33,8 @@ from typing import Any
 
 import numpy as np
 
-from bench.harness.measure import print_line, temporary_directory
-from bench.locomo import create_embedder, read_conversations
+from bench.harness.locomo import read_conversations
+from bench.harness.measure import create_embedder, print_line, temporary_directory
 from bench.peers.chat import split_history
 from bench.peers.database import Vectors, format_messages
 from bench.peers.sample_memories import SampleMemories

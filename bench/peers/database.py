@@ -13,7 +13,7 @@ from bench.peers.sample_memories import SINGLE_USER, Memory
 from engine.embedding.contract import Embedder
 
 if TYPE_CHECKING:
-    from bench.locomo import Conversation
+    from bench.harness.locomo import Conversation
 
 Vectors = NDArray[np.float32]
 

@@ -137,7 +137,8 @@ def count_in_files(directory: Path, texts: set[str]) -> int:
 
 def measure_recall(system: System, path: Path, data: Path) -> Results:
     """Return the share of the evidence for each question that is among the first ten results, and their number."""
-    from bench.locomo import create_embedder, read_conversations
+    from bench.harness.locomo import read_conversations
+    from bench.harness.measure import create_embedder
 
     path.mkdir()
     texts = json.loads((path.parent / "locomo.json").read_text())
@@ -154,7 +155,7 @@ def measure_recall(system: System, path: Path, data: Path) -> Results:
 
 
 def run_chat(name: str, path: Path, file: str, message_count: str, turn_count: str) -> Results:
-    from bench.locomo import create_embedder
+    from bench.harness.measure import create_embedder
     from bench.peers.chat import MemqlChat, PeerChat, measure_chat, split_history
 
     history, turns = split_history(Path(file), int(message_count), int(turn_count))

@@ -18,7 +18,7 @@ from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 
 if TYPE_CHECKING:
-    from bench.locomo import Conversation
+    from bench.harness.locomo import Conversation
 
 _ADMIN = Principal(SINGLE_USER, admin=True)
 """Writes for all users, as the backend of an application does."""
