@@ -130,7 +130,7 @@ def test_every_page_with_examples_is_read_by_a_test() -> None:
         if any(find_examples(page.read_text("utf-8")))
         and f'{(name := page.relative_to(DOCS).as_posix())}"' not in tests
     }
-    assert unread == {"reference/peer-benchmark.md"}, "it needs a data set and other systems"
+    assert unread == {"reference/performance.md"}, "it needs a data set and other systems"
 
 
 # The rules can fail

@@ -14,7 +14,10 @@ from server.diagnosis.finding import Finding
 
 _TIMEOUT_SECONDS = 10
 _RECENT_SECONDS = 3_600
-_REMEDY = "spread the users over more partitions and processes, or use faster processors: docs/guides/overload.md"
+_REMEDY = (
+    "spread the users over more partitions and processes, or use faster processors: "
+    "docs/guides/monitoring.md#when-the-server-is-busy"
+)
 
 
 def check_load(settings: Settings) -> Iterator[Finding]:

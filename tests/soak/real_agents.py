@@ -137,7 +137,7 @@ class Machine:
 
 def read_guide(language: str, word: str) -> str:
     """Return the example of the guide that has this word, so that the check runs what users paste."""
-    return next(text for text in read_examples("guides/other-agents.md", language) if word in text)
+    return next(text for text in read_examples("guides/coding-agents.md", language) if word in text)
 
 
 def check_recall(user: User, requests: str, pattern: str) -> None:

@@ -4,7 +4,7 @@
     annotation.sentences[0][Act.HEALTH], annotation.sentences[0].is_personal    # 0.97, True
 
 Consolidation reads a message once, and stores the result in its memory. Facts, tracking, profiles and contexts take it
-from there. docs/reference/reader.md describes the labels and the stored form.
+from there. docs/reference/labels.md#the-reader describes the labels and the stored form.
 """
 
 from engine.text.annotation.annotation import (

@@ -32,6 +32,8 @@ from tests.harness.waiting import MAX_SECONDS, wait_until
 PAGES = ("guides/deploy.md", "guides/sign-in.md", "guides/monitoring.md")
 OTHER_WAYS = {"In a container", "With Compose", "With Helm"}
 """The sections that need Docker or Kubernetes. `test_deployment` checks what it can of them."""
+TESTED_ELSEWHERE = {"Behind a proxy", "Traces"}
+"""`test_proxies` and `test_guide_examples` run the examples of these sections."""
 SETTINGS_FILE = "/etc/memql/memql.toml"
 WAIT_UNTIL_READY = "curl -fsS --retry 8 --retry-connrefused http://127.0.0.1:8484/readyz"
 SEARCH = """{ search(input: {text: "favourite hot beverage, such as matcha"}) {
@@ -207,4 +209,4 @@ def test_guides_lead_to_a_server_in_production(operator: Operator) -> None:
         check_restore(operator, page)
         check_upgrade(operator)
         check_unit(operator)
-    assert {example.section for example in operator.unread} == OTHER_WAYS
+    assert {example.section for example in operator.unread} == OTHER_WAYS | TESTED_ELSEWHERE

@@ -74,7 +74,7 @@ def test_rest_api(shell: Shell, db: memql.client.Database) -> None:
 
 def test_project_of_a_coding_agent(shell: Shell, db: memql.client.Database) -> None:
     db.user("project:kiln-3fa2c1").add("We pin the tokenizer because its ids change.")
-    (commands,) = read_examples("guides/coding-agents.md")
+    commands = read_examples("guides/coding-agents.md")[1]
     search, erasure = commands.splitlines()
     assert "its ids change" in shell.run(search)
     shell.run(f"{erasure} --yes")  # In a terminal, it asks.
@@ -95,7 +95,7 @@ def test_export(shell: Shell, db: memql.client.Database) -> None:
 
 def test_tracing(shell: Shell) -> None:
     """Without an embedder, a search has no spans about vectors."""
-    commands, tree = read_examples("guides/tracing.md")
+    commands, tree = read_examples("guides/monitoring.md")[-2:]
     with run_collector() as collector:
         script = commands.replace("http://localhost:4318", collector.url).replace("memql serve", "exec memql serve")
         variables = shell.variables | {"OTEL_BSP_SCHEDULE_DELAY": "50"}

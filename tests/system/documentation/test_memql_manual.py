@@ -41,9 +41,8 @@ MANUAL = DOCS / "reference/memql.md"
 PAGES = (
     "reference/memql.md",
     "reference/memql-writes.md",
-    "reference/memql-updates.md",
-    "reference/query-files.md",
-    "guides/tasks.md",
+    "guides/typed-clients.md",
+    "guides/state.md",
 )
 PART = re.compile(r"^##? (?P<title>.+?)\n(?P<body>.*?)(?=^##? |\Z)", re.MULTILINE | re.DOTALL)
 QUERY = re.compile(

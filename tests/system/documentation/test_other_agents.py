@@ -13,7 +13,7 @@ from tests.harness.servers.serve_command import run_server
 
 def test_key_and_hooks(tmp_path):
     shell = Shell(tmp_path)
-    create_key, print_settings, _ = read_examples("guides/other-agents.md", "sh")
+    print_settings, create_key, _ = read_examples("guides/coding-agents.md", "sh")
     assert "UserPromptSubmit" in json.loads(shell.run(print_settings))["hooks"]
     with run_server(shell.data, crash=True), memql.open(shell.data) as db:
         headers = {"X-API-Key": shell.run(create_key).strip()}

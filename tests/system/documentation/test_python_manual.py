@@ -15,11 +15,10 @@ READERS = {
     "documents": (("guides/documents.md",), 3),
     "own graph": (("guides/own-graph.md",), 2),
     "graph algorithms": (("guides/graph-algorithms.md",), 3),
-    "sharing": (("guides/sharing.md",), 1),
+    "sharing": (("guides/users.md",), 1),
     "steering": (("guides/steering.md",), 5),
     "state": (("guides/state.md",), 2),
     "forgetting": (("guides/forgetting.md",), 1),
-    "what to keep": (("guides/what-to-keep.md",), 1),
     "analytics": (("guides/analytics.md",), 2),
 }
 """The pages that one reader follows, in this order and in one program, and the number of their examples."""

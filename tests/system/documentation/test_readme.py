@@ -49,7 +49,6 @@ READERS = {
         "docs/guides/search.md",
         "docs/guides/evaluation.md",
         "docs/guides/typed-clients.md",
-        "docs/reference/query-files.md",
         "docs/reference/insights.md",
     ),
     "cluster": ("docs/guides/cluster.md",),

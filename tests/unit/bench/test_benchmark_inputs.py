@@ -217,7 +217,7 @@ def test_an_output_in_a_missing_folder_is_refused(checkout: Path) -> None:
 
 def test_the_manual_has_the_source_of_every_input_and_names_no_other() -> None:
     """Its commands need the public data sets, so no test runs them."""
-    page = (ROOT / "docs" / "reference/performance.md").read_text("utf-8")
+    page = (ROOT / "docs" / "reference/quality.md").read_text("utf-8")
     for name, each in INPUTS.items():
         assert re.search(rf"\| `{name}` \|.*\({each.source.url}\).*`{each.source.commit[:7]}`", page)
     for name, folder in re.findall(r"python -m bench\.inputs (\S+) \.\./(\S+)", page):
