@@ -15,6 +15,7 @@ import typer.testing
 from hypothesis import HealthCheck, settings
 
 from tests.harness.example_counts import FULL_EXAMPLES, QUICK_EXAMPLES
+from tests.harness.quick_tier import is_quick, may_have_quick_tests
 
 # How long an example takes says nothing on a busy machine.
 settings.register_profile(
@@ -56,8 +57,8 @@ LONGEST_FIRST = ("tests/system/", "tests/cluster/", "tests/console/", "tests/law
 
 def pytest_configure(config: pytest.Config) -> None:
     """Give properties fewer examples if only the quick tier runs."""
-    is_quick = _select_tiers(config) == {False} and not config.getoption("--all-examples")
-    settings.load_profile("quick" if is_quick else "full")
+    has_few_examples = _select_tiers(config) == {False} and not config.getoption("--all-examples")
+    settings.load_profile("quick" if has_few_examples else "full")
 
 
 def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
@@ -70,9 +71,10 @@ def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Don't even import the folders of slow tests if they would be deselected."""
-    folders = (config.rootpath / folder for folder in SLOW_FOLDERS)
-    return True if True not in _select_tiers(config) and collection_path in folders else None
+    """Don't even import the files whose tests would all be deselected."""
+    if True in _select_tiers(config):
+        return None
+    return None if may_have_quick_tests(collection_path.relative_to(config.rootpath).as_posix()) else True
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -86,13 +88,17 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             if shutil.which(name) is None:
                 item.add_marker(pytest.mark.skip(reason=f"{name} is not installed: {how_to_install}"))
     tiers = _select_tiers(config)
-    deselected = {item for item in items if bool(item.get_closest_marker("slow")) not in tiers}
+    deselected = {item for item in items if _is_in_slow_tier(item) not in tiers}
     config.hook.pytest_deselected(items=list(deselected))
     items[:] = sorted((item for item in items if item not in deselected), key=_rank_by_folder)
 
 
+def _is_in_slow_tier(item: pytest.Item) -> bool:
+    return not is_quick(item.nodeid, is_marked_slow=item.get_closest_marker("slow") is not None)
+
+
 def _select_tiers(config: pytest.Config) -> set[bool]:
-    """Return which tests run, by whether they are slow. Whoever names files or folders gets all of their tests."""
+    """Return the tiers that run; true is the slow one. Whoever names files or folders gets all of their tests."""
     if config.getoption("--slow"):
         return {True}
     has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
@@ -113,8 +119,8 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--all", action="store_true", help="run the slow tests too")
-    parser.addoption("--slow", action="store_true", help="run only the slow tests")
+    parser.addoption("--all", action="store_true", help="run all tests, not only the quick tier")
+    parser.addoption("--slow", action="store_true", help="run only the tests outside the quick tier")
     parser.addoption("--all-examples", action="store_true", help="give the quick tier's properties all their examples")
     parser.addoption(
         "--rewrite", action="store_true", help="write the current results into the cases and manuals, for review"

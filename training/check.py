@@ -84,7 +84,7 @@ def digest_inputs(training: Training) -> str:
 
 
 def measure_difference(stored: bytes, fitted: bytes) -> float:
-    """Return the largest relative distance between the arrays of two files of weights; infinite if the shapes differ."""
+    """Return the largest relative distance between the arrays of two files; infinite if their shapes differ."""
     old, new = _read_arrays(stored), _read_arrays(fitted)
     if {name: each.shape for name, each in old.items()} != {name: each.shape for name, each in new.items()}:
         return np.inf

@@ -39,6 +39,6 @@ jobs:
         id: python
         with:
           python-version: ${{ matrix.python }}
-      - run: ./run test
+      - run: ./run test && ./run test tests -m "not slow"
         env:
           MEMQL_PYTHON: ${{ steps.python.outputs.python-path }}

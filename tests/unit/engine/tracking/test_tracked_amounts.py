@@ -74,7 +74,7 @@ def test_an_amount_has_a_value_a_unit_and_a_purpose(message, expected):
         "the shelf is 2m wide",
         "I weighed the cat and she is 5 kg",
         "Я купил билет в 2026 году",
-        "paid 1," * 15_000,
+        pytest.param("paid 1," * 15_000, marks=pytest.mark.slow),
     ],
     ids=lambda message: message[:40],
 )

@@ -86,7 +86,7 @@ def test_appointments_are_found(message, expected):
         "remind me what the capital of peru is",
         "I saw the optician on Friday at 3",
         "明天我得去银行",
-        pytest.param("I need to buy milk, " * 5_000, id="100 kB"),
+        pytest.param("I need to buy milk, " * 5_000, id="100 kB", marks=pytest.mark.slow),
     ],
 )
 def test_other_messages_are_no_tasks(message):

@@ -50,6 +50,7 @@ def test_folder_of_notes_has_the_streams_of_its_zip(tmp_path):
     assert events == {line.stream: line.event for line in packed_lines}
 
 
+@pytest.mark.slow
 def test_folder_may_have_every_format(tmp_path):
     write_folder(tmp_path, {f"{index}/{name}": content for index, (name, content) in enumerate(SAMPLES.items())})
     write_folder(tmp_path / "documents", create_samples() | {"a.png": save_picture(create_scan(draw("Tin.", 50)))})
