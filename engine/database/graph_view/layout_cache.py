@@ -10,6 +10,7 @@ from cachetools import LRUCache
 from engine.database.graph_view.even_layout import compute_even_layout
 from engine.database.graph_view.layout import Positions, compute_layout
 from engine.database.graph_view.subgraph import GraphRequest, Subgraph
+from memql.types.plain_nodes import PLAIN_KIND
 
 _MIN_COMMON_SHARE = 0.75
 """Share of the nodes of the smaller graph that the other one must have too. Below that, a new layout is better."""
@@ -34,8 +35,9 @@ class LayoutCache:
         """Return the positions of the nodes of a graph. Those that the same request returned before stay where they
         were, else those of the last graph. Nobody gets positions that depend on what others see: `owners` are those
         whose items the caller sees."""
-        # A part of another graph is not spread evenly, as the names in a graph of facts need it.
-        last_key = (owners, request) if request.facts_as_relations else owners
+        # A part of another graph is not spread evenly, as the names in a graph of facts or of own nodes need it.
+        is_even = request.facts_as_relations or PLAIN_KIND in request.kinds
+        last_key = (owners, request) if is_even else owners
         with self._lock:
             layout = self._layouts.get((owners, request)) or self._layouts.get(last_key)
         if layout and np.array_equal(layout.graph.roots, graph.roots) and np.array_equal(layout.graph.rows, graph.rows):
@@ -49,7 +51,7 @@ class LayoutCache:
                 min_count = _MIN_COMMON_SHARE * min(len(graph.roots), len(layout.graph.roots))
                 if len(common) >= max(min_count, _MIN_KNOWN_SHARE * len(graph.roots)):
                     known_positions[indexes] = layout.positions[old_indexes]
-            place_nodes = compute_even_layout if request.facts_as_relations else compute_layout
+            place_nodes = compute_even_layout if is_even else compute_layout
             positions = place_nodes(graph.all_links, known_positions)
         with self._lock:
             self._layouts[owners, request] = self._layouts[last_key] = _Layout(graph, positions)

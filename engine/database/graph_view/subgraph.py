@@ -13,6 +13,7 @@ from engine.database.projections.columns.adjacency import Direction, RelationSte
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.item_queries.adopted_nodes import select_kinds
 from engine.database.read.read_view import ReadView
+from memql.catalog.adoption import list_declared_kinds
 from memql.types.plain_nodes import PLAIN_KIND
 
 HIDDEN_KINDS = (
@@ -159,9 +160,8 @@ def _select_strongest(view: ReadView, candidates: Mask, request: GraphRequest) -
         strengths += np.bincount(ends, steps.weights[inner], len(candidates))
     has_relations = strengths > 0
     # A tenant without relations still has a picture, and so has a node that somebody has just created.
-    selected = (
-        has_relations | (candidates & _find_candidates(view, [PLAIN_KIND])) if has_relations.any() else candidates
-    )
+    own_kinds = [PLAIN_KIND, *list_declared_kinds(view.catalog, view.catalog.kinds)]
+    selected = has_relations | (candidates & _find_candidates(view, own_kinds)) if has_relations.any() else candidates
     return _take_strongest(np.flatnonzero(selected), strengths, request.max_nodes)
 
 
