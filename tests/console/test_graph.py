@@ -4,6 +4,7 @@ import re
 import time
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from tests.console.api import execute, write
@@ -12,6 +13,7 @@ from tests.harness.accessibility import find_violations
 from tests.harness.embedding_api import WIDTH, serve_api
 from tests.harness.servers.server_process import ServerProcess
 
+NUMBER = '{name: "number", type: INTEGER}'
 RECORD_LABELS = """
     window.labels = [];
     const { clearRect, fillText } = CanvasRenderingContext2D.prototype;
@@ -149,19 +151,35 @@ def test_path_connects_two_items(page: Page) -> None:
     expect(page.locator("footer")).to_contain_text("3 items, 2 relations")
 
 
-def test_tenant_without_entities_opens_on_its_own_graph(page: Page, example_server: ServerProcess) -> None:
-    """Plain nodes are drawn with their names, coloured by label, and joined by named relations."""
-    execute(example_server, 'mutation { createTenant(input: {name: "harbour"}) { __typename } }')
-    statement = "CREATE (:Boat {id: 1, boatName: 'Petrel'})-[:MOORS_AT]->(:Quay {name: 'North'}), (:Buoy {id: 7})"
-    execute(
-        example_server,
-        f'mutation {{ memqlWrite(input: {{statement: "{statement}"}}) {{ __typename }} }}',
-        tenant="harbour",
+@pytest.mark.parametrize(("tenant", "key"), [("harbour", "id"), ("declared-harbour", "number")])
+def test_tenant_without_entities_opens_on_its_own_graph(
+    page: Page, example_server: ServerProcess, tenant: str, key: str
+) -> None:
+    """Plain nodes and those of declared kinds are drawn with their names or keys, coloured by label, joined by named
+    relations, and found."""
+    mutations = []
+    if tenant == "declared-harbour":
+        properties = {"Boat": "boatName", "Quay": "name", "Buoy": "colour"}
+        mutations = [
+            f'declareKind(input: {{name: "{kind}", properties: [{{name: "{name}", type: STRING}}, {NUMBER}]}})'
+            for kind, name in properties.items()
+        ] + ['declareRelationKind(input: {name: "MOORS_AT"})']
+    statement = (
+        f"CREATE (:Boat {{{key}: 1, boatName: 'Petrel'}})-[:MOORS_AT]->(:Quay {{name: 'North'}}), "
+        f"(:Buoy {{colour: 'red', {key}: 7}})"
     )
+    execute(example_server, f'mutation {{ createTenant(input: {{name: "{tenant}"}}) {{ __typename }} }}')
+    for mutation in (*mutations, f'memqlWrite(input: {{statement: "{statement}"}})'):
+        result = execute(example_server, f"mutation {{ result: {mutation} {{ __typename }} }}", tenant=tenant)
+        assert result["result"]["__typename"].endswith(("Payload", "Result"))
     page.add_init_script(RECORD_LABELS)
-    page.goto("/graph?tenant=harbour")
+    page.goto(f"/graph?tenant={tenant}")
     expect(page.locator("footer")).to_have_text(re.compile(r"Boat.*Quay.*Buoy.*3 items, 1 relation"))
-    page.wait_for_function("() => ['Petrel', 'North', '7'].every((name) => labels.some(({ text }) => text === name))")
+    names = ["Petrel", "North", "7", "MOORS_AT"]
+    page.wait_for_function(f"() => {names}.every((name) => labels.some(({{ text }}) => text === name))")
+    page.get_by_label("Find in these items").fill("petr")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("complementary").get_by_role("link")).to_contain_text("Petrel")
     assert find_violations(page) == []
 
 

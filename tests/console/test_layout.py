@@ -46,7 +46,7 @@ PAGES: Mapping[str, tuple[str, ...]] = {
     "/graph?node={entities}": (),
     "/graph?show=items&view=table&node={memory}": (),
     "/graph?show=map&q=dinner": (),
-    "/query?q=MATCH (m:Memory) RETURN m, m.text": ("Open…", "Save…"),
+    "/query?q=MATCH (m:Memory) RETURN m, m.text": ("Open…", "Save…", "Enlarge the diagram"),
     "/query?language=graphql": (),
     "/documents?": ("Add a document", "New version", "Remove"),
     "/import?": (),

@@ -3,18 +3,33 @@
 import re
 from urllib.parse import quote
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from tests.console.api import execute
+from tests.console.layout import find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import wait_until
 
 SLOW_QUERIES = "{ operations { slowQueries { text rows } } }"
+TEA_SHOP = """CREATE (leaf:Supplier {name: 'Leaf & Co', domain: 'organization'}),
+    (leaf)-[:SUPPLIES {cost: 2.5}]->(:Product {name: 'Chai', price: 4, domain: 'organization'}),
+    (leaf)-[:SUPPLIES]->(:Product {name: 'Secret blend'})"""
 
 
-def open_query(page: Page, query: str, extra: str = "") -> None:
-    page.goto(f"/query?tenant=demo&q={quote(query)}{extra}")
+@pytest.fixture(scope="module")
+def tea_shop(example_server: ServerProcess) -> None:
+    """A tenant with type definitions, of whose nodes users see all but one."""
+    write_input = "mutation ($input: MemqlWriteInput!) { memqlWrite(input: $input) { __typename } }"
+    typedefs = 'mutation { applyTypedefs(input: {text: "type Product @node { name: String! }"}) { __typename } }'
+    execute(example_server, 'mutation { createTenant(input: {name: "tea"}) { __typename } }')
+    execute(example_server, write_input, tenant="tea", input={"statement": TEA_SHOP})
+    execute(example_server, typedefs, tenant="tea")
+
+
+def open_query(page: Page, query: str, extra: str = "", tenant: str = "demo") -> None:
+    page.goto(f"/query?tenant={tenant}&q={quote(query)}{extra}")
 
 
 def test_beginner_runs_an_example_and_sees_where_its_time_went(page: Page) -> None:
@@ -85,6 +100,60 @@ def test_relation_is_shown_with_its_kind_and_ends(page: Page) -> None:
     expect(page).to_have_url(re.compile("/item/ent_"))
 
 
+@pytest.mark.usefixtures("tea_shop")
+def test_result_is_drawn_beside_its_table_and_explored(page: Page) -> None:
+    """The query returns no relation, and its nodes only in a map and a list."""
+    open_query(page, "MATCH (s:Supplier), (p:Product {name: 'Chai'}) RETURN {s: s, all: [p]} AS shop", tenant="tea")
+    picture, selection = page.get_by_role("application"), page.get_by_role("complementary", name="Selected")
+    expect(picture).to_have_accessible_name("Picture of 2 nodes, 1 relation")
+    expect(page.get_by_role("gridcell").get_by_role("link")).to_contain_text(["Leaf & Co", "Chai"])
+    picture.get_by_text("SUPPLIES").click()
+    expect(selection).to_contain_text("cost2.5")
+    page.keyboard.press("ArrowLeft")
+    expect(selection).to_contain_text("nameLeaf & Co")
+    page.keyboard.press("Enter")
+    expect(picture.get_by_role("img", name="Product Secret blend")).to_be_visible()
+    selection.get_by_role("button", name="Collapse").click()
+    expect(picture).to_have_accessible_name("Picture of 2 nodes, 1 relation")
+
+    supplier = picture.get_by_role("img", name="Supplier")
+    before = supplier.get_attribute("transform") or ""
+    supplier.drag_to(picture, target_position={"x": 100, "y": 100})
+    expect(supplier).not_to_have_attribute("transform", before)
+    before = picture.get_attribute("viewBox") or ""
+    page.mouse.wheel(0, 100)
+    expect(picture).not_to_have_attribute("viewBox", before)
+    supplier.dblclick()
+    expect(picture).to_have_accessible_name("Picture of 3 nodes, 2 relations")
+    assert find_violations(page) + find_layout_faults(page) == []
+
+
+def test_large_result_says_what_its_picture_leaves_out(page: Page) -> None:
+    open_query(page, "MATCH (e:Event) RETURN e LIMIT 301")
+    expect(page.get_by_role("application", name="Picture of 300 nodes")).to_be_visible()
+    expect(page.get_by_text("A picture has at most 300 nodes")).to_be_visible()
+
+
+@pytest.mark.usefixtures("tea_shop")
+def test_schema_counts_what_the_caller_sees_and_leads_to_queries(page: Page) -> None:
+    schema = page.get_by_role("complementary", name="Schema")
+    page.goto("/query?tenant=tea")
+    expect(schema.get_by_role("button", name="Product 2", exact=True)).to_be_visible()
+    expect(page.get_by_role("button", name="Supplier SUPPLIES Product")).to_be_visible()
+    expect(schema.get_by_role("group", name="Diagram").get_by_role("img", name="SUPPLIES")).to_be_attached()
+    schema.get_by_role("button", name="Properties of Product").click()
+    schema.get_by_role("button", name="price integer 1").click()
+    expect(page.get_by_role("textbox", name="Query in MemQL")).to_have_text("price")
+
+    page.goto("/query?tenant=tea&as=ann")
+    schema.get_by_role("button", name="SUPPLIES Supplier → Product 1").click()
+    expect(page.get_by_role("gridcell")).to_have_text(re.compile("Leaf & CoSUPPLIES → .*Chai$"))
+    with page.expect_response(lambda response: "CALL (id)" in (response.request.post_data or "")) as neighbours:
+        page.get_by_role("application").get_by_role("img", name="Supplier").dblclick()
+    assert "Chai" in neighbours.value.text()
+    assert "Secret" not in neighbours.value.text()
+
+
 def test_error_leads_to_its_place(page: Page) -> None:
     open_query(page, "MATCH (m:Memory)\nRETURN '🫖', nme")
     page.get_by_role("button", name="line 2").click()
@@ -145,9 +214,12 @@ def test_a_running_query_is_stopped_by_escape(page: Page, example_server: Server
     assert find_violations(page) == []
     page.keyboard.press("Escape")
     expect(page.get_by_text("You stopped the query.")).to_be_visible()
-    while not (queries := execute(example_server, SLOW_QUERIES)["operations"]["slowQueries"]):
+    row_counts: list[int | None] = []
+    while not row_counts:
         page.wait_for_timeout(100)
-    assert queries[0] == {"text": query, "rows": None}
+        queries = execute(example_server, SLOW_QUERIES)["operations"]["slowQueries"]
+        row_counts = [each["rows"] for each in queries if each["text"] == query]
+    assert row_counts == [None]
     page.get_by_role("button", name="Run it again").click()
     page.get_by_role("button", name="Stop").click()
     expect(page.get_by_role("button", name="Run it again")).to_be_visible()
@@ -199,3 +271,16 @@ def test_graphql_is_completed_and_run(page: Page) -> None:
     page.keyboard.press("Control+Enter")
     expect(page.get_by_role("textbox", name="JSON", exact=True)).to_contain_text('"totalCount":')
     assert find_violations(page) == []
+    expect(page.get_by_role("navigation", name="Language")).to_have_text("MemQLGraphQL")
+
+
+@pytest.mark.usefixtures("tea_shop")
+def test_typed_api_has_its_own_schema_example_and_address(page: Page) -> None:
+    page.goto("/query?tenant=tea")
+    page.get_by_role("link", name="Typed GraphQL").click()
+    expect(page.get_by_role("complementary", name="Schema")).to_contain_text("createProduct")
+    expect(page.get_by_role("textbox", name="Operation in GraphQL")).to_contain_text("products(first: 5)")
+    page.get_by_role("button", name="Run").click()
+    expect(page).to_have_url(re.compile("q="))
+    page.reload()
+    expect(page.get_by_role("textbox", name="JSON", exact=True)).to_contain_text('"name": "Chai"')

@@ -3,6 +3,8 @@ export interface Operation<Result, Variables> {
   /** Undefined for an operation without a name. */
   name?: string;
   text: string;
+  /** The endpoint, if it isn't `graphql`. */
+  path?: string;
   /** Never set: it carries the types. */
   types?: (variables: Variables) => Result;
 }

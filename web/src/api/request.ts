@@ -8,7 +8,8 @@ import { splitTenant } from "./tenant";
 /** Header of a request to which the node that gets it responds, whichever has the tenant. */
 export const THIS_NODE = { "x-memql-node": "local" };
 
-const GRAPHQL_URL = new URL("graphql", document.baseURI);
+/** The endpoint of the API that a tenant's type definitions give it. */
+export const APP_PATH = "graphql/app";
 
 /** Operations that concern the whole tenant, also on a page that shows one partition. The server finds their journals. */
 const TENANT_OPERATIONS = [
@@ -91,7 +92,12 @@ function send<Result, Variables>(
     ...extraHeaders,
   };
   const body = JSON.stringify({ query: operation.text, operationName: operation.name, variables });
-  return fetchResponse(GRAPHQL_URL, { method: "POST", headers, body, signal });
+  return fetchResponse(new URL(operation.path ?? "graphql", document.baseURI), {
+    method: "POST",
+    headers,
+    body,
+    signal,
+  });
 }
 
 /** Return the headers that say who sends a request, and for which tenant. */

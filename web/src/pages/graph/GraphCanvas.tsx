@@ -1,6 +1,5 @@
 import { MultiDirectedGraph } from "graphology";
-import { Maximize, Minus, Plus } from "lucide-react";
-import { useEffect, useEffectEvent, useId, useRef, type KeyboardEvent } from "react";
+import { useEffect, useEffectEvent, useId, useRef, type KeyboardEvent, type ReactNode } from "react";
 import Sigma from "sigma";
 import {
   createEdgeArrowProgram,
@@ -9,11 +8,11 @@ import {
   type NodeHoverDrawingFunction,
 } from "sigma/rendering";
 import type { GraphViewQuery } from "../../api/operations";
-import { Button } from "../../ui/Button";
+import styles from "../../drawing/drawing.module.css";
+import { PictureControls } from "../../drawing/PictureControls";
 import { handleCanvasKey } from "./canvasKeys";
 import { fade, resolveColors, useColorScheme } from "./colors";
 import { mergeRelations } from "./edges";
-import styles from "./graph.module.css";
 import { drawLabels } from "./labels";
 import { findLineAt } from "./lineSelection";
 import { enablePinning, type Pins } from "./pinning";
@@ -39,6 +38,8 @@ interface GraphCanvasProps {
   onMove: (id: string | undefined) => void;
   /** Called by Enter. */
   onOpen: (id: string) => void;
+  /** Controls on top of the picture. */
+  children?: ReactNode;
 }
 
 const MAX_LABEL = 40;
@@ -71,6 +72,7 @@ export function GraphCanvas({
   onSelectPair,
   onMove,
   onOpen,
+  children,
 }: GraphCanvasProps) {
   const keysId = useId();
   const container = useRef<HTMLDivElement>(null);
@@ -194,7 +196,7 @@ export function GraphCanvas({
   const camera = () => renderer.current?.getCamera();
   const current = graph.nodes.find(({ id }) => id === selected);
   return (
-    <div className={styles.canvas}>
+    <div className={styles.frame}>
       <div
         ref={container}
         role="application"
@@ -203,23 +205,16 @@ export function GraphCanvas({
         tabIndex={0}
         onKeyDown={handleKey}
       />
-      <p id={keysId} className={styles.keys}>
-        {text.keys}
-      </p>
+      <PictureControls
+        keys={{ id: keysId, text: text.keys }}
+        onZoomIn={() => void camera()?.animatedZoom()}
+        onZoomOut={() => void camera()?.animatedUnzoom()}
+        onFit={() => void camera()?.animatedReset()}
+      />
       <p role="status" className="visually-hidden">
         {current && text.selected(current)}
       </p>
-      <div className={styles.zoom}>
-        <Button aria-label={text.zoomIn} onPress={() => void camera()?.animatedZoom()}>
-          <Plus size={14} aria-hidden />
-        </Button>
-        <Button aria-label={text.zoomOut} onPress={() => void camera()?.animatedUnzoom()}>
-          <Minus size={14} aria-hidden />
-        </Button>
-        <Button aria-label={text.fit} onPress={() => void camera()?.animatedReset()}>
-          <Maximize size={14} aria-hidden />
-        </Button>
-      </div>
+      {children}
     </div>
   );
 }

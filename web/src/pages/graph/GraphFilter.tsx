@@ -2,6 +2,7 @@ import { SlidersHorizontal } from "lucide-react";
 import { useRead } from "../../api/hooks";
 import { GraphNames, GraphUsers } from "../../api/operations";
 import { KINDS, kindStyle } from "../../domain/kinds";
+import { useLabels } from "../../drawing/useLabels";
 import { Button } from "../../ui/Button";
 import { Checkbox, Select } from "../../ui/Field";
 import { Popover } from "../../ui/Overlay";
@@ -19,7 +20,6 @@ const HIDDEN_KINDS = [
   "AccessGrant",
   "GrantResponse",
 ];
-const DEFAULT_KINDS = Object.keys(KINDS).filter((kind) => !HIDDEN_KINDS.includes(kind));
 
 interface GraphFilterProps {
   search: GraphSearch;
@@ -30,7 +30,8 @@ interface GraphFilterProps {
 export function GraphFilter({ search, onChange }: GraphFilterProps) {
   const names = useRead(GraphNames, {});
   const relationKinds = names.data?.catalog.relations.map(({ name }) => name) ?? [];
-  const kinds = search.kinds ? toList(search.kinds) : DEFAULT_KINDS;
+  const allKinds = [...new Set([...Object.keys(KINDS), ...useLabels().ownKinds])];
+  const kinds = search.kinds ? toList(search.kinds) : allKinds.filter((kind) => !HIDDEN_KINDS.includes(kind));
   const relations = search.relations ? toList(search.relations) : relationKinds;
   return (
     <Popover
@@ -43,7 +44,7 @@ export function GraphFilter({ search, onChange }: GraphFilterProps) {
     >
       <fieldset className={styles.choices}>
         <legend>{text.kinds}</legend>
-        {Object.keys(KINDS).map((kind) => (
+        {allKinds.map((kind) => (
           <Checkbox
             key={kind}
             isSelected={kinds.includes(kind)}

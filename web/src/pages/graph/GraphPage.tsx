@@ -3,11 +3,13 @@ import { Undo2 } from "lucide-react";
 import { useMemo, useState } from "react";
 import { useRead } from "../../api/hooks";
 import { GraphPath, GraphView, type GraphViewQuery } from "../../api/operations";
+import { isOwn } from "../../drawing/labels";
+import { useLabels } from "../../drawing/useLabels";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
-import { Select } from "../../ui/Field";
+import { Select, TextField } from "../../ui/Field";
 import { Page } from "../../ui/Page";
-import { Empty, Loaded } from "../../ui/States";
+import { Empty, Loaded, Skeleton } from "../../ui/States";
 import { colorNodes } from "./colors";
 import { CoMentionPanel } from "./CoMentionPanel";
 import { findPartners } from "./edges";
@@ -41,10 +43,11 @@ export function GraphPage() {
   const navigate = useNavigate({ from: "/graph" });
   const router = useRouter();
   const readTime = useReadTime();
+  const { ownKinds, isPending: lacksKinds } = useLabels();
   const read = useRead(
     GraphView,
-    { ...graphVariables(search), ...readTime },
-    { isEnabled: search.show !== "map" },
+    { ...graphVariables(search, ownKinds), ...readTime },
+    { isEnabled: search.show !== "map" && !(search.show === "nodes" && lacksKinds) },
   );
   const hasFacts = showsFacts(search);
   const content = graphContent(search);
@@ -52,8 +55,8 @@ export function GraphPage() {
   const lacksEntities = hasFacts && !search.show && read.data?.graph.nodes.length === 0;
   const ownGraph = useRead(
     GraphView,
-    { ...graphVariables({ show: "nodes", user: search.user }), ...readTime },
-    { isEnabled: lacksEntities },
+    { ...graphVariables({ show: "nodes", user: search.user }, ownKinds), ...readTime },
+    { isEnabled: lacksEntities && !lacksKinds },
   );
   if (lacksEntities && ownGraph.data?.graph.nodes.length) {
     return <Navigate to="/graph" search={{ ...search, show: "nodes" }} replace />;
@@ -112,7 +115,9 @@ export function GraphPage() {
       ) : (
         <Loaded read={read} lines={12}>
           {({ graph }) =>
-            graph.nodes.length === 0 && hasFacts && !search.around ? (
+            lacksEntities && ownGraph.isPending ? (
+              <Skeleton lines={12} />
+            ) : graph.nodes.length === 0 && hasFacts && !search.around ? (
               <Empty title={text.noEntities}>
                 <p>{text.noEntitiesHint}</p>
                 <Button onPress={() => showContent("items")}>{text.showItems}</Button>
@@ -140,6 +145,9 @@ export function GraphPage() {
   );
 }
 
+/** Nodes up to which own data among other items has arrows and names. */
+const MAX_NAMED_NODES = 300;
+
 interface GraphContentProps {
   graph: GraphViewQuery["graph"];
   search: GraphSearch;
@@ -147,12 +155,29 @@ interface GraphContentProps {
   show: (change: Partial<GraphSearch>, replace?: boolean) => void;
 }
 
-function GraphContent({ graph, search, show }: GraphContentProps) {
+function GraphContent({ graph: bareGraph, search, show }: GraphContentProps) {
   const { node, from, to } = search;
   const hasFacts = showsFacts(search);
-  const hasPlainNodes = search.show === "nodes";
-  const colorBy = hasFacts ? "category" : hasPlainNodes ? "label" : (search.color ?? "kind");
-  const { legend, colors } = useMemo(() => colorNodes(graph, colorBy), [graph, colorBy]);
+  const isOwnGraph =
+    search.show === "nodes" ||
+    (bareGraph.nodes.length <= MAX_NAMED_NODES && bareGraph.nodes.some(({ kind }) => isOwn(kind)));
+  const graph = useMemo(() => {
+    if (!isOwnGraph) return bareGraph;
+    return { ...bareGraph, relations: bareGraph.relations.map((each) => ({ ...each, label: each.kind })) };
+  }, [bareGraph, isOwnGraph]);
+  const colorBy = hasFacts ? "category" : (search.color ?? "kind");
+  const { colorOf } = useLabels();
+  const { legend, colors } = useMemo(() => colorNodes(graph, colorBy, colorOf), [graph, colorBy, colorOf]);
+  const [words, setWords] = useState("");
+  const matches = useMemo(
+    () =>
+      words
+        ? graph.nodes
+            .filter(({ label }) => label.toLowerCase().includes(words.toLowerCase()))
+            .map(({ id }) => id)
+        : undefined,
+    [graph, words],
+  );
   const ends = { from: from ?? "", to: to ?? "", ...pathVariables(search) };
   const path = useRead(GraphPath, { ...ends, ...useReadTime() }, { isEnabled: Boolean(from && to) });
   const pathItems = from && to ? path.data?.shortestPaths[0]?.items : undefined;
@@ -163,14 +188,17 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
   const marked = useMemo(
     () =>
       new Set(
-        pathItems?.map(({ id }) => id) ?? (node && partner ? [node, partner.id] : neighbours(graph, node)),
+        matches ??
+          pathItems?.map(({ id }) => id) ??
+          (node && partner ? [node, partner.id] : neighbours(graph, node)),
       ),
-    [graph, node, partner, pathItems],
+    [graph, matches, node, partner, pathItems],
   );
   const navigate = useNavigate();
   const isChoosingEnd = from !== undefined && to === undefined;
   const move = (id: string | undefined, other?: string) => {
     setClosedPartner(undefined);
+    setWords("");
     show({ node: id, with: other }, true);
   };
   const closePair = () => {
@@ -200,7 +228,7 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
         {search.view === "table" ? (
           <GraphTable
             graph={graph}
-            hasNamedRelations={hasFacts || hasPlainNodes}
+            hasNamedRelations={hasFacts || isOwnGraph}
             selected={node}
             onSelect={select}
             onSelectPair={move}
@@ -208,7 +236,7 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
         ) : (
           <GraphCanvas
             graph={graph}
-            hasNamedRelations={hasFacts || hasPlainNodes}
+            hasNamedRelations={hasFacts || isOwnGraph}
             colors={colors}
             selected={node}
             marked={marked}
@@ -216,7 +244,25 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
             onSelectPair={move}
             onMove={move}
             onOpen={open}
-          />
+          >
+            <form
+              className={styles.find}
+              onSubmit={(event) => {
+                event.preventDefault();
+                if (matches?.length) select(matches[0]);
+              }}
+            >
+              <TextField
+                label={text.find}
+                isLabelHidden
+                placeholder={text.find}
+                type="search"
+                value={words}
+                onChange={setWords}
+                hint={matches && text.matches(matches.length)}
+              />
+            </form>
+          </GraphCanvas>
         )}
         {(node ?? from) && (
           <aside className={styles.panel}>

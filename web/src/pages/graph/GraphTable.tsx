@@ -1,8 +1,9 @@
 import { useState } from "react";
 import type { GraphViewQuery } from "../../api/operations";
+import { mainLabel } from "../../drawing/labels";
+import { NodeMark } from "../../drawing/LabelTag";
 import { Button } from "../../ui/Button";
 import { TextField } from "../../ui/Field";
-import { KindMark } from "../../ui/Item";
 import { findPartners } from "./edges";
 import styles from "./graph.module.css";
 import { Partners } from "./Partners";
@@ -45,7 +46,7 @@ export function GraphTable({ graph, hasNamedRelations, selected, onSelect, onSel
           {nodes.slice(0, length).map((node) => (
             <tr key={node.id} aria-selected={node.id === selected}>
               <td>
-                <KindMark kind={node.kind} />
+                <NodeMark label={mainLabel(node.kind, node.category)} />
               </td>
               <td>
                 <button type="button" onClick={() => onSelect(node.id)}>

@@ -1,5 +1,5 @@
 import type Sigma from "sigma";
-import { findNearest, isArrow, type Place } from "./directions";
+import { findNearest, isArrow, type Place } from "../../drawing/directions";
 
 /** Share of the picture along its edges in which a selected item is moved to the middle. */
 const MARGIN = 0.08;

@@ -1,6 +1,6 @@
 import { useSyncExternalStore } from "react";
 import type { GraphViewQuery } from "../../api/operations";
-import { kindStyle } from "../../domain/kinds";
+import { mainLabel } from "../../drawing/labels";
 import { text } from "./text";
 
 type Graph = GraphViewQuery["graph"];
@@ -27,31 +27,33 @@ const CATEGORY_COLORS = new Map([
   ["thread", "--text"],
 ]);
 
-/** Return the colours of a graph's nodes, and what they mean, the most frequent first. */
+/** Return the colours of a graph's nodes, and what they mean, the most frequent first. Own nodes are coloured
+ * by their labels also among other kinds; `colorOf` has the colours of both. */
 export function colorNodes(
   graph: Graph,
-  by: "kind" | "theme" | "category" | "label",
+  by: "kind" | "theme" | "category",
+  colorOf: (label: string) => string = () => `var(${OTHER})`,
 ): { legend: LegendEntry[]; colors: string[] } {
   const keys = graph.nodes.map((node) =>
     by === "category" && ["Task", "Goal"].includes(node.kind)
       ? node.kind.toLowerCase()
-      : String(node[by === "label" ? "category" : by] ?? ""),
+      : by === "kind"
+        ? mainLabel(node.kind, node.category)
+        : String(node[by] ?? ""),
   );
   const counts = new Map<string, number>();
   for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1);
   const frequent = [...counts.keys()].sort((a, b) => (counts.get(b) ?? 0) - (counts.get(a) ?? 0));
   const legend =
     by === "kind"
-      ? frequent.map((kind) => ({ key: kind, label: kind, color: `var(${kindStyle(kind).color})` }))
+      ? frequent.map((key) => ({ key, label: key || text.noLabel, color: colorOf(key) }))
       : by === "category"
         ? categoryLegend(frequent)
-        : by === "label"
-          ? frequent.map((key, index) => ({ key, label: key || text.noLabel, color: distinctColor(index) }))
-          : themeLegend(
-              graph,
-              frequent.filter((key) => key !== ""),
-              counts.has(""),
-            );
+        : themeLegend(
+            graph,
+            frequent.filter((key) => key !== ""),
+            counts.has(""),
+          );
   const byKey = new Map(legend.map(({ key, color }) => [key, color]));
   return { legend, colors: keys.map((key) => byKey.get(key) ?? `var(${OTHER})`) };
 }

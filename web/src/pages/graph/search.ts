@@ -1,8 +1,6 @@
-import { PLAIN_KIND } from "../../domain/kinds";
-
 /** What the page shows, as search parameters of its address. Lists are separated by commas. */
 export interface GraphSearch {
-  /** Entities and the facts between them, plain nodes, items of all kinds, or the map of embeddings. See `showsFacts`
+  /** Entities and the facts between them, the tenant's own nodes, items of all kinds, or the map of embeddings. See `showsFacts`
    * for the default. */
   show?: "facts" | "nodes" | "items" | "map";
   /** ID of the user to whose items the graph is limited. */
@@ -82,15 +80,15 @@ export function pathVariables(search: GraphSearch) {
     : { maxHops: PATH_STEPS };
 }
 
-/** Return the variables with which the graph is read. */
-export function graphVariables(search: GraphSearch) {
+/** Return the variables with which the graph is read. `ownKinds` are those of the tenant's own nodes. */
+export function graphVariables(search: GraphSearch, ownKinds: string[] = []) {
   const { around, hops, kinds, relations, minWeight = 0 } = search;
   const maxNodes = graphSize(search);
   return {
     around: around ? toList(around) : undefined,
     owner: search.user,
     hops: hops ?? 1,
-    kinds: search.show === "nodes" ? [PLAIN_KIND] : kinds ? toList(kinds) : undefined,
+    kinds: search.show === "nodes" ? ownKinds : kinds ? toList(kinds) : undefined,
     relationKinds: relations ? toList(relations) : undefined,
     minWeight,
     maxNodes,

@@ -59,9 +59,6 @@ export const text = {
   colors: { kind: "by kind", theme: "by theme" },
   noTheme: "no theme",
   otherThemes: "other themes",
-  zoomIn: "Zoom in",
-  zoomOut: "Zoom out",
-  fit: "Show everything",
   neighbours: "Relations",
   noNeighbours: "It has no relations.",
   showNeighbours: (count: number) =>
@@ -76,6 +73,8 @@ export const text = {
   showPath: "Show only this path",
   columns: { kind: "Kind", label: "Text", degree: "Relations", theme: "Theme", facts: "Facts" },
   more: "Show more",
+  matches: (count: number) =>
+    count ? `${count.toLocaleString()} found. Enter selects the first.` : "None found",
   find: "Find in these items",
 } as const;
 

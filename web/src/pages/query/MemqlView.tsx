@@ -1,27 +1,33 @@
 import type { EditorView } from "@codemirror/view";
 import { useCallback, useRef, useState } from "react";
 import type { Problem } from "../../api/errors";
-import { ButtonLink } from "../../ui/Button";
+import { ToggleButton } from "../../ui/Button";
 import { Page } from "../../ui/Page";
-import { examples } from "./library/examples";
+import { LanguageSwitch } from "./LanguageSwitch";
+import { useExamples } from "./library/examples";
 import { Examples, Library } from "./library/Library";
 import { MemqlEditor } from "./MemqlEditor";
 import { toInputs } from "./parameters/parameters";
 import styles from "./query.module.css";
 import { findProblem } from "./queryText";
 import { Result } from "./results/Result";
+import { SchemaPanel } from "./schema/SchemaPanel";
+import { loadStored, store } from "./tabs/storage";
 import { TabBar } from "./tabs/TabBar";
 import { activeTab, type QueryRun } from "./tabs/tabs";
 import { text } from "./text";
 import { useHistory } from "./library/useHistory";
 import { useQueryTabs } from "./tabs/useQueryTabs";
 
-/** The open queries, the editor of one of them, and the result of its last run. */
+const SCHEMA_KEY = "memql.showsSchema";
+
+/** The open queries, the editor of one of them, the result of its last run, and the schema beside them. */
 export function MemqlView() {
   const [tabs, run, updateTabs] = useQueryTabs();
   const [history, addToHistory] = useHistory();
   const [attempt, setAttempt] = useState(0);
   const editor = useRef<EditorView>(null);
+  const [showsSchema, setShowsSchema] = useState(() => loadStored<boolean>(localStorage, SCHEMA_KEY) ?? true);
   const tab = activeTab(tabs);
 
   /** Open a query, and run it unless values are missing. One that writes is only previewed. */
@@ -36,6 +42,11 @@ export function MemqlView() {
       inputs: toInputs(params),
       run: isComplete ? opened : undefined,
     });
+  }
+
+  function insert(word: string) {
+    editor.current?.dispatch(editor.current.state.replaceSelection(word));
+    editor.current?.focus();
   }
 
   const selectProblem = useCallback(
@@ -55,38 +66,56 @@ export function MemqlView() {
       isFull
       actions={
         <>
-          <ButtonLink emphasis="quiet" to="/query" search={{ language: "graphql" }}>
-            {text.graphql}
-          </ButtonLink>
           <Library history={history} onOpen={open} />
+          <ToggleButton
+            isSelected={showsSchema}
+            onChange={(isShown) => {
+              setShowsSchema(isShown);
+              store(localStorage, SCHEMA_KEY, isShown);
+            }}
+          >
+            {text.schema}
+          </ToggleButton>
+          <LanguageSwitch />
         </>
       }
     >
-      <TabBar
-        tabs={tabs}
-        onSelect={(id) => updateTabs({ type: "select", id })}
-        onClose={(id) => updateTabs({ type: "close", id })}
-        onOpen={() => updateTabs({ type: "new" })}
-      />
-      <MemqlEditor
-        key={tab.id}
-        tab={tab}
-        viewRef={editor}
-        onChange={(change) => updateTabs({ type: "edit", ...change })}
-        onRun={(next) => {
-          addToHistory(next);
-          setAttempt(attempt + 1);
-          updateTabs({ type: "run", run: next });
-        }}
-      />
-      {run ? (
-        <Result run={run} attempt={attempt} onSelectProblem={selectProblem} />
-      ) : (
-        <section className={styles.start}>
-          <p>{text.emptyHint}</p>
-          <Examples examples={examples} onOpen={open} />
-        </section>
-      )}
+      <div className={styles.columns}>
+        <div className={styles.main}>
+          <TabBar
+            tabs={tabs}
+            onSelect={(id) => updateTabs({ type: "select", id })}
+            onClose={(id) => updateTabs({ type: "close", id })}
+            onOpen={() => updateTabs({ type: "new" })}
+          />
+          <MemqlEditor
+            key={tab.id}
+            tab={tab}
+            viewRef={editor}
+            onChange={(change) => updateTabs({ type: "edit", ...change })}
+            onRun={(next) => {
+              addToHistory(next);
+              setAttempt(attempt + 1);
+              updateTabs({ type: "run", run: next });
+            }}
+          />
+          {run ? (
+            <Result run={run} attempt={attempt} onSelectProblem={selectProblem} />
+          ) : (
+            <Start onOpen={open} />
+          )}
+        </div>
+        {showsSchema && <SchemaPanel onRun={(query) => open({ query, params: {} })} onInsert={insert} />}
+      </div>
     </Page>
+  );
+}
+
+function Start({ onOpen }: { onOpen: (run: QueryRun) => void }) {
+  return (
+    <section className={styles.start}>
+      <p>{text.emptyHint}</p>
+      <Examples examples={useExamples()} onOpen={onOpen} />
+    </section>
   );
 }

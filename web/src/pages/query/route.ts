@@ -2,7 +2,7 @@ import { createRoute } from "@tanstack/react-router";
 import { lazyPage } from "../../shell/lazyPage";
 import { optionalText, rootRoute } from "../../shell/rootRoute";
 
-export type ResultView = "table" | "json" | "plan";
+export type ResultView = "graph" | "table" | "json" | "plan";
 
 export interface QuerySearch {
   /** The query whose result is shown. */
@@ -12,16 +12,19 @@ export interface QuerySearch {
   view?: ResultView;
   /** The language of the query; MemQL by default. */
   language?: "graphql";
+  /** For GraphQL, the API of the tenant's type definitions in place of the main one. */
+  api?: "app";
 }
 
 export const queryRoute = createRoute({
   getParentRoute: () => rootRoute,
   path: "/query",
-  validateSearch: ({ q, params, view, language }: Record<string, unknown>): QuerySearch => ({
+  validateSearch: ({ q, params, view, language, api }: Record<string, unknown>): QuerySearch => ({
     q: optionalText(q),
     params: isObject(params) ? params : undefined,
-    view: view === "json" || view === "plan" || view === "table" ? view : undefined,
+    view: (["graph", "table", "json", "plan"] as const).find((each) => each === view),
     language: language === "graphql" ? language : undefined,
+    api: api === "app" ? api : undefined,
   }),
   component: lazyPage(() => import("./QueryPage"), "QueryPage"),
 });

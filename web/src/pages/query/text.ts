@@ -3,7 +3,9 @@ const modifier = isApple ? "⌘" : "Ctrl";
 
 export const text = {
   title: "Query",
+  language: "Language",
   graphql: "GraphQL",
+  app: "Typed GraphQL",
   memql: "MemQL",
   editor: "Query in MemQL",
   editorHint: "MATCH (m:Memory) RETURN m LIMIT 10",
@@ -37,4 +39,16 @@ export const text = {
   search: "Search",
   history: "History",
   noMatches: "Nothing matches.",
+  schema: "Schema",
+  recount: "Count again",
+  diagram: "Diagram of the schema",
+  enlarge: "Enlarge the diagram",
+  diagramHint: "Double-click a label or a relation to query it.",
+  noSchema: "Nothing is stored yet. Labels and relations appear here as they are created.",
+  ownLabels: "Your labels",
+  builtInKinds: "Built-in kinds",
+  relations: "Relations",
+  propertiesOf: (name: string) => `Properties of ${name}`,
+  insert: "Insert into the query",
+  firstOnly: (count: number) => `These are the first ${String(count)}. CALL db.schema() lists all.`,
 } as const;

@@ -14,18 +14,19 @@ import { text } from "./text";
 
 interface GraphqlResultProps {
   document: string;
+  path: string | undefined;
   variables: Readonly<Record<string, unknown>>;
 }
 
 /** The result of an operation. An address is enough to run one that reads; one that writes needs a confirmation. */
-export function GraphqlResult({ document, variables }: GraphqlResultProps) {
+export function GraphqlResult({ document, path, variables }: GraphqlResultProps) {
   const tenant = useTenant();
   const operation = parseOperation(document);
   const type = "type" in operation ? operation.type : undefined;
   const name = "type" in operation ? operation.name : undefined;
   const [queryKey] = useState(() => ["graphql", tenant, document, variables, Date.now()]);
   const send = async (signal?: AbortSignal) => {
-    const result = await request<object, object>({ name, text: document }, variables, tenant, signal);
+    const result = await request<object, object>({ name, text: document, path }, variables, tenant, signal);
     return Object.fromEntries(Object.entries(result).filter(([key]) => key !== JOURNAL));
   };
   const read = useRun<unknown>({

@@ -3,15 +3,19 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { graphql } from "cm6-graphql";
 import { parse, print } from "graphql";
 import { useMemo, useState } from "react";
-import { Button, ButtonLink } from "../../../ui/Button";
+import { APP_PATH } from "../../../api/request";
+import { splitTenant, useTenant } from "../../../api/tenant";
+import { Button } from "../../../ui/Button";
 import { Page } from "../../../ui/Page";
 import { Empty, ErrorPanel } from "../../../ui/States";
 import { CodeEditor } from "../editor/CodeEditor";
 import { memqlLanguage } from "../editor/memqlLanguage";
+import { LanguageSwitch } from "../LanguageSwitch";
+import layout from "../query.module.css";
 import { loadStored, store } from "../tabs/storage";
 import styles from "./graphql.module.css";
 import { GraphqlResult } from "./GraphqlResult";
-import { parseOperation, parseVariables } from "./operations";
+import { parseOperation, parseVariables, suggestOperation } from "./operations";
 import { SchemaDocs } from "./SchemaDocs";
 import { text } from "./text";
 import { useSchema } from "./useSchema";
@@ -25,21 +29,28 @@ interface Draft {
 
 /** An editor for GraphQL that knows the schema, with the schema beside it and the result below. */
 export default function GraphqlView() {
+  const { api } = useSearch({ from: "/query" });
+  const { name } = splitTenant(useTenant());
+  const storageKey = api ? `${STORAGE_KEY}.app.${name ?? ""}` : STORAGE_KEY;
+  return <GraphqlEditor key={storageKey} storageKey={storageKey} path={api && APP_PATH} />;
+}
+
+function GraphqlEditor({ storageKey, path }: { storageKey: string; path: string | undefined }) {
   const { q: document, params = {} } = useSearch({ from: "/query" });
   const navigate = useNavigate({ from: "/query" });
-  const schema = useSchema();
+  const schema = useSchema(path);
   const [shown, setShown] = useState<string>();
   const [attempt, setAttempt] = useState(0);
   const [problem, setProblem] = useState<string>();
-  const [draft, setDraft] = useState<Draft>(
-    () => loadStored(localStorage, STORAGE_KEY) ?? { document: text.example, variables: "" },
-  );
+  const [ownDraft, setDraft] = useState(() => loadStored<Draft>(localStorage, storageKey));
+  const example = path ? schema.data && suggestOperation(schema.data) : text.example;
+  const draft = ownDraft ?? { document: example ?? "", variables: "" };
   const extensions = useMemo(() => [autocompletion({ icons: false }), graphql(schema.data)], [schema.data]);
 
   // The address has another operation, for example after the browser's Back.
   if (document !== shown) {
     setShown(document);
-    if (document !== undefined && document !== draft.document)
+    if (document !== undefined && document !== ownDraft?.document)
       setDraft({
         document,
         variables: Object.keys(params).length ? JSON.stringify(params, null, 2) : "",
@@ -50,7 +61,7 @@ export default function GraphqlView() {
     const next = { ...draft, ...changes };
     setDraft(next);
     setProblem(undefined);
-    store(localStorage, STORAGE_KEY, next);
+    store(localStorage, storageKey, next);
   }
 
   function run() {
@@ -64,17 +75,9 @@ export default function GraphqlView() {
   }
 
   return (
-    <Page
-      title={text.title}
-      isFull
-      actions={
-        <ButtonLink emphasis="quiet" to="/query" search={{}}>
-          {text.memql}
-        </ButtonLink>
-      }
-    >
-      <div className={styles.columns}>
-        <div className={styles.main}>
+    <Page title={text.title} isFull actions={<LanguageSwitch />}>
+      <div className={layout.columns}>
+        <div className={layout.main}>
           <CodeEditor
             label={text.editor}
             value={draft.document}
@@ -110,6 +113,7 @@ export default function GraphqlView() {
             <GraphqlResult
               key={`${document} ${JSON.stringify(params)} ${String(attempt)}`}
               document={document}
+              path={path}
               variables={params}
             />
           )}

@@ -1,4 +1,15 @@
-import { GraphQLError, Kind, parse, type OperationTypeNode } from "graphql";
+import {
+  getNamedType,
+  GraphQLError,
+  isLeafType,
+  isObjectType,
+  Kind,
+  parse,
+  print,
+  type GraphQLSchema,
+  type GraphQLType,
+  type OperationTypeNode,
+} from "graphql";
 
 export interface ParsedOperation {
   type: OperationTypeNode;
@@ -30,4 +41,26 @@ export function parseVariables(text: string): Record<string, unknown> | undefine
   } catch {
     return undefined;
   }
+}
+
+const EXAMPLE_FIELDS = 4;
+
+/** Return a query for the first list of a tenant's own API; empty if it has none. */
+export function suggestOperation(schema: GraphQLSchema): string {
+  const fieldsOf = (type: GraphQLType | null | undefined) => {
+    const named = getNamedType(type);
+    return isObjectType(named) ? Object.values(named.getFields()) : [];
+  };
+  for (const list of fieldsOf(schema.getQueryType())) {
+    const names = fieldsOf(fieldsOf(list.type).find(({ name }) => name === "nodes")?.type)
+      .filter(
+        ({ name, type, args }) => isLeafType(getNamedType(type)) && !name.startsWith("_") && !args.length,
+      )
+      .map(({ name }) => name);
+    if (names.length)
+      return print(
+        parse(`{ ${list.name}(first: 5) { nodes { ${names.slice(0, EXAMPLE_FIELDS).join(" ")} } } }`),
+      );
+  }
+  return "";
 }

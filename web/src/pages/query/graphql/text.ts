@@ -1,6 +1,5 @@
 export const text = {
   title: "Query in GraphQL",
-  memql: "MemQL",
   editor: "Operation in GraphQL",
   variables: "Variables, as JSON",
   variablesHint: '{"name": "Ada"}',

@@ -8,18 +8,22 @@ import {
 import type { ApiError } from "../../../api/errors";
 import type { Operation } from "../../../api/operation";
 import { request } from "../../../api/request";
+import { inPartition, useTenant } from "../../../api/tenant";
 
 const Introspection: Operation<IntrospectionQuery, object> = {
   name: "IntrospectionQuery",
   text: getIntrospectionQuery({ inputValueDeprecation: true }),
 };
 
-/** Return the schema of the server. It is the same for all tenants. */
-export function useSchema() {
+/** Return the schema of the server, which is the same for all tenants, or the tenant's own one at `path`. */
+export function useSchema(path: string | undefined) {
+  const tenant = inPartition(useTenant(), undefined);
+  const owner = path && tenant;
   return useQuery<GraphQLSchema, ApiError>({
-    queryKey: ["graphql schema"],
-    queryFn: async () => buildClientSchema(await request(Introspection, {}, undefined)),
-    staleTime: Infinity,
-    gcTime: Infinity,
+    queryKey: ["graphql schema", owner],
+    queryFn: async () => buildClientSchema(await request({ ...Introspection, path }, {}, owner)),
+    // Each change of the schema creates the editor again.
+    refetchOnWindowFocus: false,
+    ...(!path && { staleTime: Infinity, gcTime: Infinity }),
   });
 }

@@ -6,7 +6,7 @@ import { TextField } from "../../../ui/Field";
 import { Dialog } from "../../../ui/Overlay";
 import { Section } from "../../../ui/Page";
 import { Time } from "../../../ui/Time";
-import { examples } from "./examples";
+import { useExamples } from "./examples";
 import { matchesSearch, type HistoryEntry } from "./history";
 import styles from "../query.module.css";
 import { queryTitle } from "../queryText";
@@ -40,7 +40,7 @@ function LibraryContent({ history, onOpen }: LibraryProps) {
   const [search, setSearch] = useState("");
   const saved = useSavedQueries().filter(({ name, query }) => matchesSearch(`${name} ${query}`, search));
   const runs = history.filter(({ query }) => matchesSearch(query, search));
-  const matchingExamples = examples.filter((query) => matchesSearch(query, search));
+  const matchingExamples = useExamples().filter((query) => matchesSearch(query, search));
   const remove = useDeleteQuery();
   const mayWrite = useScope("WRITE");
   return (

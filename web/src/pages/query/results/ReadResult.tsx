@@ -29,7 +29,7 @@ export function ReadResult({ run, attempt, onSelectProblem }: ReadResultProps) {
       const start = performance.now();
       const variables = { ...readTime, query: run.query, params: run.params };
       const result = unwrap((await request(RunMemql, variables, tenant, signal)).memql);
-      return { ...result, ms: performance.now() - start };
+      return { ...result, run, ms: performance.now() - start };
     },
     placeholderData: keepPreviousData,
   });
@@ -40,7 +40,7 @@ export function ReadResult({ run, attempt, onSelectProblem }: ReadResultProps) {
   );
   return (
     <RunState run={read} renderError={(error) => <QueryProblems error={error} onSelect={onSelectProblem} />}>
-      {({ columns, notices, ms, plan, planNodes }) => (
+      {({ run, columns, notices, ms, plan, planNodes }) => (
         <ResultView
           columns={columns}
           rows={rows}

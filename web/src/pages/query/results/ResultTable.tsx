@@ -15,14 +15,18 @@ import { cellId, TableRow } from "./TableRow";
 const ROW_HEIGHT = 31;
 const NUMBER_WIDTH = 52;
 const PAGE = 15;
+/** Width to which a column shrinks beside a picture, before the table scrolls sideways. */
+const NARROW_WIDTH = 90;
 
 interface ResultTableProps {
   columns: readonly ResultColumnFragment[];
   rows: readonly ResultRow[];
+  /** Whether its columns shrink to fit. */
+  isNarrow?: boolean;
 }
 
 /** A table of any length, of which only the visible rows are rendered. Arrow keys move through its cells. */
-export function ResultTable({ columns, rows }: ResultTableProps) {
+export function ResultTable({ columns, rows, isNarrow }: ResultTableProps) {
   const scroller = useRef<HTMLDivElement>(null);
   const [order, setOrder] = useState<SortOrder>();
   const [cell, setCell] = useState({ row: 0, column: 0 });
@@ -30,7 +34,15 @@ export function ResultTable({ columns, rows }: ResultTableProps) {
   const [ownWidths, setOwnWidths] = useState<Readonly<Record<number, number>>>({});
   const sortedRows = useMemo(() => sortRows(rows, order), [rows, order]);
   const widths = columnWidths(columns, rows).map((width, column) => ownWidths[column] ?? width);
-  const gridTemplateColumns = `${[NUMBER_WIDTH, ...widths].join("px ")}px`;
+  const tracks = widths.map((width, column) =>
+    isNarrow && !ownWidths[column]
+      ? `minmax(${String(Math.min(width, NARROW_WIDTH))}px, ${String(width)}fr)`
+      : `${String(width)}px`,
+  );
+  const numberWidth = isNarrow
+    ? `${String(String(rows.length).length + 2.5)}ch`
+    : `${String(NUMBER_WIDTH)}px`;
+  const gridTemplateColumns = [numberWidth, ...tracks].join(" ");
   const virtualizer = useVirtualizer({
     count: sortedRows.length,
     getScrollElement: () => scroller.current,

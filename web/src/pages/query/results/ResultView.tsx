@@ -8,9 +8,10 @@ import type { OwnPlan } from "../plan/Plan";
 import type { QueryRun } from "../tabs/tabs";
 import { ExportButtons, toObjects } from "./ExportButtons";
 import { JsonView } from "./JsonView";
+import { ResultPicture } from "./ResultPicture";
 import { ResultTable } from "./ResultTable";
 import type { ResultRow } from "./rows";
-import { itemIds } from "./values";
+import { collectGraph, itemIds } from "./values";
 import styles from "./results.module.css";
 import { text } from "./text";
 
@@ -33,17 +34,33 @@ interface ResultViewProps {
   plan?: OwnPlan;
 }
 
-/** Rows as a table or as JSON, and the plan of their query. The address holds which. */
+/** Rows as a picture, a table or JSON, and the plan of their query. The address holds which. */
 export function ResultView({ columns, rows, notices, status, controls, run, plan }: ResultViewProps) {
   const search = useSearch({ from: "/query" });
   const navigate = useNavigate({ from: "/query" });
-  const { plan: planName, ...rowViews } = text.viewNames;
+  const { graph: graphName, plan: planName, ...rowViews } = text.viewNames;
+  const graph = useMemo(() => collectGraph(rows.map(({ values }) => values)), [rows]);
+  const hasGraph = graph.ids.length > 0;
   const isOnlyPlan = plan !== undefined && !rows.length;
-  const defaultView = plan ? "plan" : "table";
-  const view = isOnlyPlan ? "plan" : (search.view ?? defaultView);
+  const defaultView = plan ? "plan" : hasGraph ? "graph" : "table";
+  const chosenView = search.view === "graph" && !hasGraph ? "table" : (search.view ?? defaultView);
+  const view = isOnlyPlan ? "plan" : chosenView;
+  const table = (
+    <ResultTable
+      key={columns.map(({ name }) => name).join()}
+      columns={columns}
+      rows={rows}
+      isNarrow={view === "graph"}
+    />
+  );
   const items = useMemo(() => itemIds(rows, MAX_GRAPH_ITEMS), [rows]);
   return (
     <div className={styles.result}>
+      {notices.map((notice) => (
+        <p key={notice} className={styles.notice}>
+          {notice}
+        </p>
+      ))}
       <div className={styles.status}>
         <span className={styles.controls}>
           {controls}
@@ -60,14 +77,13 @@ export function ResultView({ columns, rows, notices, status, controls, run, plan
           </span>
         )}
       </div>
-      {notices.map((notice) => (
-        <p key={notice} className={styles.notice}>
-          {notice}
-        </p>
-      ))}
       <Tabs
         label={text.views}
-        tabs={isOnlyPlan ? { plan: planName } : { ...rowViews, plan: planName }}
+        tabs={
+          isOnlyPlan
+            ? { plan: planName }
+            : { ...(hasGraph && { graph: graphName }), ...rowViews, plan: planName }
+        }
         selected={view}
         onSelect={(selected) =>
           void navigate({
@@ -82,12 +98,12 @@ export function ResultView({ columns, rows, notices, status, controls, run, plan
           </Suspense>
         )}
         {view === "json" && <JsonRows columns={columns} rows={rows} />}
-        {view === "table" &&
-          (rows.length ? (
-            <ResultTable key={columns.map(({ name }) => name).join()} columns={columns} rows={rows} />
-          ) : (
-            <Empty title={text.noRowsHint} />
-          ))}
+        {view === "graph" && (
+          <ResultPicture key={JSON.stringify(run)} result={graph} query={run.query}>
+            {table}
+          </ResultPicture>
+        )}
+        {view === "table" && (rows.length ? table : <Empty title={text.noRowsHint} />)}
       </Tabs>
     </div>
   );

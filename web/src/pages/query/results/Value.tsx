@@ -1,40 +1,47 @@
 import { use } from "react";
 import { valueText } from "../../../domain/csv";
 import { itemTitle } from "../../../domain/kinds";
-import { KindMark } from "../../../ui/Item";
+import { NodeMark } from "../../../drawing/LabelTag";
 import { Time } from "../../../ui/Time";
 import { itemLink } from "../itemLinks";
 import { RelationEndsContext } from "./relationEnds";
 import styles from "./results.module.css";
-import { isItemId, isNode, isRelation, nodeText } from "./values";
+import { hasItems, isItemId, isMap, isNode, isPath, isRelation, nodeLabel, nodeText } from "./values";
 
 /** A value of a result. Items are links to their pages. `type` is that of the column. */
 export function Value({ value, type }: { value: unknown; type: string }) {
   if (value === null || value === undefined) return <span className={styles.null}>null</span>;
   if (type.startsWith("datetime") && typeof value === "string") return <Time value={value} />;
   if (isItemId(value)) return <ItemIdLink id={value} />;
+  if (isNode(value)) return <NodeLink id={value.id} label={nodeLabel(value)} caption={nodeText(value)} />;
   if (isRelation(value))
     return (
       <span className={styles.relation}>
         <RelationEnd id={value.source} /> <code>{value.kind} →</code> <RelationEnd id={value.target} />
       </span>
     );
-  if (isNode(value))
+  if (isPath(value))
     return (
-      <a {...itemLink(value.id)} className={styles.node}>
-        <KindMark kind={value.kind} /> <span>{nodeText(value)}</span>
-      </a>
+      <span className={styles.relation}>
+        {value.nodes.map((node, index) => {
+          const step = value.relations[index - 1];
+          return (
+            <span key={index}>
+              {step && <code>{step.target === node.id ? `${step.kind} → ` : `← ${step.kind} `}</code>}
+              <Value value={node} type="" />
+            </span>
+          );
+        })}
+      </span>
     );
-  if (type === "path" && typeof value === "object" && "nodes" in value)
-    return <Value value={value.nodes} type="" />;
-  if (
-    Array.isArray(value) &&
-    value.some((member) => isNode(member) || isRelation(member) || isItemId(member))
-  )
+  if (hasItems(value))
     return (
       <span className={styles.members}>
-        {value.map((member, index) => (
-          <Value key={index} value={member} type="" />
+        {Object.entries(value).map(([key, member]) => (
+          <span key={key}>
+            {isMap(value) && <code>{key}: </code>}
+            <Value value={member} type="" />
+          </span>
         ))}
       </span>
     );
@@ -49,9 +56,13 @@ function RelationEnd({ id }: { id: string }) {
     ?.filter((node) => node !== null && "kind" in node)
     .find((node) => node.id === id);
   if (!item) return <ItemIdLink id={id} />;
+  return <NodeLink id={id} label={nodeLabel(item)} caption={itemTitle(item)} />;
+}
+
+function NodeLink({ id, label, caption }: { id: string; label: string; caption: string }) {
   return (
-    <a {...itemLink(id)} className={styles.node} title={itemTitle(item)}>
-      <KindMark kind={item.kind} /> <span>{itemTitle(item)}</span>
+    <a {...itemLink(id)} className={styles.node} title={caption}>
+      <NodeMark label={label} /> <span>{caption}</span>
     </a>
   );
 }

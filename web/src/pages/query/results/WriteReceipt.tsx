@@ -1,14 +1,17 @@
 import { useMutation } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
+import { useMemo } from "react";
 import { unwrap, type ApiError } from "../../../api/errors";
 import { useRead, useWrite } from "../../../api/hooks";
 import { CountUndoEffects, UndoMemqlWrite } from "../../../api/operations";
 import { useScope } from "../../../shell/session";
 import { Button } from "../../../ui/Button";
 import { ErrorPanel } from "../../../ui/States";
+import { ResultPicture } from "./ResultPicture";
 import { ResultTable } from "./ResultTable";
 import styles from "./results.module.css";
 import { text } from "./text";
+import { collectGraph } from "./values";
 import type { WriteOutcome } from "./WriteResult";
 
 /** What was written and where, with the way back. */
@@ -28,6 +31,10 @@ export function WriteReceipt({ outcome }: { outcome: WriteOutcome }) {
   const undo = useMutation<{ position: number }, ApiError, number>({
     mutationFn: async (position) => unwrap((await write.mutateAsync({ input: { position } })).undo),
   });
+  const graph = useMemo(() => collectGraph(rows), [rows]);
+  const hasGraph = graph.ids.length > 0;
+  const keyedRows = rows.map((values, index) => ({ key: String(index), values }));
+  const table = <ResultTable columns={columns} rows={keyedRows} isNarrow={hasGraph} />;
   return (
     <section className={styles.write}>
       <p role="status" className={styles.receipt}>
@@ -46,7 +53,7 @@ export function WriteReceipt({ outcome }: { outcome: WriteOutcome }) {
       </p>
       {transactions && <p className={styles.notice}>{transactions}</p>}
       {undo.error && <ErrorPanel error={undo.error} />}
-      <ResultTable columns={columns} rows={rows.map((values, index) => ({ key: String(index), values }))} />
+      {hasGraph ? <ResultPicture result={graph}>{table}</ResultPicture> : table}
     </section>
   );
 }

@@ -1,7 +1,7 @@
 import type { ResultColumnFragment } from "../../../api/operations";
 import { valueText } from "../../../domain/csv";
 import type { ResultRow } from "./rows";
-import { isItemId, isNode, isRelation, nodeText } from "./values";
+import { isItemId, isNode, isPath, isRelation, nodeText } from "./values";
 
 export const MIN_WIDTH = 48;
 const MAX_WIDTH = 640;
@@ -27,8 +27,9 @@ export function columnWidths(
 function shownLength(value: unknown, type: string): number {
   if (type.startsWith("datetime")) return 17;
   if (isItemId(value)) return 12;
-  if (isRelation(value)) return value.kind.length + 70;
   if (isNode(value)) return nodeText(value).length + 4;
+  if (isRelation(value)) return value.kind.length + 70;
+  if (isPath(value)) return 35 * value.nodes.length;
   const text = valueText(value);
   // Capitals are wider.
   return text.length + text.replace(/[^A-Z_]/g, "").length / 3;

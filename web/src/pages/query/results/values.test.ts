@@ -1,5 +1,14 @@
 import { expect, test } from "vitest";
-import { isItemId, isNode, isRelation, itemIds, nodeText } from "./values";
+import {
+  collectGraph,
+  isItemId,
+  isNode,
+  isRelation,
+  itemIds,
+  MAX_NODES,
+  nodeText,
+  propertiesOf,
+} from "./values";
 
 const memory = { id: "mem_01MAJ6R828QARZJ6B5W0R6YBQQ", kind: "Memory", text: "Tea." };
 const entity = { id: "ent_01MAJ6R276EG5JV1HPHCEM4KQD", kind: "Entity", name: "Docket" };
@@ -21,4 +30,28 @@ test("items are found in lists and paths", () => {
   const values = [{ nodes: [memory, entity], relations: [relation] }, entity.id, 5, null];
   expect(itemIds([{ key: "0", values }], 10)).toEqual([memory.id, entity.id]);
   expect(itemIds([{ key: "0", values }], 1)).toEqual([memory.id]);
+});
+
+test("a graph is found at any depth, and cut at its limit", () => {
+  expect(collectGraph([{ steps: [[relation]], first: memory }, memory, entity.id])).toEqual({
+    nodes: [memory],
+    relations: [relation],
+    ids: [memory.id, entity.id],
+    isCut: false,
+  });
+  const many = Array.from({ length: MAX_NODES + 1 }, (_, n) => ({
+    ...memory,
+    id: `mem_${String(n).padStart(26, "0")}`,
+  }));
+  expect(collectGraph([many, relation])).toMatchObject({
+    nodes: many.slice(0, -1),
+    relations: [],
+    isCut: true,
+  });
+});
+
+test("a node's own `id` is a property, and its name is its caption", () => {
+  const properties = { id: 7, boatName: "Petrel" };
+  const boat = { ...entity, kind: "Plain node", labels: ["Boat"], properties };
+  expect([propertiesOf(boat), nodeText(boat)]).toEqual([properties, "Petrel"]);
 });

@@ -1,0 +1,7 @@
+export const text = {
+  keys: "Arrows: next node or relation · Enter: expand · + and −: zoom",
+  zoomIn: "Zoom in",
+  zoomOut: "Zoom out",
+  fit: "Show everything",
+  noLabel: "no label",
+} as const;
