@@ -14,6 +14,7 @@ import re
 import shlex
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
@@ -25,7 +26,7 @@ ROOT = Path(__file__).parents[1]
 CHECKED = ROOT / "training" / "checked.json"
 MAX_DIFFERENCE = 0.05
 """Of fitted and stored weights, relative to the length of the stored ones. Processors round differently."""
-_NUMBER = re.compile(r"-?\d+\.\d+")
+_NAMED_WEIGHT = re.compile(r'"(.+?)": (-?\d+\.\d+)')
 
 
 class Training(NamedTuple):
@@ -84,19 +85,30 @@ def digest_inputs(training: Training) -> str:
 
 
 def measure_difference(stored: bytes, fitted: bytes) -> float:
-    """Return the largest relative distance between the arrays of two files; infinite if their shapes differ."""
-    old, new = _read_arrays(stored), _read_arrays(fitted)
+    """Return the largest relative distance between the arrays of two files; infinite if their shapes differ. A text
+    is one array of named weights, in which a missing one is zero."""
+    if stored.startswith(b"PK"):
+        old, new = _read_arrays(stored), _read_arrays(fitted)
+    else:
+        tables = _read_named_weights(stored), _read_named_weights(fitted)
+        old, new = ({"": np.array([each.get(name, 0) for name in tables[0] | tables[1]])} for each in tables)
     if {name: each.shape for name, each in old.items()} != {name: each.shape for name, each in new.items()}:
         return np.inf
     return max(float(np.linalg.norm(new[name] - each) / (np.linalg.norm(each) or 1)) for name, each in old.items())
 
 
 def _read_arrays(content: bytes) -> dict[str, NDArray[np.float64]]:
-    """Return the arrays of an `.npz` file, or all decimal numbers of a text as one array."""
-    if content.startswith(b"PK"):
-        with np.load(io.BytesIO(content)) as arrays:
-            return {name: arrays[name].astype(np.float64) for name in arrays}
-    return {"": np.array(_NUMBER.findall(content.decode()), np.float64)}
+    with np.load(io.BytesIO(content)) as arrays:
+        return {name: arrays[name].astype(np.float64) for name in arrays}
+
+
+def _read_named_weights(content: bytes) -> dict[tuple[str, int], float]:
+    """Return the weights of a JSON or Python file. Names have a number, since several tables may have the same."""
+    counts, weights = Counter[str](), {}
+    for name, weight in _NAMED_WEIGHT.findall(content.decode()):
+        counts[name] += 1
+        weights[name, counts[name]] = float(weight)
+    return weights
 
 
 def check_training(training: Training) -> list[str]:

@@ -147,6 +147,8 @@ def test_the_example_opens_with_three_things_to_try(page: Page, example_server: 
             expect(page.get_by_role("main")).to_contain_text(result)
             assert parse_qs(urlsplit(page.url).query).get("q", [""])[0].startswith(parameter)
             page.go_back()
+        page.get_by_role("link", name="Graph", exact=True).click()
+        expect(page).to_have_url(re.compile("show=nodes"))
         page.goto("about:blank")
     finally:
         # Other tests expect `demo` to open.

@@ -19,9 +19,9 @@ def save(**arrays):
         (save(a=[3.0, 4.0], b=[1]), save(a=[3.0, 4.5], b=[1]), 0.1),
         (save(a=[3.0, 4.0]), save(a=[3.0]), np.inf),
         (b'{"a": 3.0, "b": -4.0}', b'{"a": 3.0, "b": 4.0}', 1.6),
-        (b'{"a": 3.0}', b'{"a": 3.0}', 0),
+        (b'{"b": 4.0}', b'{"a": 0.1, "b": 4.0}', 0.025),
     ],
-    ids=["arrays", "shapes", "text", "the same"],
+    ids=["arrays", "shapes", "text", "a new name"],
 )
 def test_difference_is_relative_to_the_stored_weights(stored, fitted, difference):
     assert check.measure_difference(stored, fitted) == pytest.approx(difference)
@@ -37,12 +37,12 @@ def test_other_weights_are_reported_and_restored(tmp_path, monkeypatch):
     (tmp_path / "run").write_text("#!/bin/sh\ncp data.txt weights.json\n")
     (tmp_path / "run").chmod(0o755)
     for name in ("data.txt", "weights.json"):
-        (tmp_path / name).write_text("1.0")
+        (tmp_path / name).write_text('"a": 1.0')
     training = check.Training("train", ["data.txt"], ["weights.json"])
     digest = check.digest_inputs(training)
     assert check.check_training(training) == []
-    (tmp_path / "data.txt").write_text("2.0")
+    (tmp_path / "data.txt").write_text('"a": 2.0')
     assert check.digest_inputs(training) != digest
     (problem,) = check.check_training(training)
     assert problem.startswith("weights.json differs by 100.0%")
-    assert (tmp_path / "weights.json").read_text() == "1.0"
+    assert (tmp_path / "weights.json").read_text() == '"a": 1.0'

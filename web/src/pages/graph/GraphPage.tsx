@@ -51,14 +51,20 @@ export function GraphPage() {
   );
   const hasFacts = showsFacts(search);
   const content = graphContent(search);
-  // A tenant that has only a graph of its own opens on that.
-  const lacksEntities = hasFacts && !search.show && read.data?.graph.nodes.length === 0;
+  // A tenant opens on its own graph if it has no entities, or fewer connections between them.
+  const facts = hasFacts && !search.show ? read.data?.graph : undefined;
+  const mayOpenOwnGraph = facts !== undefined && (facts.nodes.length === 0 || !search.user);
   const ownGraph = useRead(
     GraphView,
     { ...graphVariables({ show: "nodes", user: search.user }, ownKinds), ...readTime },
-    { isEnabled: lacksEntities && !lacksKinds },
+    { isEnabled: mayOpenOwnGraph && !lacksKinds },
   );
-  if (lacksEntities && ownGraph.data?.graph.nodes.length) {
+  const own = mayOpenOwnGraph ? ownGraph.data?.graph : undefined;
+  if (
+    facts &&
+    own?.nodes.length &&
+    (facts.nodes.length === 0 || own.relations.length > facts.relations.length)
+  ) {
     return <Navigate to="/graph" search={{ ...search, show: "nodes" }} replace />;
   }
   const show = (change: Partial<GraphSearch>, replace = false) =>
@@ -115,7 +121,7 @@ export function GraphPage() {
       ) : (
         <Loaded read={read} lines={12}>
           {({ graph }) =>
-            lacksEntities && ownGraph.isPending ? (
+            mayOpenOwnGraph && ownGraph.isPending ? (
               <Skeleton lines={12} />
             ) : graph.nodes.length === 0 && hasFacts && !search.around ? (
               <Empty title={text.noEntities}>
