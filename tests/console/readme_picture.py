@@ -1,37 +1,42 @@
-"""Take the README's picture: the console's page of the user of its program `month.py`.
+"""Take the README's picture: the query that the home page of the demo offers, with its result.
 
     .venv/bin/python -m tests.console.readme_picture
 
 It needs Chromium, and the console and the models that `./run` installs.
 """
 
-import subprocess
-import sys
 import tempfile
+from datetime import UTC, datetime
 from pathlib import Path
 
 from playwright.sync_api import expect
 
+import memql
+from server.cli import demo_shop
 from tests.console.conftest import launch_chromium
 from tests.harness.repository import ROOT
 from tests.harness.servers.server_process import ServerProcess
 
 PICTURE = ROOT / "docs" / "console.png"
+SETTLE_MS = 2_000
+"""For the layout of the picture and the counts of the schema."""
 
 
-def run_program(url: str) -> None:
-    """Run the README's `month.py` against the server at `url`."""
-    readme = (ROOT / "README.md").read_text("utf-8")
-    program = readme.partition("```python file=month.py\n")[2].partition("```")[0]
-    subprocess.run([sys.executable, "-c", program.replace("open()", f"connect({url!r})")], cwd=ROOT, check=True)
+def load_shop(url: str) -> None:
+    with memql.connect(url) as db:
+        db.graphql('mutation { createTenant(input: {name: "demo-shop"}) { __typename } }')
+    with memql.connect(url, tenant=demo_shop.TENANT) as db:
+        demo_shop.load_shop(db, ROOT / "examples" / "shop", datetime.now(UTC))
+        assert demo_shop.find_outdated_answer(db)
 
 
 def take_picture(url: str) -> None:
     with launch_chromium() as browser:
-        page = browser.new_page(viewport={"width": 1200, "height": 950}, locale="en-GB", timezone_id="UTC")
-        page.goto(url.removesuffix("graphql") + "users?user=ann")
-        for text in ("Ann lives in Lisbon", "Renew my passport", "taxi"):
-            expect(page.get_by_text(text).first).to_be_visible()
+        page = browser.new_page(viewport={"width": 1400, "height": 800}, locale="en-GB", timezone_id="UTC")
+        page.goto(url.removesuffix("graphql"))
+        page.get_by_role("link", name="Follow complaints").click()
+        expect(page.get_by_text("12 nodes")).to_be_visible()
+        page.wait_for_timeout(SETTLE_MS)
         page.screenshot(path=PICTURE)
 
 
@@ -40,7 +45,7 @@ def main() -> None:
         server = ServerProcess(Path(folder) / "data", embedder="minilm", fact_extractor="parser")
         server.start()
         try:
-            run_program(server.url)
+            load_shop(server.url)
             take_picture(server.url)
         finally:
             server.stop()
