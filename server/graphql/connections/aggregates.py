@@ -206,9 +206,9 @@ def _timestamp(microseconds: Datum) -> Timestamp | None:
 
 _KEY_FORMATS: Mapping[GroupBy, Callable[[Datum], str]] = {
     GroupBy.DOMAIN: lambda key: Domain(key).name,
-    GroupBy.STATUS: lambda key: Status(key).name,
+    GroupBy.STATUS: lambda key: next((each.name for each in Status if each.value == key), str(key)),
 }
-"""Formats of the keys that are members of an enum: they are returned by name."""
+"""Formats of the keys that are members of an enum: they are returned by name. Own nodes may have any status."""
 
 
 def _format_key(by: GroupBy, key: Datum) -> str | None:
