@@ -4,6 +4,7 @@ changes that the principal may see.
 The columns tell which records match; only the records of the requested page are read and checked.
 """
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
@@ -45,6 +46,7 @@ from engine.model.events import (
 from engine.model.partitions import SPLIT_COMMAND
 from engine.model.record_format import RECORD_VERSION, Record, decode_record
 from engine.model.state import NEVER
+from memql.types.plain_nodes import PLAIN_KIND
 
 Action: TypeAlias = Literal[
     "remembered", "linked", "corrected", "superseded", "forgotten", "erased", "declared", "state_updated",
@@ -183,6 +185,23 @@ def create_entry(view: ReadView, record: Record) -> AuditEntry:
         record.position, record.recorded_at, record.actor, record.command, statement, changes, undone_positions,
         home_position,
     )  # fmt: skip
+
+
+def count_changes(view: ReadView, entry: AuditEntry) -> Counter[tuple[Action, str]]:
+    """Return the numbers of an entry's changes by action and kind, in the order of their first changes. A plain node
+    counts under its labels. The kind is empty for an erasure, and for a change of neither an item nor a relation."""
+    columns = view.scope.columns
+
+    def find_kind(change: AuditedChange) -> str:
+        codes = (view.adjacency if change.is_of_relation else columns).column("kind")
+        return columns.names[codes[change.version]] if change.version else ""
+
+    kinds = {change: find_kind(change) for change in entry.changes}
+    plain_changes = [change for change, kind in kinds.items() if kind == PLAIN_KIND and not change.is_of_relation]
+    view.check_deadline()
+    for change, node in zip(plain_changes, view.items(each.version for each in plain_changes), strict=True):
+        kinds[change] = ":".join(node.labels) or PLAIN_KIND
+    return Counter((change.action, kinds[change]) for change in entry.changes)
 
 
 def _event_changes(event: Event) -> Iterator[AuditedChange]:

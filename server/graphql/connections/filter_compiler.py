@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, fields
 from enum import Enum
+from functools import partial
 from typing import Any
 
 from strawberry import UNSET
@@ -14,6 +15,7 @@ from engine.database.query.item_queries.conditions import ITEM
 from engine.database.query.item_queries.filters import (
     RELATION,
     And,
+    ComputedFilter,
     DerivedFilter,
     ExpressionFilter,
     Filter,
@@ -28,6 +30,7 @@ from engine.database.query.item_queries.filters import (
     combine_conditions,
 )
 from engine.database.query.item_queries.metadata_values import Operator
+from engine.database.query.item_queries.own_values import contain_texts
 from engine.runtime.refusals import RefusedError
 from memql.binder.binder import bind_item_condition, bind_relation_condition
 from memql.catalog.adoption import list_declared_kinds
@@ -237,6 +240,12 @@ class FilterCompiler:
             case "is_derived":
                 self.conditions += 1
                 yield DerivedFilter() if value else Not(DerivedFilter())
+            case "values_contain":
+                self.conditions += len(value)
+                own_kinds = [PLAIN_KIND, *filter(self._catalog.is_declared, self._catalog.kinds)]
+                is_own = _condition(self._items.property_expression("kind"), "in_", own_kinds, to_literal)
+                yield ExpressionFilter(is_own, is_columnar=True)
+                yield ComputedFilter(partial(contain_texts, value))
             case "role":
                 subject = Subject.of_items((), self._catalog)  # Facts have no role, but their events do.
                 conditions = self._compile_conditions(subject, subject.property_expression(name), value, path)

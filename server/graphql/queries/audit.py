@@ -1,6 +1,6 @@
 """The field `audit`: what was done to a tenant, read from the records of its journal."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from enum import Enum
 from typing import Annotated, Any
@@ -9,16 +9,19 @@ import strawberry
 from strawberry import Private
 
 from engine.database.read import audit_log
-from engine.runtime.refusals import unwrap
+from engine.runtime.refusals import RefusedError, unwrap
 from memql.catalog.catalog import Catalog
+from memql.errors import invalid
 from server.graphql.connections import pages
 from server.graphql.connections.cursors import format_page_cursors
 from server.graphql.connections.pages import PageRows
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
+from server.graphql.execution.field_access import read_as
 from server.graphql.execution.selection import Path, RequestedField, nested_fields, requested_fields
+from server.graphql.policy.cost import ASSUMED_LIST_SIZE, Cost
 from server.graphql.queries.arguments import AsOfArgument, AtLeast, parse_paging, read_options
-from server.graphql.types.fields import field, resolve_loaded
+from server.graphql.types.fields import field, read_loaded_field, resolve_loaded
 from server.graphql.types.mutations import journal_command_name, public_command_name
 from server.graphql.types.nodes import Node
 from server.graphql.types.paging import After, Before, First, Last, PageInfo
@@ -62,6 +65,28 @@ class AuditChange:
     )
 
 
+@strawberry.type(description="How many changes of a record have one action and one kind.")
+class AuditCount:
+    action: AuditAction = field("The type of the changes.")
+    kind: str | None = field(
+        "Kind of the items or relations; for plain nodes their labels, joined by `:`. Null for erasures, and for "
+        "changes of the tenant."
+    )
+    count: int = field("Number of changes.")
+
+
+@read_as(read_loaded_field)
+def _resolve_changes(
+    root: Any,
+    info: ResolverInfo,
+    first: Annotated[int | None, strawberry.argument(description="Maximum number of changes. Default: all.")] = None,
+    offset: Annotated[int, strawberry.argument(description="Number of changes to skip.")] = 0,
+    without_relations: Annotated[bool, strawberry.argument(description="Leaves out changes of relations.")] = False,
+) -> Any:
+    """Return the changes that were loaded with these arguments."""
+    return resolve_loaded(root, info)
+
+
 @strawberry.type(
     description="One record of the journal: the changes that one command made, limited to what you may see."
 )
@@ -79,7 +104,15 @@ class AuditEntry:
     statement: str | None = field(
         "Text of the MemQL statement; null for other commands, and unless you sent it or administer the tenant."
     )
-    changes: list[AuditChange] = field("The changes, in the order in which they were made.")
+    loaded_fields: Private[Mapping[Path, Any]]
+    changes: list[AuditChange] = strawberry.field(
+        resolver=_resolve_changes,
+        description="The changes, in the order in which they were made. An import has thousands.",
+        directives=[Cost(weight=0, multipliers=["first"], assumed_size=ASSUMED_LIST_SIZE)],
+    )
+    counts: list[AuditCount] = strawberry.field(
+        resolver=resolve_loaded, description="The numbers of all its changes, by action and kind."
+    )
     undone_positions: list[Position] = field("Positions of the records that this one undid; empty for other commands.")
 
 
@@ -153,16 +186,17 @@ def _build_connection(
 ) -> AuditConnection:
     entries = audit_log.read_entries(builder.view, page.rows.tolist(), without_copies=builder.part is not None)
     entry_fields = [*nested_fields(fields, "edges", "node"), *nested_fields(fields, "nodes")]
-    changes = _build_changes(builder, entries, nested_fields(entry_fields, "changes"))
+    loaders: dict[str, Callable[..., Sequence[Any]]] = {"changes": _build_changes, "counts": _build_counts}
+    values = {each.path: loaders[each.name](builder, entries, each) for each in entry_fields if each.name in loaders}
     nodes = [
         AuditEntry(
             position=Position(entry.position), recorded_at=Timestamp(entry.recorded_at),
             actor=entry.actor, command=public_command_name(entry.command), reason=entry.reason or None,
-            statement=_statement_text(entry), changes=entry_changes,
+            statement=_statement_text(entry), loaded_fields={path: each[index] for path, each in values.items()},
             undone_positions=[Position(position) for position in entry.undone_positions],
             **describe_journal(builder.view.catalog, entry),
         )
-        for entry, entry_changes in zip(entries, changes, strict=True)
+        for index, entry in enumerate(entries)
     ]  # fmt: skip
     cursors = pages.format_cursors(builder.view.position, page, 0)
     return AuditConnection(
@@ -183,14 +217,32 @@ def _statement_text(entry: audit_log.AuditEntry) -> str | None:
     return None if not entry.statement or entry.statement.isidentifier() else entry.statement
 
 
+def _build_counts(
+    builder: ResponseBuilder, entries: Sequence[audit_log.AuditEntry], _: RequestedField
+) -> list[list[AuditCount]]:
+    counters = (audit_log.count_changes(builder.view, entry).items() for entry in entries)
+    return [
+        [AuditCount(action=AuditAction(action), kind=kind or None, count=count) for (action, kind), count in counter]
+        for counter in counters
+    ]
+
+
 def _build_changes(
-    builder: ResponseBuilder, entries: Sequence[audit_log.AuditEntry], fields: Sequence[RequestedField]
+    builder: ResponseBuilder, entries: Sequence[audit_log.AuditEntry], changes_field: RequestedField
 ) -> list[list[AuditChange]]:
-    """Return the changes of each entry. The item and relation versions that the caller requested are read in one
-    batch."""
-    changes = [change for entry in entries for change in entry.changes]
+    """Return the requested page of each entry's changes. Their item and relation versions are read in one batch."""
+    arguments = changes_field.arguments
+    first, offset = arguments.get("first"), arguments.get("offset", 0)
+    if min(first or 0, offset) < 0:
+        raise RefusedError(invalid("INVALID_VALUE", "`first` and `offset` can't be negative", "changes"))
+    has_relations = not arguments.get("without_relations")
+    change_pages = [
+        [each for each in entry.changes if has_relations or not each.is_of_relation][offset:][:first]
+        for entry in entries
+    ]
+    changes = [change for page in change_pages for change in page]
     nodes_by_path: dict[int, dict[Path, Any]] = {id(change): {} for change in changes}
-    for requested_field in fields:
+    for requested_field in changes_field.inner:
         versions = {
             id(change): change.version if requested_field.name == "node" else change.previous for change in changes
         }
@@ -209,9 +261,9 @@ def _build_changes(
                 action=AuditAction(change.action), id=strawberry.ID(change.id) if change.id else None,
                 name=change.name or None, reason=change.reason or None, loaded_fields=nodes_by_path[id(change)],
             )
-            for change in entry.changes
+            for change in page
         ]
-        for entry in entries
+        for page in change_pages
     ]  # fmt: skip
 
 

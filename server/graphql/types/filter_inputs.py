@@ -180,6 +180,10 @@ class ItemFilter:
     text: StringFilter | None = _optional(
         "The main text, such as a memory's text, a goal's title or an event's content."
     )
+    values_contain: list[str] | None = _optional(
+        "Plain nodes and items of declared kinds that have each of these texts in their kind, a label or the value of "
+        "a property, in upper or lower case. Numbers and dates count as text. It reads these nodes, without an index."
+    )
     author: StringFilter | None = _optional("Author of an event, or of a memory that quotes one.")
     role: StringFilter | None = _optional(
         "Role of an event's author. A memory or fact without a role matches if one of its events does."

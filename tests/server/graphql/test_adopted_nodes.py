@@ -145,3 +145,24 @@ async def test_node_leaves_a_subscription_with_its_label(caller: Any) -> None:
     await create_fleet(caller)
     statements = ("MATCH (n) WHERE n:Quay OR n.id = 1 SET n.crew = 9", "MATCH (b:Boat {id: 2}) REMOVE b:Boat")
     assert await watch(caller, ["Boat"], None, statements) == [("Ferry 1", True), ("Ferry 2", False)]
+
+
+async def test_own_nodes_are_found_by_any_value(caller: Any) -> None:
+    """Memories are left out, and so is what the caller may not see."""
+    await create_fleet(caller)
+    await caller.do("remember", text="The ferry is red.")
+    for texts, count in (
+        (["FERR"], 5), (["boat", "new"], 1), (["quay", "7"], 1), (["red"], 4), (["2020-01-03"], 1), (["crew"], 0),
+        ([], 6),
+    ):  # fmt: skip
+        assert await count_items(caller, valuesContain=texts) == count, texts
+    assert await count_items(caller, ["Memory"], valuesContain=["ferry"]) == 0
+    ben = caller.acting_as(Principal("usr_ben"))
+    assert await count_items(ben, valuesContain=["ferry"]) == 0
+    await ben.http.aclose()
+
+
+async def test_groups_take_a_status_that_no_task_has(caller: Any) -> None:
+    await run_statement(caller, "CREATE (:Order {status: 'shipped'}), (:Order {status: 'open'})")
+    data = await caller.ask("{ items { aggregate { groups(by: [STATUS]) { nodes { keys { value } } } } } }")
+    assert {each["keys"][0]["value"] for each in data["items"]["aggregate"]["groups"]["nodes"]} == {"shipped", "OPEN"}

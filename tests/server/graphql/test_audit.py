@@ -4,6 +4,7 @@ else."""
 from typing import Any
 
 from engine.model.commands import Principal
+from tests.harness.clients.statements import run_statement
 
 AUDIT = """
     query (
@@ -172,3 +173,30 @@ async def test_audit_is_limited_to_visible_changes(caller: Any) -> None:
     assert (await read_audit(caller))[0]["statement"] == statement
     assert len(await read_audit(ben, target=successor)) == 2
     await ben.http.aclose()
+
+
+async def test_changes_are_counted_and_paged(caller: Any) -> None:
+    """Counts have only what the reader sees, and no label of what was erased."""
+    await run_statement(
+        caller, "CREATE (:Quay {domain: 'organization'})<-[:MOORS_AT]-(:Boat {name: 'Tern'})-[:TOWS]->(:Boat)"
+    )
+    query = """query ($offset: Int!) { audit(command: "memqlWrite") { nodes {
+        counts { action kind count } all: changes { id } page: changes(first: 2, offset: $offset) { id }
+        nodes: changes(withoutRelations: true) { id node { ... on Item { labels } } }
+    } } }"""
+
+    async def read_record(reader: Any) -> tuple[dict[str, Any], dict[str, int]]:
+        (record,) = (await reader.ask(query, None, offset=1))["audit"]["nodes"]
+        return record, {each["kind"]: each["count"] for each in record["counts"]}
+
+    record, counts = await read_record(caller)
+    assert counts == {"Quay": 1, "Boat": 2, "MOORS_AT": 1, "TOWS": 1}
+    assert (len(record["all"]), record["page"], len(record["nodes"])) == (5, record["all"][1:3], 3)
+    ben = caller.acting_as(Principal("usr_ben"))
+    assert (await read_record(ben))[1] == {"Quay": 1}
+    await ben.http.aclose()
+    quay = next(each["id"] for each in record["nodes"] if each["node"]["labels"] == ["Quay"])
+    await caller.do("erase", selection={"ids": [quay]}, reason="asked to")
+    assert "Quay" not in repr(await read_record(caller))
+    refused = await caller.http.post("/graphql", json={"query": query, "variables": {"offset": -1}})
+    assert "can't be negative" in refused.text
