@@ -30,7 +30,7 @@ def test_lines_and_notes_are_pinned_and_unpinned(page: Page, db: Database) -> No
     note = ann.remember("Desk 9")
     page.goto(f"/users?tenant={TENANT}&user=ann")
     pinned = find_section(page, "In every prompt")
-    expect(page.get_by_role("heading", level=2).first).to_have_text("In every prompt")
+    expect(page.get_by_role("heading", level=2).nth(1)).to_have_text("In every prompt")
     expect(find_section(page, "Notes").get_by_role("link")).to_have_text(["Desk 9"])
     find_section(page, "Profile").get_by_role("button", name="Pin: Ann lives in Porto").click()
     find_section(page, "Notes").get_by_role("button", name="Pin: Desk 9").click()

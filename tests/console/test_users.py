@@ -194,3 +194,23 @@ def test_due_dates_are_in_the_zone_of_the_user(page: Page, db: Database) -> None
     expect(page.get_by_text("Days and due dates are those of Asia/Tokyo.")).to_be_visible()
     expect(page.locator("time[datetime^='2026-05-05T23:00']")).to_have_text(re.compile(r"May 6, 2026, 8:00.AM GMT\+9"))
     kaito.erase()
+
+
+def test_the_page_begins_with_the_profile_and_folds_what_is_past(page: Page, db: Database) -> None:
+    """Tasks stay, also without a date or overdue. The buttons of a line show when it has the focus."""
+    user = db.user("ines", name="Ines")
+    said = ("I have a dentist appointment tomorrow at 9am.", "I need to call the bank tomorrow.", "I need to buy milk.")
+    user.add([{"role": "user", "content": each, "time": "2024-05-04T12:00:00Z"} for each in said])
+    user.tasks()
+    page.goto(f"{USERS}&user=ines")
+    expect(page.get_by_role("main").get_by_role("heading", level=2).nth(0)).to_have_text("Profile")
+    expect(page.get_by_role("main").get_by_role("heading", level=2).nth(1)).to_have_text("In every prompt")
+    tasks = find_section(page, "Tasks and appointments")
+    finish = tasks.get_by_role("button", name="Finish")
+    expect(finish).to_have_count(2)
+    expect(finish.first.locator("..")).to_have_css("opacity", "0")
+    finish.first.focus()
+    expect(finish.first.locator("..")).to_have_css("opacity", "1")
+    tasks.get_by_text("1 past appointment").click()
+    expect(tasks.get_by_role("listitem").filter(has_text="Dentist")).to_contain_text("May 5, 2024")
+    user.erase()

@@ -7,7 +7,8 @@ const DAY_AND_TIME = new Intl.DateTimeFormat(undefined, {
   hour: "numeric",
   minute: "2-digit",
 });
-const DATE = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short", year: "numeric" });
+const DAY_PARTS = { day: "numeric", month: "short", year: "numeric" } as const;
+const DATE = new Intl.DateTimeFormat(undefined, DAY_PARTS);
 const EXACT = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "long" });
 
 /** Return a time in the reader's zone, as short as it can be understood now: `14:05`, `3 Dec, 14:05` or `3 Dec 2025`. */
@@ -33,12 +34,17 @@ export function isKnownZone(timeZone: string): boolean {
   }
 }
 
-/** Return when something is due in another zone, which is named unless it is the last minute of a day there. */
-export function deadlineIn(time: string, timeZone: string): string {
+/** Return the day of a time in a zone, by default the reader's: `3 Dec 2025`. */
+export function calendarDay(time: string, timeZone?: string): string {
+  return new Date(time).toLocaleDateString(undefined, { ...DAY_PARTS, timeZone });
+}
+
+/** Return when something is due: only the day, if that is its last minute. A zone that is given is named. */
+export function deadlineIn(time: string, timeZone?: string): string {
   const date = new Date(time);
-  const day = { day: "numeric", month: "short", year: "numeric", timeZone } as const;
+  const day = { ...DAY_PARTS, timeZone };
   const isWholeDay = date.toLocaleTimeString("en-GB", { timeZone }).startsWith("23:59");
-  const clock = { hour: "numeric", minute: "2-digit", timeZoneName: "short" } as const;
+  const clock = { hour: "numeric", minute: "2-digit", timeZoneName: timeZone ? "short" : undefined } as const;
   return new Intl.DateTimeFormat(undefined, isWholeDay ? day : { ...day, ...clock }).format(date);
 }
 

@@ -9,11 +9,14 @@ import type {
 import { hasEnded } from "../../curation/actions";
 import { LineActions } from "../../curation/ItemActions";
 import { PinButton } from "../../curation/PinButton";
+import { calendarDay } from "../../domain/dates";
 import { Badge } from "../../ui/Answer";
 import { Time } from "../../ui/Time";
 import { useRights } from "./useRights";
 import { text } from "./text";
 import styles from "./users.module.css";
+
+const ISO_DAY = /\d{4}-\d\d-\d\d/g;
 
 interface FactLineProps {
   fact: UserFactFragment;
@@ -31,7 +34,9 @@ export function FactLine({ fact, when, children }: FactLineProps) {
         <Link to="/item/$id" params={{ id }}>
           {fact.text}
         </Link>{" "}
-        {when && <span className={styles.note}>{when} </span>}
+        {when && (
+          <span className={styles.note}>{when.replaceAll(ISO_DAY, (day) => calendarDay(day, "UTC"))} </span>
+        )}
         {validTo && (
           <Badge tone="plain">
             {text.until} <Time value={validTo} />

@@ -4,6 +4,7 @@ import { Button } from "../../ui/Button";
 import { Section } from "../../ui/Page";
 import { ErrorPanel } from "../../ui/States";
 import { text } from "./text";
+import styles from "./users.module.css";
 
 interface PagingProps {
   pages: { error: ApiError | null; hasNextPage: boolean; fetchNextPage: () => unknown };
@@ -23,6 +24,23 @@ export function PagedSection({
       {children}
       <Paging pages={pages} total={total} />
     </Section>
+  );
+}
+
+/** A list of what is over, folded away. An empty one is left out. */
+export function FoldedList({
+  summary,
+  pages,
+  total = 0,
+  children,
+}: PagingProps & { summary: (count: number) => string; children: ReactNode }) {
+  if (!total) return pages.error && <ErrorPanel error={pages.error} />;
+  return (
+    <details className={styles.finished}>
+      <summary>{summary(total)}</summary>
+      <ul>{children}</ul>
+      <Paging pages={pages} total={total} />
+    </details>
   );
 }
 

@@ -1,6 +1,7 @@
 import { UserInsights, type ItemOrder } from "../../api/operations";
 import { usePages } from "../../api/usePages";
-import { formatAmount, formatDay } from "../../domain/amounts";
+import { formatAmount } from "../../domain/amounts";
+import { calendarDay } from "../../domain/dates";
 import { useReadTime } from "../../shell/useReadTime";
 import { Time } from "../../ui/Time";
 import { PagedSection } from "./PagedSection";
@@ -27,7 +28,7 @@ export function Amounts({ user }: { user: string }) {
                 .filter(Boolean)
                 .join(" · ") || amount.id
             }
-            note={amount.day && formatDay(amount.day)}
+            note={amount.day && calendarDay(amount.day, "UTC")}
           />
         ))}
       </ul>

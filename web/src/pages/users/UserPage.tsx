@@ -5,6 +5,7 @@ import { actingFor, request } from "../../api/request";
 import { useTenant } from "../../api/tenant";
 import { EraseDialog } from "../../curation/EraseDialog";
 import { LineDialogs } from "../../curation/ItemActions";
+import { isKnownZone } from "../../domain/dates";
 import { useIsEndUser } from "../../shell/session";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button, ButtonLink } from "../../ui/Button";
@@ -12,14 +13,15 @@ import { ConfirmButton } from "../../ui/ConfirmButton";
 import { download } from "../../ui/download";
 import { Page, Section } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
+import { DayStyle } from "../../ui/Time";
 import { AddFactDialog } from "./AddFactDialog";
 import { ContextPreview } from "./ContextPreview";
 import { FactLine, QuotationLines, Sentence } from "./FactLine";
 import { Notes, PinnedLines } from "./PinnedLines";
 import { UserName } from "./TrackedLine";
 import { useRights } from "./useRights";
-import { UserRecords } from "./UserRecords";
-import { Threads } from "./UserInsights";
+import { Doubts, UserRecords } from "./UserRecords";
+import { Amounts, Threads } from "./UserInsights";
 import { Work } from "./UserWork";
 import { text } from "./text";
 import styles from "./users.module.css";
@@ -45,21 +47,26 @@ export function UserPage({ user }: { user: string }) {
         <Loaded read={read} lines={12}>
           {({ users, profile, timeZone }) => (
             <UserName value={profile?.entity.name ?? name}>
-              <div className={styles.columns}>
-                <div className={styles.column}>
-                  {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
-                  {timeZone && <p className={styles.note}>{text.timeZone(timeZone)}</p>}
-                  <PinnedLines user={user} />
-                  {!isEndUser && <ContextPreview user={user} />}
-                  <Notes user={user} />
-                  <Work user={user} kind="Task" />
-                  <Threads user={user} />
+              <DayStyle value={{ timeZone: timeZone && isKnownZone(timeZone) ? timeZone : undefined }}>
+                {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
+                {timeZone && <p className={styles.note}>{text.timeZone(timeZone)}</p>}
+                <div className={styles.columns}>
                   <ProfileSections user={user} profile={profile} />
+                  <div className={styles.column}>
+                    <PinnedLines user={user} />
+                    {!isEndUser && <ContextPreview user={user} />}
+                    <Doubts user={user} />
+                    <Notes user={user} />
+                    <Work user={user} kind="Task" />
+                    <Work user={user} kind="Goal" />
+                    <Amounts user={user} />
+                  </div>
+                  <div className={styles.column}>
+                    <Threads user={user} />
+                    <UserRecords user={user} />
+                  </div>
                 </div>
-                <div className={styles.column}>
-                  <UserRecords user={user} />
-                </div>
-              </div>
+              </DayStyle>
             </UserName>
           )}
         </Loaded>

@@ -11,27 +11,32 @@ import {
 import { usePages } from "../../api/usePages";
 import { useReadTime } from "../../shell/useReadTime";
 import { AnswerList } from "../../ui/Answer";
+import { Section } from "../../ui/Page";
 import { Time } from "../../ui/Time";
 import { itemTitle } from "../../domain/kinds";
 import { FactLine, findEarlierWording } from "./FactLine";
-import { PagedSection } from "./PagedSection";
+import { FoldedList, PagedSection } from "./PagedSection";
 import { text } from "./text";
-import { Amounts } from "./UserInsights";
-import { Work } from "./UserWork";
 import styles from "./users.module.css";
 
 const PAGE_SIZE = 6;
 
 const DOUBTED: ItemFilter = { relations: { kinds: ["POSSIBLY_OUTDATED_BY"], direction: "OUT", some: {} } };
 
-/** The answers, goals, amounts, facts and conversations of a user. What may be wrong comes first. */
-export function UserRecords({ user }: { user: string }) {
+/** The answers and facts of a user that may be wrong. */
+export function Doubts({ user }: { user: string }) {
   return (
     <>
       <Answers user={user} title={text.outdatedAnswers} outdated />
       <Facts user={user} title={text.doubted} filter={DOUBTED} />
-      <Work user={user} kind="Goal" />
-      <Amounts user={user} />
+    </>
+  );
+}
+
+/** The facts, conversations and answers of a user. */
+export function UserRecords({ user }: { user: string }) {
+  return (
+    <>
       <Facts user={user} title={text.latest} />
       <Facts user={user} title={text.ended} lifecycle="ENDED" />
       <Facts user={user} title={text.forgotten} lifecycle="FORGOTTEN" />
@@ -56,23 +61,29 @@ function Facts({ user, title, filter, lifecycle = "CURRENT" }: FactsProps) {
     { where, lifecycle: [lifecycle], order, ...useReadTime() },
     { user, size: PAGE_SIZE, connection: (result) => result.items },
   );
-  return (
-    <PagedSection title={title} pages={pages} total={pages.first?.items.totalCount}>
-      <ul>
-        {pages.rows.map((fact) => {
-          if (fact.__typename !== "Fact") return null;
-          const earlier = findEarlierWording(fact);
-          return (
-            <FactLine key={fact.id} fact={fact}>
-              {earlier && (
-                <p className={styles.note}>
-                  {text.correctedFrom} {earlier}
-                </p>
-              )}
-            </FactLine>
-          );
-        })}
-      </ul>
+  const total = pages.first?.items.totalCount;
+  const lines = pages.rows.map((fact) => {
+    if (fact.__typename !== "Fact") return null;
+    const earlier = findEarlierWording(fact);
+    return (
+      <FactLine key={fact.id} fact={fact}>
+        {earlier && (
+          <p className={styles.note}>
+            {text.correctedFrom} {earlier}
+          </p>
+        )}
+      </FactLine>
+    );
+  });
+  return lifecycle !== "CURRENT" && total ? (
+    <Section title={title}>
+      <FoldedList summary={text.facts} pages={pages} total={total}>
+        {lines}
+      </FoldedList>
+    </Section>
+  ) : (
+    <PagedSection title={title} pages={pages} total={total}>
+      <ul>{lines}</ul>
     </PagedSection>
   );
 }

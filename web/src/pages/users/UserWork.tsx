@@ -1,9 +1,14 @@
 import { Check, RotateCcw } from "lucide-react";
-import type { ReactNode } from "react";
-import { UserWork, type Status, type UserWorkQuery } from "../../api/operations";
+import { useState, type ReactNode } from "react";
+import {
+  UserWork,
+  type ItemFilter,
+  type ItemOrder,
+  type Status,
+  type UserWorkQuery,
+} from "../../api/operations";
 import { usePages } from "../../api/usePages";
 import { useCurate } from "../../curation/useCurate";
-import { deadlineIn, isKnownZone } from "../../domain/dates";
 import { useReadTime } from "../../shell/useReadTime";
 import { Badge } from "../../ui/Answer";
 import { Button } from "../../ui/Button";
@@ -11,7 +16,7 @@ import { Section } from "../../ui/Page";
 import { ErrorPanel } from "../../ui/States";
 import { Time } from "../../ui/Time";
 import { GoalChart } from "./GoalChart";
-import { Paging } from "./PagedSection";
+import { FoldedList, Paging } from "./PagedSection";
 import { text } from "./text";
 import { TrackedLine } from "./TrackedLine";
 import styles from "./users.module.css";
@@ -24,47 +29,55 @@ const PAGE_SIZE = 10;
 const UNFINISHED: Status[] = ["OPEN", "ACTIVE", "BLOCKED"];
 const FINISHED: Status[] = ["DONE", "ABANDONED"];
 
-/** A user's tasks or goals, the soonest due first. The finished ones are folded. */
+const SOONEST: ItemOrder[] = [{ field: "DUE_AT" }, { field: "VALID_FROM" }];
+
+/** A user's tasks or goals, the soonest due first. Past appointments and what is finished are folded. */
 export function Work({ user, kind }: { user: string; kind: Kind }) {
-  const open = useWork(user, kind, false);
-  const finished = useWork(user, kind, true);
-  const [openCount, finishedCount] = [open.first?.items.totalCount, finished.first?.items.totalCount];
-  if (!openCount && !finishedCount && !open.error) return null;
+  const [openedAt] = useState(() => new Date().toISOString());
+  const now = useReadTime().validAt ?? openedAt;
+  // A missing value satisfies neither a condition nor its negation.
+  const isPast: ItemFilter = {
+    category: { eq: "appointment", isNull: false },
+    dueAt: { lt: now, isNull: false },
+  };
+  const open = useWork(user, kind, { status: { in: UNFINISHED }, not: isPast }, SOONEST);
+  const past = useWork(user, kind, { status: { in: UNFINISHED }, ...isPast }, [
+    { field: "DUE_AT", direction: "DESC" },
+  ]);
+  const finished = useWork(user, kind, { status: { in: FINISHED } }, [
+    { field: "RECORDED_AT", direction: "DESC" },
+  ]);
+  if (!open.total && !past.total && !finished.total && !open.pages.error) return null;
   const toLine = (node: Node): ReactNode =>
-    (node.__typename === "Goal" || node.__typename === "Task") && (
-      <WorkLine key={node.id} item={node} timeZone={open.first?.timeZone} />
-    );
+    (node.__typename === "Goal" || node.__typename === "Task") && <WorkLine key={node.id} item={node} />;
   return (
     <Section title={text.work[kind]}>
-      {openCount === 0 ? <p className={styles.note}>{text.noneOpen}</p> : <ul>{open.rows.map(toLine)}</ul>}
-      <Paging pages={open} total={openCount} />
-      {finishedCount ? (
-        <details className={styles.finished}>
-          <summary>{text.finished(finishedCount)}</summary>
-          <ul>{finished.rows.map(toLine)}</ul>
-          <Paging pages={finished} total={finishedCount} />
-        </details>
-      ) : null}
+      {open.total === 0 ? (
+        <p className={styles.note}>{text.noneOpen}</p>
+      ) : (
+        <ul>{open.pages.rows.map(toLine)}</ul>
+      )}
+      <Paging {...open} />
+      <FoldedList summary={text.past} {...past}>
+        {past.pages.rows.map(toLine)}
+      </FoldedList>
+      <FoldedList summary={text.finished} {...finished}>
+        {finished.pages.rows.map(toLine)}
+      </FoldedList>
     </Section>
   );
 }
 
-function useWork(user: string, kind: Kind, isFinished: boolean) {
-  return usePages(
+function useWork(user: string, kind: Kind, filter: ItemFilter, order: ItemOrder[]) {
+  const pages = usePages(
     UserWork,
-    {
-      kind,
-      where: { owner: { eq: user }, status: { in: isFinished ? FINISHED : UNFINISHED } },
-      order: isFinished
-        ? [{ field: "RECORDED_AT", direction: "DESC" }]
-        : [{ field: "DUE_AT" }, { field: "VALID_FROM" }],
-      ...useReadTime(),
-    },
+    { kind, where: { ...filter, owner: { eq: user } }, order, ...useReadTime() },
     { user, size: PAGE_SIZE, connection: (result) => result.items },
   );
+  return { pages, total: pages.first?.items.totalCount };
 }
 
-function WorkLine({ item, timeZone }: { item: WorkItem; timeZone: string | null | undefined }) {
+function WorkLine({ item }: { item: WorkItem }) {
   const { id, version, status, dueAt } = item;
   const title = item.title ?? id;
   const curate = useCurate();
@@ -86,12 +99,7 @@ function WorkLine({ item, timeZone }: { item: WorkItem; timeZone: string | null 
           {isAppointment && <Badge tone="plain">{text.appointment}</Badge>}{" "}
           {dueAt && (
             <>
-              {!isAppointment && text.due}{" "}
-              {timeZone && isKnownZone(timeZone) ? (
-                <time dateTime={dueAt}>{deadlineIn(dueAt, timeZone)}</time>
-              ) : (
-                <Time value={dueAt} isDeadline />
-              )}
+              {!isAppointment && text.due} <Time value={dueAt} isDeadline />
             </>
           )}
         </>
