@@ -10,7 +10,7 @@ test("an address has only known parameters with a value", () => {
 
 test("the parameters become a filter, and its days are whole", () => {
   expect(toItemFilter({ kind: "Task", text: "tea", label: "home" })).toEqual({
-    text: { containsIgnoreCase: "tea" },
+    or: [{ text: { containsIgnoreCase: "tea" } }, { valuesContain: ["tea"] }],
     labels: { has: "home" },
   });
   const { validFrom } = toItemFilter({ from: "2026-02-28", to: "2026-02-28" });

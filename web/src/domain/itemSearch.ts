@@ -18,7 +18,8 @@ export interface ItemSearch {
   to?: string;
   /** `ended`, `upcoming`, `forgotten` or `all`; without it, what is true now. */
   show?: string;
-  /** A field of the sort order, such as `VALID_FROM`; with a minus sign, the largest value comes first. */
+  /** A field of the sort order, such as `VALID_FROM`, or a property after a dot; with a minus sign,
+   * the largest value comes first. */
   sort?: string;
 }
 
@@ -64,13 +65,21 @@ export function hidesSentences({ kind, category, text }: ItemSearch): boolean {
   return kind === "Insight" && !category && !text;
 }
 
+/** Words of a text that own data is searched for. Each is a condition, and filters have a limit of those. */
+const MAX_WORDS = 10;
+
+/** Return the filter for the tenant's own nodes that have all words of a text, in any of their values. */
+export function toValuesFilter(text: string): ItemFilter {
+  return { valuesContain: text.trim().split(/\s+/, MAX_WORDS) };
+}
+
 /** Return the filter of a list. Its days are those of the reader's zone. */
 export function toItemFilter(search: ItemSearch): ItemFilter {
   const { text, author, category, label, status, stream, from, to } = search;
   const start = startOfDay(from);
   const end = startOfDay(to, 1);
   return {
-    ...(text && { text: { containsIgnoreCase: text } }),
+    ...(text && { or: [{ text: { containsIgnoreCase: text } }, toValuesFilter(text)] }),
     ...(author && { author: { eq: author } }),
     ...(category && { category: { eq: category } }),
     ...(hidesSentences(search) && {
@@ -86,8 +95,9 @@ export function toItemFilter(search: ItemSearch): ItemFilter {
 /** Return the sort order of a list, given that of its kind. */
 export function toItemOrder(sort: string): ItemOrder[] {
   const isDescending = sort.startsWith("-");
-  const field = (isDescending ? sort.slice(1) : sort) as ItemOrderField;
-  return [{ field, direction: isDescending ? "DESC" : "ASC" }];
+  const name = isDescending ? sort.slice(1) : sort;
+  const key = name.startsWith(".") ? { property: name.slice(1) } : { field: name as ItemOrderField };
+  return [{ ...key, direction: isDescending ? "DESC" : "ASC" }];
 }
 
 /** Return the order after a click on a column: the column's own order first, then the opposite one. */

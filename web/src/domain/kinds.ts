@@ -36,6 +36,16 @@ export function kindStyle(kind: string): KindStyle {
   return KINDS[kind] ?? { plural: kind, letter: kind.charAt(0).toUpperCase(), color: "--kind-other" };
 }
 
+/** Return whether the items of a kind are the tenant's own data: plain nodes, or of a kind that it declared. */
+export function isOwnKind(kind: string | undefined): boolean {
+  return kind !== undefined && (kind === PLAIN_KIND || !(kind in KINDS || kind === "ModelReading"));
+}
+
+/** Return what an item is to its reader: its kind, but the labels of a plain node. */
+export function typeName({ kind, labels }: { kind: string; labels?: readonly string[] }): string {
+  return (kind === PLAIN_KIND && labels?.join(":")) || kind;
+}
+
 /** The categories of insights that stand for one sentence each. They are many, and their text says more than their title. */
 export const SENTENCE_CATEGORIES: string[] = ["amount", "statement"];
 
@@ -77,7 +87,7 @@ export function itemText(item: ItemSummaryFragment): string {
     case "Task":
       return item.title ?? item.id;
     case "CustomItem":
-      return mainText(item.properties) ?? item.id;
+      return ownTitle(item);
     default:
       return item.id;
   }
@@ -88,11 +98,36 @@ export function privateOwner({ domain, owner, sharedBy }: ItemSummaryFragment): 
   return domain === "ORGANIZATION" || sharedBy || owner.startsWith("memql:") ? undefined : owner;
 }
 
-/** Return the property that says most about an item of a kind that the tenant declared. */
-function mainText(properties: unknown): string | undefined {
-  const texts = Object.entries(properties as Record<string, unknown>).filter(
-    (entry): entry is [string, string] => typeof entry[1] === "string" && entry[1] !== "",
+const NAME = /^(text|title|name)$/;
+const OTHER_NAME = /(name|title)$/i;
+const KEY = /^(id|key|number|no|code|sku)$/i;
+const UUID = /^([\da-f]{8})-[\da-f-]{27}$/i;
+
+type OwnItem = Extract<ItemSummaryFragment, { __typename: "CustomItem" }>;
+
+/** Return the property that says most about a node of the tenant's own: a name, a key, or else its first text. */
+export function titleProperty(item: OwnItem): { name: string; value: string; isKey: boolean } | undefined {
+  const type = typeName(item).toLowerCase();
+  const candidates = Object.entries(item.properties as Record<string, unknown>)
+    .filter(([, value]) => (typeof value === "string" && value !== "") || typeof value === "number")
+    .map(([name, value]) => ({
+      name,
+      value: String(value),
+      isText: typeof value === "string",
+      // `orderId` is the key of an order, and `customerId` is not.
+      isKey: KEY.test(name.toLowerCase().replace(type, "").replace("_", "")),
+    }));
+  return (
+    candidates.find(({ name }) => NAME.test(name)) ??
+    candidates.find(({ name }) => OTHER_NAME.test(name)) ??
+    candidates.find(({ isKey }) => isKey) ??
+    candidates.find(({ isText }) => isText)
   );
-  const named = texts.find(([name]) => ["text", "title", "name"].includes(name));
-  return (named ?? texts.find(([name]) => /(name|title)$/i.test(name)) ?? texts[0])?.[1];
+}
+
+/** Return `Chai` for a node with a name, `Order 10248` for one with a key, and else its type with the end of its ID. */
+function ownTitle(item: OwnItem): string {
+  const property = titleProperty(item);
+  if (!property) return `${typeName(item)} …${item.id.slice(-6)}`;
+  return property.isKey ? `${typeName(item)} ${property.value.replace(UUID, "$1")}` : property.value;
 }

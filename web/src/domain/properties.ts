@@ -62,8 +62,16 @@ export function changedProperties(
   return Object.fromEntries(changes) as Record<string, unknown>;
 }
 
-/** Return the name of a property for people: `due at` for `due_at`. */
+/** Return the name of a property for people: `Due at` for `due_at` and for `dueAt`. */
 export function propertyLabel(name: string): string {
-  const words = name.replaceAll("_", " ");
+  const words = name
+    .replaceAll("_", " ")
+    .replaceAll(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`);
   return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+/** Return the names that any of these items or relations has among its properties, in the order of their first use. */
+export function propertyNames(owners: readonly { properties: unknown }[]): string[] {
+  const names = new Set(owners.flatMap(({ properties }) => Object.keys(properties as object)));
+  return [...names].filter((name) => name !== "external_key" && name !== "metadata");
 }

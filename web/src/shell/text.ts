@@ -49,6 +49,7 @@ export const text = {
   pagesAndActions: "Pages and actions",
   items: "Items",
   ask: "Ask",
+  allMatches: "List all matching items",
   openItem: "Open",
   keyboard: "Keyboard",
   keys: {

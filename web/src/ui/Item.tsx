@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { ItemSummaryFragment } from "../api/operations";
-import { itemTitle, kindStyle } from "../domain/kinds";
+import { isOwnKind, itemTitle, kindStyle, typeName } from "../domain/kinds";
 import { Time } from "./Time";
 import styles from "./item.module.css";
 
@@ -25,7 +25,7 @@ export function KindMark({ kind }: { kind: string }) {
 export function ItemLink({ item, children }: { item: ItemSummaryFragment; children?: ReactNode }) {
   return (
     <Link to="/item/$id" params={{ id: item.id }} className={styles.link}>
-      <KindMark kind={item.kind} />
+      <KindMark kind={typeName(item)} />
       <span>{children ?? itemTitle(item)}</span>
     </Link>
   );
@@ -49,6 +49,7 @@ export function ItemRow({
         {children}
         {item.sharedBy && <span>shared by {item.sharedBy}</span>}
         {author && <span>{author}</span>}
+        {isOwnKind(item.kind) && <span>{typeName(item)}</span>}
         {time && <Time value={time} />}
       </span>
     </li>

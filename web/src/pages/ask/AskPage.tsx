@@ -1,13 +1,15 @@
-import { getRouteApi } from "@tanstack/react-router";
+import { getRouteApi, Link } from "@tanstack/react-router";
 import { useRef, useState } from "react";
 import type { SearchInput } from "../../api/operations";
-import { toConditions, type AskFilters } from "../../domain/askFilters";
+import { FILTER_NAMES, toConditions, type AskFilters } from "../../domain/askFilters";
 import { largestShare } from "../../domain/scores";
+import { useOwnItems } from "../../shell/palette/useOwnItems";
 import { useReadTime } from "../../shell/useReadTime";
 import { focusContent, SEARCH_FIELD } from "../../shell/useShortcuts";
 import { Button } from "../../ui/Button";
 import { Select } from "../../ui/Field";
-import { Page } from "../../ui/Page";
+import { ItemList } from "../../ui/Item";
+import { Page, Section } from "../../ui/Page";
 import { QuestionForm } from "../../ui/QuestionForm";
 import { Empty, Loaded } from "../../ui/States";
 import { AnswerButton } from "./AnswerButton";
@@ -89,8 +91,22 @@ export function AskPage() {
 function Results({ input, filters }: { input: SearchInput; filters: AskFilters }) {
   const [count, setCount] = useState(PAGE_SIZE);
   const answer = useAnswer(input, count);
+  const own = useOwnItems(input.text);
+  const isFiltered = FILTER_NAMES.some((name) => filters[name]);
   return (
     <>
+      {own.totalCount > 0 && !isFiltered && (
+        <Section
+          title={text.ownData}
+          actions={
+            <Link to="/items" search={{ text: input.text }}>
+              {text.allItems}
+            </Link>
+          }
+        >
+          <ItemList items={own.items} />
+        </Section>
+      )}
       <Loaded read={answer} lines={12}>
         {(data) => (
           <HitList

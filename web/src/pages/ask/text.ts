@@ -5,6 +5,8 @@ export const text = {
   title: "Ask",
   question: "Question",
   search: "Search",
+  ownData: "In your own data",
+  allItems: "List all matching items",
   start: "Ask a question in your own words.",
   startHint: "Memories are found by words and by meaning; a name or a time in the question counts too.",
   none: "Nothing relevant was found.",

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { useRead } from "../../api/hooks";
-import { AuditRecord, type AuditLineFragment, type AuditRecordQuery } from "../../api/operations";
+import { AuditChanges, type AuditedChangeFragment, type AuditLineFragment } from "../../api/operations";
 import { inPartition, TenantContext, useTenant } from "../../api/tenant";
 import { ChangedNode } from "../../curation/ChangeList";
 import { UndoDialog } from "../../curation/UndoDialog";
@@ -13,16 +13,15 @@ import { Loaded } from "../../ui/States";
 import styles from "./audit.module.css";
 import { text } from "./text";
 
-type Change = AuditRecordQuery["audit"]["nodes"][number]["changes"][number];
-
-/** Changes that are shown of a record. An import has thousands. */
-const MAX_CHANGES = 50;
+const PAGE_SIZE = 50;
 
 /** What a record changed: each item and relation before and after it. */
 export function AuditDetails({ record: line }: { record: AuditLineFragment }) {
-  const { position, actor, partition, homePosition } = line;
+  const { position, actor, partition, homePosition, counts } = line;
   const tenant = useTenant();
-  const record = useRead(AuditRecord, { position });
+  const [offset, setOffset] = useState(0);
+  const record = useRead(AuditChanges, { position, first: PAGE_SIZE, offset });
+  const total = counts.reduce((sum, { count }) => sum + count, 0);
   const [isUndoing, setIsUndoing] = useState(false);
   const canUndo = useScope("WRITE");
   return (
@@ -38,15 +37,27 @@ export function AuditDetails({ record: line }: { record: AuditLineFragment }) {
                 </pre>
               )}
               <ul className={styles.changes}>
-                {changes.slice(0, MAX_CHANGES).map((change, index) => (
+                {changes.map((change, index) => (
                   <ChangeDetails key={index} change={change} />
                 ))}
               </ul>
-              {changes.length > MAX_CHANGES && <p>{text.moreChanges(changes.length - MAX_CHANGES)}</p>}
             </>
           );
         }}
       </Loaded>
+      {total > PAGE_SIZE && (
+        <p className={styles.footer}>
+          <Button isDisabled={offset === 0} onPress={() => setOffset(offset - PAGE_SIZE)}>
+            {text.previous}
+          </Button>
+          <Button isDisabled={offset + PAGE_SIZE >= total} onPress={() => setOffset(offset + PAGE_SIZE)}>
+            {text.next}
+          </Button>
+          <span role="status">
+            {text.shownChanges(offset + 1, Math.min(offset + PAGE_SIZE, total), total)}
+          </span>
+        </p>
+      )}
       <p className={styles.footer}>
         {canUndo && <Button onPress={() => setIsUndoing(true)}>{text.undo}</Button>}
         <span className={styles.muted}>
@@ -67,7 +78,7 @@ export function AuditDetails({ record: line }: { record: AuditLineFragment }) {
   );
 }
 
-function ChangeDetails({ change: { action, id, name, node, before } }: { change: Change }) {
+function ChangeDetails({ change: { action, id, name, node, before } }: { change: AuditedChangeFragment }) {
   const differences = node && before ? versionDifferences(before, node) : [];
   return (
     <li>

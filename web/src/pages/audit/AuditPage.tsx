@@ -1,9 +1,8 @@
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useRef } from "react";
 import { useRead } from "../../api/hooks";
-import { AuditRecord, AuditSubjects, type AuditLineFragment } from "../../api/operations";
+import { AuditRecord, type AuditLineFragment } from "../../api/operations";
 import { useIsInEach } from "../../api/tenant";
-import { mainChange } from "../../domain/auditSubject";
 import { Button } from "../../ui/Button";
 import { Page } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
@@ -21,7 +20,7 @@ export function AuditPage() {
   const navigate = useNavigate({ from: "/audit" });
   const list = useRef<HTMLUListElement>(null);
   useListKeys(list);
-  const { log, findCorrected, newerCount, showNewer } = useAuditLog(search);
+  const { log, newerCount, showNewer } = useAuditLog(search);
   const records = log.data?.flatMap(({ nodes }) => nodes) ?? [];
   const undone = new Set(
     records.flatMap(({ partition, undonePositions }) =>
@@ -37,17 +36,6 @@ export function AuditPage() {
     !records.some(({ position }) => position === search.record);
   const linked = useRead(AuditRecord, { position: search.record ?? 0 }, { isEnabled: isElsewhere });
   const linkedRecord = isElsewhere ? linked.data?.audit.nodes[0] : undefined;
-  const ids = [
-    ...new Set(
-      [...records, ...(linkedRecord ? [linkedRecord] : [])]
-        .map(({ changes }) => mainChange(changes)?.id)
-        .filter((id) => typeof id === "string"),
-    ),
-  ];
-  const subjects = useRead(AuditSubjects, { ids }, { isEnabled: ids.length > 0 });
-  const subjectsById = new Map(
-    subjects.data?.nodes.filter((node) => node !== null).map((node) => [node.id, node]),
-  );
 
   function change(changed: AuditSearch) {
     void navigate({ search: (old) => ({ ...old, ...changed }), replace: true });
@@ -61,8 +49,6 @@ export function AuditPage() {
       <AuditRow
         key={placeOf(record)}
         record={record}
-        subjects={subjectsById}
-        differences={isOpen ? [] : findCorrected(position, mainChange(record.changes)?.id)}
         isOpen={isOpen}
         isUndone={undone.has(placeOf(record))}
         onToggle={() => change({ record: isOpen ? undefined : position, journal })}

@@ -1,10 +1,10 @@
 import type { ReactNode } from "react";
 import type { AuditLineFragment, ChangedNodeFragment } from "../../api/operations";
 import { inPartition, TenantContext, useTenant } from "../../api/tenant";
-import { mainChange } from "../../domain/auditSubject";
-import { itemTitle } from "../../domain/kinds";
+import { describeRecord, mainChange } from "../../domain/auditSubject";
+import { itemTitle, typeName } from "../../domain/kinds";
 import { propertyLabel } from "../../domain/properties";
-import type { Difference } from "../../domain/versions";
+import { versionDifferences } from "../../domain/versions";
 import { KindMark } from "../../ui/Item";
 import { Time } from "../../ui/Time";
 import { WordDiff } from "../../ui/WordDiff";
@@ -12,23 +12,26 @@ import { AuditDetails } from "./AuditDetails";
 import styles from "./audit.module.css";
 import { text } from "./text";
 
+/** Changed values in a line. The open record has all. */
+const MAX_DIFFERENCES = 4;
+
 interface AuditRowProps {
   record: AuditLineFragment;
-  /** The items and relations of the lines, by id. */
-  subjects: ReadonlyMap<string, ChangedNodeFragment>;
-  /** The corrected values to show in the line. */
-  differences: readonly Difference[];
   isOpen: boolean;
   isUndone: boolean;
   onToggle: () => void;
 }
 
 /** A record in a line, with its changes below if it is open. */
-export function AuditRow({ record, subjects, differences, isOpen, isUndone, onToggle }: AuditRowProps) {
-  const { recordedAt, actor, command, reason, undonePositions, changes } = record;
+export function AuditRow({ record, isOpen, isUndone, onToggle }: AuditRowProps) {
+  const { recordedAt, actor, command, reason, undonePositions, itemChanges, changes, counts } = record;
   const tenant = inPartition(useTenant(), record.partition ?? undefined);
-  const change = mainChange(changes);
-  const subject = subjects.get(change?.id ?? "");
+  const change = mainChange([...itemChanges, ...changes]);
+  const { node: subject, before } = change ?? {};
+  const differences = subject && before && !isOpen ? versionDifferences(before, subject) : [];
+  // The name of a command tells what a single change is, but that of a statement doesn't.
+  const hasSummary =
+    counts.length > 1 || counts.some(({ count }) => count > 1) || (command === "memqlWrite" && !before);
   // A new text takes the place of the title, and says what the other new values of a fact would repeat.
   const rewording = differences.find(({ name }) => name === "text");
   const title = rewording && <WordDiff before={rewording.before} after={rewording.after} />;
@@ -44,17 +47,20 @@ export function AuditRow({ record, subjects, differences, isOpen, isUndone, onTo
         <span className={styles.subject}>
           <span className={styles.text}>
             {subject ? <Subject node={subject} title={title} /> : (title ?? change?.name ?? change?.id)}
-            {changes.length > 1 && <span className={styles.muted}> {text.more(changes.length - 1)}</span>}
           </span>
           {!rewording &&
-            differences.map(({ name, before, after }) => (
+            differences.slice(0, MAX_DIFFERENCES).map(({ name, before, after }) => (
               <span key={name} className={styles.text}>
                 <span className={styles.muted}>{propertyLabel(name)}</span>{" "}
                 <WordDiff before={before} after={after} />
               </span>
             ))}
+          {!rewording && differences.length > MAX_DIFFERENCES && (
+            <span className={styles.muted}>{text.more(differences.length - MAX_DIFFERENCES)}</span>
+          )}
           {reason && <q className={styles.muted}>{reason}</q>}
           {isUndone && <span className={styles.undone}>{text.wasUndone}</span>}
+          {hasSummary && <span className={styles.counts}>{describeRecord(counts)}</span>}
         </span>
       </button>
       {isOpen && (
@@ -75,7 +81,7 @@ function Subject({ node, title }: { node: ChangedNodeFragment; title: ReactNode 
     );
   return (
     <>
-      <KindMark kind={node.kind} /> {title ?? itemTitle(node)}
+      <KindMark kind={typeName(node)} /> {title ?? itemTitle(node)}
     </>
   );
 }

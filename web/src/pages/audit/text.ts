@@ -29,7 +29,7 @@ const commands: Readonly<Record<string, string>> = {
   updateTrackedItems: "Tracked",
   undo: "Undid",
   erase: "Erased",
-  memqlWrite: "Ran a statement",
+  memqlWrite: "Changed data",
   createStream: "Started a stream",
   declareKind: "Declared a kind",
   declareRelationKind: "Declared a relation",
@@ -37,8 +37,10 @@ const commands: Readonly<Record<string, string>> = {
   declarePredicate: "Declared a predicate",
   declareLabel: "Declared a label",
   configureTenant: "Changed the settings",
+  applyTypedefs: "Applied types",
   setCatalog: "Changed the catalog",
   recordUse: "Learned from answers",
+  recordVectors: "Computed vectors",
   foldState: "Updated counts",
 };
 
@@ -83,7 +85,10 @@ export const text = {
     STATE_UPDATED: "Updated",
     LOSS_ACCEPTED: "Loss accepted",
   },
-  moreChanges: (count: number) => `${count.toLocaleString()} more changes`,
+  previous: "Previous",
+  next: "Next",
+  shownChanges: (first: number, last: number, total: number) =>
+    `Changes ${first.toLocaleString()} to ${last.toLocaleString()} of ${total.toLocaleString()}`,
   empty: "No record matches.",
   emptyHint: "Clear a filter, or choose a longer time.",
 } as const;

@@ -1,11 +1,10 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import type { ApiError } from "../../api/errors";
-import { useRead, useSubscription } from "../../api/hooks";
-import { AuditCorrections, AuditPage, NewAuditRecords, type AuditPageQuery } from "../../api/operations";
+import { useSubscription } from "../../api/hooks";
+import { AuditPage, NewAuditRecords, type AuditPageQuery } from "../../api/operations";
 import { request } from "../../api/request";
 import { useIsInEach, useTenant } from "../../api/tenant";
-import { versionDifferences } from "../../domain/versions";
 import { useReadTime } from "../../shell/useReadTime";
 import type { AuditSearch } from "./route";
 
@@ -23,7 +22,6 @@ export const placeOf = ({ partition, position }: { partition: string | null; pos
  * Records that are written later are only counted, so that the list doesn't move while it is read. */
 export function useAuditLog({ actor, command, item, since, until, withoutServer }: AuditSearch) {
   const tenant = useTenant();
-  const isInEach = useIsInEach();
   const { asOf } = useReadTime();
   const [start, setStart] = useState(0);
   const exceptCommands = command ? null : COUNT_UPDATES;
@@ -50,24 +48,12 @@ export function useAuditLog({ actor, command, item, since, until, withoutServer 
 
   const position = log.data?.[0]?.position;
   const newer = useNewerRecords({ ...filters, withoutServer }, position, start);
-  const corrections =
-    log.data?.flatMap(({ nodes }) => nodes).filter((line) => line.command === "correctItem") ?? [];
-  const corrected = useRead(
-    AuditCorrections,
-    { actor, exceptActors, item, position: corrections[0]?.position ?? 0, count: corrections.length },
-    { isEnabled: corrections.length > 0 && !isInEach },
-  );
+  // The lines quote items, so an erasure can't wait until the reader asks for new records.
+  useSubscription(NewAuditRecords, { commands: ["erase"], after: null }, ({ auditRecorded }) => {
+    if ("position" in auditRecorded) void log.refetch();
+  });
 
-  /** Return the values of an item that the record at a position corrected; none for other records. */
-  function findCorrected(at: number, id: string | null | undefined) {
-    const record = corrected.data?.audit.nodes.find((line) => line.position === at);
-    const { before, node } = record?.changes.find((change) => change.id === id) ?? {};
-    return before && node && "properties" in before && "properties" in node
-      ? versionDifferences(before, node)
-      : [];
-  }
-
-  return { log, findCorrected, newerCount: newer, showNewer: () => setStart((old) => old + 1) };
+  return { log, newerCount: newer, showNewer: () => setStart((old) => old + 1) };
 }
 
 /** Return the number of matching records after a position, while they are written. */

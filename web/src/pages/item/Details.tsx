@@ -1,8 +1,9 @@
 import type { ReactNode } from "react";
 import type { ShownItemFragment } from "../../api/operations";
-import { PLAIN_KIND } from "../../domain/kinds";
+import { isOwnKind } from "../../domain/kinds";
 import { propertyLabel } from "../../domain/properties";
 import { ItemLink } from "../../ui/Item";
+import { propertyValue } from "../../ui/propertyValue";
 import { Time } from "../../ui/Time";
 import { Data } from "./Data";
 import { Detail } from "./Detail";
@@ -50,9 +51,7 @@ export function Details({ item }: { item: ShownItemFragment }) {
         <Detail name={text.happening}>{happening(item)}</Detail>
         <Detail name={text.labels}>{item.labels.join(", ")}</Detail>
         {Object.entries(item.properties as Record<string, unknown>)
-          .filter(([name]) =>
-            item.kind === PLAIN_KIND ? !["external_key", "metadata"].includes(name) : !SHOWN.has(name),
-          )
+          .filter(([name]) => !isOwnKind(item.kind) && !SHOWN.has(name))
           .map(([name, value]) => (
             <Detail key={name} name={propertyLabel(name)}>
               {propertyValue(value)}
@@ -117,14 +116,4 @@ function happening(item: ShownItemFragment): ReactNode {
       )}
     </>
   );
-}
-
-const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
-
-function propertyValue(value: unknown): ReactNode {
-  if (value === null || value === "") return null;
-  if (typeof value === "string") return TIME.test(value) ? <Time value={value} /> : value;
-  if (Array.isArray(value) && value.every((each) => typeof each !== "object")) return value.join(", ");
-  if (typeof value === "number") return value.toLocaleString();
-  return typeof value === "object" ? <code>{JSON.stringify(value)}</code> : String(value);
 }

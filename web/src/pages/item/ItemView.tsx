@@ -1,6 +1,6 @@
 import type { ShownItemFragment } from "../../api/operations";
 import { ItemActions } from "../../curation/ItemActions";
-import { itemTitle, isStatement } from "../../domain/kinds";
+import { isOwnKind, itemTitle, isStatement } from "../../domain/kinds";
 import { useScope } from "../../shell/session";
 import { ButtonLink } from "../../ui/Button";
 import { Page } from "../../ui/Page";
@@ -17,6 +17,7 @@ import { InsightDetails } from "./InsightDetails";
 import { ItemAnswers } from "./ItemAnswers";
 import { ItemText } from "./ItemText";
 import styles from "./item.module.css";
+import { OwnProperties } from "./OwnProperties";
 import { ProposalDetails } from "./ProposalDetails";
 import { Relations } from "./Relations";
 import { Sources } from "./Sources";
@@ -64,6 +65,7 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
       <div className={styles.columns}>
         <div className={styles.main}>
           {!NAMED_KINDS.has(item.__typename) && !isAnswer && <ItemText item={item} />}
+          {isOwnKind(item.kind) && <OwnProperties item={item} />}
           <Body item={item} />
           {!isAnswer && <ItemAnswers id={item.id} />}
           <Relations item={item} />

@@ -1,20 +1,25 @@
 import { useState } from "react";
-import type { ShownItemFragment } from "../../api/operations";
+import type { ItemRelationsQuery, ShownItemFragment } from "../../api/operations";
 import { ItemRelations } from "../../api/operations";
 import { usePages } from "../../api/usePages";
-import { kindStyle } from "../../domain/kinds";
+import { isOwnKind, kindStyle, typeName } from "../../domain/kinds";
+import { propertyLabel, propertyNames } from "../../domain/properties";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
-import { ItemRow } from "../../ui/Item";
+import { ItemLink, ItemRow } from "../../ui/Item";
 import { Section } from "../../ui/Page";
+import { propertyValue } from "../../ui/propertyValue";
 import { ErrorPanel, Skeleton } from "../../ui/States";
 import styles from "./item.module.css";
 import { relationLabel } from "./relationLabel";
 import { text } from "./text";
 
 type Group = ShownItemFragment["relationCounts"][number];
+type Edge = NonNullable<ItemRelationsQuery["item"]>["relations"]["nodes"][number];
 
 const PAGE_SIZE = 20;
+/** Groups of an own node that are open at first. Each takes a request. */
+const MAX_OPEN_GROUPS = 6;
 
 /** Relations that the page of a kind shows in another place, such as the tasks of a goal. */
 const SHOWN: Readonly<Record<string, string[]>> = {
@@ -39,33 +44,44 @@ export function Relations({ item }: { item: ShownItemFragment }) {
   return (
     <Section title={text.relations}>
       <div className={styles.groups}>
-        {groups.map((group) => (
-          <RelationGroup key={Object.values(group).join()} id={item.id} group={group} />
+        {groups.map((group, index) => (
+          <RelationGroup
+            key={[item.id, group.kind, group.direction, group.otherKind].join()}
+            item={item}
+            group={group}
+            startsOpen={isOwnKind(item.kind) && index < MAX_OPEN_GROUPS}
+          />
         ))}
       </div>
     </Section>
   );
 }
 
-function RelationGroup({ id, group }: { id: string; group: Group }) {
+interface GroupProps {
+  item: ShownItemFragment;
+  group: Group;
+}
+
+function RelationGroup({ item, group, startsOpen }: GroupProps & { startsOpen: boolean }) {
   const { kind, direction, otherKind, count } = group;
-  const [isOpen, setOpen] = useState(false);
+  const [isOpen, setOpen] = useState(startsOpen);
   return (
-    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
         {direction === "IN" && "← "}
         {relationLabel(kind)}
         {direction === "OUT" && " →"}{" "}
         <span className={styles.muted}>
-          {count.toLocaleString()} {count === 1 ? otherKind : kindStyle(otherKind).plural}
+          {count.toLocaleString()}{" "}
+          {!isOwnKind(otherKind) && (count === 1 ? otherKind : kindStyle(otherKind).plural)}
         </span>
       </summary>
-      {isOpen && <RelationList id={id} group={group} />}
+      {isOpen && <RelationList item={item} group={group} />}
     </details>
   );
 }
 
-function RelationList({ id, group: { kind, direction, otherKind } }: { id: string; group: Group }) {
+function RelationList({ item: { id, kind: itemKind }, group: { kind, direction, otherKind } }: GroupProps) {
   const variables = {
     id,
     direction,
@@ -79,24 +95,71 @@ function RelationList({ id, group: { kind, direction, otherKind } }: { id: strin
   });
   if (relations.error) return <ErrorPanel error={relations.error} onRetry={() => void relations.refetch()} />;
   if (!relations.first) return <Skeleton />;
+  const isOwn = kind !== "MENTIONS" && (isOwnKind(itemKind) || isOwnKind(otherKind));
   return (
     <>
-      <ul className={styles.list}>
-        {relations.rows.map(({ node: { id: relationId, weight }, other }) => (
-          <ItemRow key={relationId} item={other}>
-            {weight !== 1 && (
-              <span>
-                {text.weight} {weight.toFixed(2)}
-              </span>
-            )}
-          </ItemRow>
-        ))}
-      </ul>
+      {isOwn ? (
+        <RelationTable edges={relations.rows} />
+      ) : (
+        <ul className={styles.list}>
+          {relations.rows.map(({ node: { id: relationId, weight }, other }) => (
+            <ItemRow key={relationId} item={other}>
+              {weight !== 1 && (
+                <span>
+                  {text.weight} {weight.toFixed(2)}
+                </span>
+              )}
+            </ItemRow>
+          ))}
+        </ul>
+      )}
       {relations.hasNextPage && (
         <Button isPending={relations.isFetchingNextPage} onPress={() => void relations.fetchNextPage()}>
           {text.more}
         </Button>
       )}
     </>
+  );
+}
+
+/** Relations of the tenant's own data, with their properties as columns: the lines of an order. */
+function RelationTable({ edges }: { edges: readonly Edge[] }) {
+  const rows = edges.map(({ node: { id, weight, properties }, other }) => ({
+    id,
+    other,
+    properties: { ...(weight !== 1 && { weight }), ...(properties as object) } as Record<string, unknown>,
+  }));
+  const names = propertyNames(rows);
+  const isNumber = (name: string) =>
+    rows.some(({ properties }) => typeof properties[name] === "number") || undefined;
+  return (
+    <div className={styles.relationTable}>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">{[...new Set(rows.map(({ other }) => typeName(other)))].join(", ")}</th>
+            {names.map((name) => (
+              <th key={name} scope="col" data-number={isNumber(name)}>
+                {propertyLabel(name)}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ id, other, properties }) => (
+            <tr key={id}>
+              <td>
+                <ItemLink item={other} />
+              </td>
+              {names.map((name) => (
+                <td key={name} data-number={isNumber(name)}>
+                  {propertyValue(properties[name])}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }

@@ -1,6 +1,7 @@
 import type { LineageStepFragment, ShownItemFragment } from "../../api/operations";
 import { useRead } from "../../api/hooks";
 import { ItemLineage } from "../../api/operations";
+import { isOwnKind } from "../../domain/kinds";
 import { narrowPassage } from "../../domain/passages";
 import { useReadTime } from "../../shell/useReadTime";
 import { Section } from "../../ui/Page";
@@ -18,7 +19,8 @@ type SourceEvent = Extract<LineageStepFragment["item"], { __typename: "Event" }>
 /** Where an item comes from: the way back as a picture, and the sentences in their conversations. */
 export function Sources({ item }: { item: ShownItemFragment }) {
   const read = useRead(ItemLineage, { id: item.id, ...useReadTime() });
-  if (MAY_HAVE_NONE.has(item.kind) && !read.error && !read.data?.item?.lineage.totalCount) return null;
+  const mayHaveNone = MAY_HAVE_NONE.has(item.kind) || isOwnKind(item.kind);
+  if (mayHaveNone && !read.error && !read.data?.item?.lineage.totalCount) return null;
   return (
     <Section title={text.source}>
       <Loaded read={read} lines={4}>

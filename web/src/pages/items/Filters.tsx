@@ -1,5 +1,6 @@
 import type { ItemFacetsQuery } from "../../api/operations";
 import { FILTERS, type ItemSearch } from "../../domain/itemSearch";
+import { isOwnKind, PLAIN_KIND } from "../../domain/kinds";
 import { Button } from "../../ui/Button";
 import { Select, TextField } from "../../ui/Field";
 import { Popover } from "../../ui/Overlay";
@@ -17,7 +18,11 @@ const FACETS = ["author", "stream", "category", "label", "status"] as const;
 
 /** The controls that restrict the list. Those without a choice are left out. */
 export function Filters({ search, facets, onChange }: FiltersProps) {
-  const isFiltered = FILTERS.some((name) => search[name]);
+  // The label of plain nodes is chosen like a kind.
+  const filters = FILTERS.filter((name) => name !== "label" || search.kind !== PLAIN_KIND);
+  const isOffered = (name: (typeof FACETS)[number]) =>
+    filters.includes(name) && (!isOwnKind(search.kind) || name === "label" || search[name]);
+  const isFiltered = filters.some((name) => search[name]);
   return (
     <div className={styles.filters} role="group" aria-label={text.filters}>
       <TextField
@@ -29,7 +34,7 @@ export function Filters({ search, facets, onChange }: FiltersProps) {
         onChange={(value) => onChange({ text: value || undefined })}
       />
       {facets &&
-        FACETS.map((name) => (
+        FACETS.filter(isOffered).map((name) => (
           <FacetSelect
             key={name}
             name={name}
@@ -49,7 +54,7 @@ export function Filters({ search, facets, onChange }: FiltersProps) {
       {isFiltered && (
         <Button
           emphasis="quiet"
-          onPress={() => onChange(Object.fromEntries(FILTERS.map((name) => [name, undefined])))}
+          onPress={() => onChange(Object.fromEntries(filters.map((name) => [name, undefined])))}
         >
           {text.clear}
         </Button>
@@ -100,7 +105,8 @@ const ANY = "any";
 
 function FacetSelect({ name, groups, value, onChange }: FacetSelectProps) {
   const values: [value: string, label: string][] = groups.flatMap(({ count, keys: [key] }) =>
-    key?.value
+    // A declared kind may have a `status` of its own, which the filter doesn't take.
+    key?.value && (name !== "status" || key.value in text.statuses)
       ? [[key.value, `${nameOf(name, key.value, key.node)} (${count.toLocaleString()})`] as const]
       : [],
   );

@@ -42,14 +42,14 @@ export function ItemTable({ rows, totalCount, columns, sort, onSort, onEnd }: It
   return (
     <table ref={table} className={styles.table} aria-rowcount={totalCount + 1}>
       <colgroup>
-        {columns.map(({ title, width }) => (
-          <col key={title} style={width === "fill" ? undefined : { width }} />
+        {columns.map(({ width }, index) => (
+          <col key={index} style={width === "fill" ? undefined : { width }} />
         ))}
       </colgroup>
       <thead>
         <tr aria-rowindex={1}>
-          {columns.map((column) => (
-            <ColumnHeader key={column.title} column={column} sort={sort} onSort={onSort} />
+          {columns.map((column, index) => (
+            <ColumnHeader key={index} column={column} sort={sort} onSort={onSort} />
           ))}
         </tr>
       </thead>
@@ -66,8 +66,8 @@ export function ItemTable({ rows, totalCount, columns, sort, onSort, onEnd }: It
               aria-rowindex={index + 2}
               data-retired={item.retiredAt ? "" : undefined}
             >
-              {columns.map(({ title, isNumber, cell }) => (
-                <td key={title} data-title={title} data-number={isNumber ? "" : undefined}>
+              {columns.map(({ title, isNumber, cell }, place) => (
+                <td key={place} data-title={title} data-number={isNumber ? "" : undefined}>
                   {cell(item)}
                 </td>
               ))}

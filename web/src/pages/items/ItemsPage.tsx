@@ -11,12 +11,12 @@ import {
   toLifecycle,
   type ItemSearch,
 } from "../../domain/itemSearch";
-import { kindStyle, SENTENCE_CATEGORIES } from "../../domain/kinds";
+import { isOwnKind, kindStyle, PLAIN_KIND, SENTENCE_CATEGORIES } from "../../domain/kinds";
 import { useReadTime } from "../../shell/useReadTime";
 import { ButtonLink } from "../../ui/Button";
 import { Page } from "../../ui/Page";
 import { Empty, ErrorPanel, Skeleton } from "../../ui/States";
-import { listStyle } from "./columns";
+import { listStyle, ownColumns } from "./columns";
 import { Filters } from "./Filters";
 import { ItemTable, LoadingMore } from "./ItemTable";
 import { KindList } from "./KindList";
@@ -38,9 +38,10 @@ export function ItemsPage() {
     [navigate],
   );
 
+  const label = search.kind === PLAIN_KIND ? search.label : undefined;
   return (
-    <Page title={search.kind ? kindStyle(search.kind).plural : text.title}>
-      <KindList all={facets.data?.all} selected={search.kind} />
+    <Page title={label ?? (search.kind ? kindStyle(search.kind).plural : text.title)}>
+      <KindList facets={facets.data} search={search} />
       <Filters search={search} facets={facets.data?.selected.aggregate} onChange={change} />
       {hidesSentences(search) &&
         facets.data?.selected.aggregate.category.nodes.some(({ keys }) =>
@@ -53,9 +54,12 @@ export function ItemsPage() {
 
 function List({ search, onChange }: { search: ItemSearch; onChange: (change: ItemSearch) => void }) {
   const { columns, sort: usualSort } = listStyle(search.kind);
-  const sort = columns.some((column) => column.sort?.replace("-", "") === search.sort?.replace("-", ""))
-    ? (search.sort ?? usualSort)
-    : usualSort;
+  const isOwn = isOwnKind(search.kind);
+  const sortName = search.sort?.replace(/^-/, "");
+  const isValid =
+    (isOwn && sortName?.startsWith(".")) ||
+    columns.some((column) => column.sort?.replace("-", "") === sortName);
+  const sort = isValid ? (search.sort ?? usualSort) : usualSort;
   const list = usePages(
     ItemList,
     {
@@ -82,7 +86,7 @@ function List({ search, onChange }: { search: ItemSearch; onChange: (change: Ite
       <ItemTable
         rows={list.rows}
         totalCount={totalCount}
-        columns={columns}
+        columns={isOwn ? ownColumns(list.rows, sortName) : columns}
         sort={sort}
         onSort={(next) => onChange({ sort: next === usualSort ? undefined : next })}
         onEnd={readMore}

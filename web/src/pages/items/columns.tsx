@@ -1,9 +1,13 @@
 import type { ReactNode } from "react";
 import type { ItemListQuery } from "../../api/operations";
+import { titleProperty, typeName } from "../../domain/kinds";
+import { propertyLabel, propertyNames } from "../../domain/properties";
 import { DoubtMark } from "../../ui/DoubtMark";
 import { ItemLink } from "../../ui/Item";
+import { propertyValue } from "../../ui/propertyValue";
 import { Time } from "../../ui/Time";
 import { ItemState } from "./ItemState";
+import styles from "./items.module.css";
 import { text } from "./text";
 
 export type ItemRow = ItemListQuery["items"]["nodes"][number];
@@ -100,7 +104,12 @@ const DUE: Column = {
   cell: (item) => ("dueAt" in item ? time(item.dueAt) : null),
 };
 
-const MIXED: ListStyle = { columns: [mainColumn(text.columns.text), AUTHOR, RECORDED], sort: "-RECORDED_AT" };
+const KIND: Column = { title: text.columns.kind, width: 150, cell: typeName };
+
+const MIXED: ListStyle = {
+  columns: [mainColumn(text.columns.text), KIND, AUTHOR, RECORDED],
+  sort: "-RECORDED_AT",
+};
 
 const LISTS: Readonly<Record<string, ListStyle>> = {
   Stream: {
@@ -263,4 +272,33 @@ const LISTS: Readonly<Record<string, ListStyle>> = {
 /** Return the columns and the usual order for a kind; for all kinds together without one. */
 export function listStyle(kind: string | undefined): ListStyle {
   return (kind && LISTS[kind]) || MIXED;
+}
+
+/** Properties that fit beside the title. The page of an item has all. */
+const MAX_PROPERTY_COLUMNS = 7;
+
+/** Return the columns for the tenant's own data: its title, and the properties that these rows have. The one that they
+ * are sorted by stays, even if these rows lack it. */
+export function ownColumns(rows: readonly ItemRow[], sort: string | undefined): Column[] {
+  const items = rows.filter((item) => item.__typename === "CustomItem");
+  const titles = new Set(items.filter((item) => !item.erased).map((item) => titleProperty(item)?.name));
+  const [title] = titles.size === 1 ? titles : [];
+  const names = propertyNames(items)
+    .filter((name) => name !== title)
+    .slice(0, MAX_PROPERTY_COLUMNS);
+  if (sort?.startsWith(".") && ![title, ...names].includes(sort.slice(1))) names.push(sort.slice(1));
+  const valueOf = (item: { properties: unknown }, name: string) =>
+    (item.properties as Record<string, unknown>)[name];
+  return [
+    { ...mainColumn(title ? propertyLabel(title) : text.columns.item), sort: title && `.${title}` },
+    ...names.map((name): Column => ({
+      title: propertyLabel(name),
+      sort: `.${name}`,
+      width: "fill",
+      isNumber: items.some((item) => typeof valueOf(item, name) === "number"),
+      cell: only("CustomItem", (item) => (
+        <span className={styles.value}>{propertyValue(valueOf(item, name))}</span>
+      )),
+    })),
+  ];
 }

@@ -39,6 +39,8 @@ export const text = {
   more: (count: number) => ` and ${String(count)} more`,
   columns: {
     text: "Text",
+    item: "Item",
+    kind: "Kind",
     name: "Name",
     title: "Title",
     author: "Author",

@@ -1,4 +1,5 @@
 import { useId, useState, type KeyboardEvent } from "react";
+import { isOwnKind } from "../../domain/kinds";
 import { KindMark } from "../../ui/Item";
 import { Dialog } from "../../ui/Overlay";
 import { text as texts } from "../text";
@@ -96,6 +97,7 @@ function CommandList({ text, onTextChange, groups, onRun }: CommandListProps) {
               >
                 {command.kind && <KindMark kind={command.kind} />}
                 <span className={styles.name}>{command.title}</span>
+                {isOwnKind(command.kind) && <small className={styles.kind}>{command.kind}</small>}
                 {command.keys && <kbd>{command.keys}</kbd>}
               </div>
             ))}

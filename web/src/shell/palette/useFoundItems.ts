@@ -1,9 +1,11 @@
 import { useNavigate } from "@tanstack/react-router";
 import { useEffect, useState } from "react";
 import { useRead } from "../../api/hooks";
-import { PaletteItems, type PaletteItemsQuery } from "../../api/operations";
-import { itemTitle } from "../../domain/kinds";
+import { PaletteItems, type ItemSummaryFragment } from "../../api/operations";
+import { itemTitle, typeName } from "../../domain/kinds";
+import { text as texts } from "../text";
 import type { Command } from "./useCommands";
+import { useOwnItems } from "./useOwnItems";
 
 /** Milliseconds without a key after which items are searched. */
 const PAUSE = 150;
@@ -18,17 +20,26 @@ export function useFoundItems(text: string): Command[] {
   }, [text]);
   const variables = { text: settledText, params: { text: settledText } };
   const { data } = useRead(PaletteItems, variables, { isEnabled: settledText !== "" });
-  if (!text || !data) return [];
-  return toItems(data).map((item) => ({
-    ...item,
-    run: () => void navigate({ to: "/item/$id", params: { id: item.id } }),
-  }));
-}
-
-function toItems({ names, search }: PaletteItemsQuery): { id: string; kind: string; title: string }[] {
-  const named = names.__typename === "MemqlResult" ? (names.rows as [string, string, string][]) : [];
+  const own = useOwnItems(settledText);
+  if (!text) return [];
+  const named =
+    data?.names.__typename === "MemqlResult" ? (data.names.rows as [string, string, string][]) : [];
+  const open = (id: string, kind: string, title: string): Command => ({
+    id,
+    kind,
+    title,
+    run: () => void navigate({ to: "/item/$id", params: { id } }),
+  });
+  const openItem = (item: ItemSummaryFragment) => open(item.id, typeName(item), itemTitle(item));
+  const listAll = {
+    id: "all items",
+    title: texts.allMatches,
+    run: () => void navigate({ to: "/items", search: { text } }),
+  };
   return [
-    ...named.map(([id, kind, title]) => ({ id, kind, title })),
-    ...search.nodes.map((item) => ({ id: item.id, kind: item.kind, title: itemTitle(item) })),
+    ...own.items.map(openItem),
+    ...named.map((row) => open(...row)),
+    ...(data?.search.nodes.map(openItem) ?? []),
+    ...(own.totalCount > own.items.length ? [listAll] : []),
   ];
 }

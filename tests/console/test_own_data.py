@@ -1,0 +1,91 @@
+"""A shop's own data looks the same in the console, however it was declared."""
+
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Page, expect
+
+import memql
+from memql.client import Database
+from tests.console.api import execute
+from tests.console.layout import find_layout_faults
+from tests.harness.accessibility import find_violations
+from tests.harness.servers.server_process import ServerProcess
+
+KINDS = """mutation {
+    a: declareKind(input: {name: "Product", prefix: "prd", properties: [
+        {name: "name", type: STRING}, {name: "stock", type: INTEGER}]}) { __typename }
+    b: declareKind(input: {name: "Order", prefix: "ord", properties: [
+        {name: "status", type: STRING}, {name: "number", type: INTEGER}]}) { __typename }
+    c: declareRelationKind(input: {name: "HAS_LINE", properties: [
+        {name: "quantity", type: INTEGER}, {name: "price", type: FLOAT}]}) { __typename }
+}"""
+TYPES = """
+    type Product @node { name: String! stock: Int }
+    type Order @node {
+        status: String number: Int! @unique
+        lines: [Product!]! @relationship(type: "HAS_LINE", direction: OUT, properties: "Line")
+    }
+    type Line @relationshipProperties { quantity: Int price: Float }
+"""
+SHOP = """CREATE (:Order {status: 'shipped', number: 10248})-[:HAS_LINE {quantity: 3, price: 4.5}]->
+    (:Product {name: 'Chai <b>', stock: 40}), (:Product {name: 'Mug', stock: 9})"""
+
+
+def open_shop(server: ServerProcess, tenant: str) -> Database:
+    execute(server, f'mutation {{ createTenant(input: {{name: "{tenant}"}}) {{ __typename }} }}')
+    db = memql.connect(server.url, tenant=tenant)
+    if tenant == "shop-kinds":
+        execute(server, KINDS, tenant=tenant)
+    elif tenant == "shop-types":
+        db.apply_typedefs(TYPES)
+    db.execute(SHOP)
+    return db
+
+
+@pytest.mark.parametrize("tenant", ["shop-labels", "shop-kinds", "shop-types"])
+def test_own_data_is_listed_found_and_shown(
+    page: Page, example_server: ServerProcess, tenant: str, tmp_path: Path
+) -> None:
+    open_shop(example_server, tenant).close()
+    page.goto(f"/items?tenant={tenant}")
+    products = page.get_by_role("navigation", name="Kinds").get_by_role("link", name="Product")
+    products.click()
+    expect(page.get_by_role("columnheader")).to_have_text(["Name", "Stock"])
+    page.get_by_role("button", name="Stock").click()
+    expect(page.get_by_role("cell")).to_contain_text(["Mug", "9", "Chai <b>", "40"])
+    expect(products).to_have_attribute("aria-current", "page")
+    page.get_by_role("searchbox", name="Text contains").fill("cha")
+    expect(page.get_by_role("cell")).to_have_text(["PChai <b>", "40"])
+
+    page.keyboard.press("Control+k")
+    page.get_by_role("combobox").fill("order 1024")
+    page.get_by_role("option", name="Order 10248").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Order 10248")
+    expect(page.get_by_role("columnheader")).to_have_text(["Product", "Quantity", "Price"])
+    expect(page.get_by_role("cell")).to_have_text(["PChai <b>", "3", "4.5"])
+    if tenant == "shop-labels":
+        assert find_violations(page) == []
+        assert find_layout_faults(page, tmp_path / "order") == []
+        page.goto(f"/ask?tenant={tenant}&q=chai")
+        expect(page.get_by_role("link", name="Chai <b>")).to_be_visible()
+
+
+def test_audit_says_what_statements_changed(page: Page, example_server: ServerProcess) -> None:
+    """Changes are read page by page, and an erasure clears the lines that are on the screen."""
+    with open_shop(example_server, "shop-audit") as db:
+        db.execute("MATCH (p:Product {stock: 40}) SET p.stock = 6")
+        db.execute("UNWIND range(1, 60) AS n CREATE (:Shelf {number: n})")
+        page.goto("/audit?tenant=shop-audit&command=memqlWrite")
+        lines = page.get_by_role("listitem").get_by_role("button", name="Changed data")
+        summaries = ["created 60 Shelf", "Chai <b>Stock 40 → 6", "created 1 Order, 2 Product, 1 HAS_LINE"]
+        expect(lines).to_contain_text(summaries)
+        lines.first.click()
+        shelves = page.get_by_role("link", name="Shelf")
+        expect(shelves).to_have_count(50)
+        page.get_by_role("button", name="Next").click()
+        expect(shelves).to_have_count(10)
+        (chai,) = db.query("MATCH (p:Product {stock: 6}) RETURN id(p) AS id")
+        erasure = 'mutation ($id: ID!) { erase(input: {selection: {ids: [$id]}, reason: "asked to"}) { __typename } }'
+        execute(example_server, erasure, tenant="shop-audit", id=chai["id"])
+        expect(page.get_by_role("main")).not_to_contain_text("Chai")
