@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 import memql
 from memql.client import Database
 from tests.console.api import execute
-from tests.console.layout import find_layout_faults
+from tests.console.layout import confirm, find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
 
@@ -64,6 +64,11 @@ def test_own_data_is_listed_found_and_shown(
     expect(page.get_by_role("heading", level=1)).to_have_text("Order 10248")
     expect(page.get_by_role("columnheader")).to_have_text(["Product", "Quantity", "Price"])
     expect(page.get_by_role("cell")).to_have_text(["PChai <b>", "3", "4.5"])
+    page.get_by_role("button", name="Edit").click()
+    page.get_by_role("menuitem", name="Correct…").click()
+    page.get_by_role("dialog").get_by_label("Number").fill("10249")
+    confirm(page, "Correct")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Order 10249")
     if tenant == "shop-labels":
         assert find_violations(page) == []
         assert find_layout_faults(page, tmp_path / "order") == []

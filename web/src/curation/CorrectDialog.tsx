@@ -1,9 +1,11 @@
 import { useState } from "react";
 import { useRead } from "../api/hooks";
 import { KindProperties, type CuratedItemFragment, type KindPropertiesQuery } from "../api/operations";
+import { PLAIN_KIND } from "../domain/kinds";
 import {
   changedProperties,
   formatProperty,
+  inferType,
   isMultiline,
   propertyLabel,
   type Property,
@@ -42,7 +44,10 @@ const SECONDARY: Readonly<Record<string, readonly string[]>> = {
 /** Change the text and the properties of an item. */
 export function CorrectDialog({ item, onClose }: ItemDialogProps) {
   const catalog = useRead(KindProperties, {});
-  const kind = catalog.data?.catalog.kinds.find(({ name }) => name === item.kind);
+  const kind =
+    item.kind === PLAIN_KIND
+      ? { name: PLAIN_KIND, text: "", properties: [] }
+      : catalog.data?.catalog.kinds.find(({ name }) => name === item.kind);
   return kind ? <CorrectForm item={item} kind={kind} onClose={onClose} /> : null;
 }
 
@@ -125,10 +130,11 @@ function editableProperties(kind: Kind, item: CuratedItemFragment): Property[] {
   const hasDerivedText = kind.name === "Fact" && object && String(fullText).endsWith(String(object));
   const fixed = [...(FIXED[""] ?? []), ...(FIXED[kind.name] ?? []), ...(hasDerivedText ? ["text"] : [])];
   const declared = new Set(kind.properties.map(({ name }) => name));
-  // An open catalog has items with properties that nobody declared.
-  const undeclared = Object.keys(item.properties as object)
-    .filter((name) => !declared.has(name))
-    .map((name) => ({ name, type: "ANY" as const }));
+  // Plain nodes, and the items of an open catalog, have properties that nobody declared.
+  const undeclared = Object.entries(item.properties as object).flatMap(([name, value]) => {
+    const type = kind.name === PLAIN_KIND ? inferType(value) : "ANY";
+    return type && !declared.has(name) ? [{ name, type }] : [];
+  });
   const properties = [...kind.properties, ...undeclared].filter(({ name }) => !fixed.includes(name));
   return properties.sort((a, b) => Number(b.name === kind.text) - Number(a.name === kind.text));
 }

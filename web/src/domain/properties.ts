@@ -45,6 +45,13 @@ export function parseProperty(type: PropertyType, text: string): unknown {
   }
 }
 
+/** Return the type as which a value is edited; undefined for a list, and for a time, which JSON would turn into text. */
+export function inferType(value: unknown): PropertyType | undefined {
+  if (typeof value === "string")
+    return /^(\d{4}-\d\d-|\d\d:\d\d|PT?-?\d+[YMWDHS.])/.test(value) ? undefined : "STRING";
+  return typeof value === "number" ? "FLOAT" : typeof value === "boolean" ? "BOOLEAN" : undefined;
+}
+
 /** Return whether a property is edited in several lines. */
 export function isMultiline({ type }: Property): boolean {
   return type.endsWith("_LIST") || type === "MAP" || type === "ANY";
