@@ -45,6 +45,13 @@ export function parseProperty(type: PropertyType, text: string): unknown {
   }
 }
 
+/** Return the type as which a value is edited; undefined for a list, and for a time, which JSON would turn into text. */
+export function inferType(value: unknown): PropertyType | undefined {
+  if (typeof value === "string")
+    return /^(\d{4}-\d\d-|\d\d:\d\d|PT?-?\d+[YMWDHS.])/.test(value) ? undefined : "STRING";
+  return typeof value === "number" ? "FLOAT" : typeof value === "boolean" ? "BOOLEAN" : undefined;
+}
+
 /** Return whether a property is edited in several lines. */
 export function isMultiline({ type }: Property): boolean {
   return type.endsWith("_LIST") || type === "MAP" || type === "ANY";
@@ -62,8 +69,16 @@ export function changedProperties(
   return Object.fromEntries(changes) as Record<string, unknown>;
 }
 
-/** Return the name of a property for people: `due at` for `due_at`. */
+/** Return the name of a property for people: `Due at` for `due_at` and for `dueAt`. */
 export function propertyLabel(name: string): string {
-  const words = name.replaceAll("_", " ");
+  const words = name
+    .replaceAll("_", " ")
+    .replaceAll(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`);
   return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+/** Return the names that any of these items or relations has among its properties, in the order of their first use. */
+export function propertyNames(owners: readonly { properties: unknown }[]): string[] {
+  const names = new Set(owners.flatMap(({ properties }) => Object.keys(properties as object)));
+  return [...names].filter((name) => name !== "external_key" && name !== "metadata");
 }
