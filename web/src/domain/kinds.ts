@@ -33,12 +33,15 @@ export const KINDS: Readonly<Record<string, KindStyle>> = {
 
 /** Return how a kind is shown. Kinds that a tenant declares itself share one colour. */
 export function kindStyle(kind: string): KindStyle {
-  return KINDS[kind] ?? { plural: kind, letter: kind.charAt(0).toUpperCase(), color: "--kind-other" };
+  const style = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined;
+  return style ?? { plural: kind, letter: kind.charAt(0).toUpperCase(), color: "--kind-other" };
 }
 
 /** Return whether the items of a kind are the tenant's own data: plain nodes, or of a kind that it declared. */
 export function isOwnKind(kind: string | undefined): boolean {
-  return kind !== undefined && (kind === PLAIN_KIND || !(kind in KINDS || kind === "ModelReading"));
+  return (
+    kind !== undefined && (kind === PLAIN_KIND || !(Object.hasOwn(KINDS, kind) || kind === "ModelReading"))
+  );
 }
 
 /** Return what an item is to its reader: its kind, but the labels of a plain node. */

@@ -1,8 +1,7 @@
 import { useMemo } from "react";
 import { useRead } from "../api/hooks";
 import { OwnLabels } from "../api/operations";
-import { kindStyle, PLAIN_KIND } from "../domain/kinds";
-import { isOwn } from "./labels";
+import { isOwnKind, kindStyle, PLAIN_KIND } from "../domain/kinds";
 
 /** Colours of a tenant's own labels, for light and dark pages. The blue of memories is not among them. */
 const PALETTE = [
@@ -22,7 +21,7 @@ const PALETTE = [
 export function useLabels() {
   const { data, isPending } = useRead(OwnLabels, {});
   return useMemo(() => {
-    const declared = data?.catalog.kinds.map(({ name }) => name).filter(isOwn) ?? [];
+    const declared = data?.catalog.kinds.map(({ name }) => name).filter(isOwnKind) ?? [];
     const labels = [...new Set([...declared, ...(data?.catalog.plainNames?.labels ?? [])])].sort();
     const colorOf = (label: string) =>
       PALETTE[labels.indexOf(label) % PALETTE.length] ?? `var(${kindStyle(label).color})`;

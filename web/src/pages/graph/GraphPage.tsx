@@ -3,7 +3,7 @@ import { Undo2 } from "lucide-react";
 import { useMemo, useState } from "react";
 import { useRead } from "../../api/hooks";
 import { GraphPath, GraphView, type GraphViewQuery } from "../../api/operations";
-import { isOwn } from "../../drawing/labels";
+import { isOwnKind } from "../../domain/kinds";
 import { useLabels } from "../../drawing/useLabels";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
@@ -166,7 +166,7 @@ function GraphContent({ graph: bareGraph, search, show }: GraphContentProps) {
   const hasFacts = showsFacts(search);
   const isOwnGraph =
     search.show === "nodes" ||
-    (bareGraph.nodes.length <= MAX_NAMED_NODES && bareGraph.nodes.some(({ kind }) => isOwn(kind)));
+    (bareGraph.nodes.length <= MAX_NAMED_NODES && bareGraph.nodes.some(({ kind }) => isOwnKind(kind)));
   const graph = useMemo(() => {
     if (!isOwnGraph) return bareGraph;
     return { ...bareGraph, relations: bareGraph.relations.map((each) => ({ ...each, label: each.kind })) };

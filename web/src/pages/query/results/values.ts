@@ -1,7 +1,7 @@
 import type { ItemSummaryFragment } from "../../../api/operations";
 import { valueText } from "../../../domain/csv";
-import { itemText } from "../../../domain/kinds";
-import { isOwn, mainLabel } from "../../../drawing/labels";
+import { isOwnKind, itemText } from "../../../domain/kinds";
+import { mainLabel } from "../../../drawing/labels";
 import type { ResultRow } from "./rows";
 
 /** An item or a relation in a result: its ID, its kind and its properties. */
@@ -56,7 +56,7 @@ export function propertiesOf(node: ResultNode): Record<string, unknown> {
 /** Return the text that stands for an item, as on other pages. */
 export function nodeText(node: ResultNode): string {
   const { id, kind, labels } = node;
-  if (!isOwn(kind))
+  if (!isOwnKind(kind))
     return valueText(node.text ?? node.content ?? node.name ?? node.title ?? node.external_key ?? id);
   return itemText({
     __typename: "CustomItem",

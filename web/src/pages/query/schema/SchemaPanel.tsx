@@ -3,7 +3,7 @@ import { useMemo, useState } from "react";
 import { useRead } from "../../../api/hooks";
 import { ReadRows } from "../../../api/operations";
 import { useIsInEach } from "../../../api/tenant";
-import { isOwn } from "../../../drawing/labels";
+import { isOwnKind } from "../../../domain/kinds";
 import { LabelTag } from "../../../drawing/LabelTag";
 import { Picture } from "../../../drawing/Picture";
 import { useReadTime } from "../../../shell/useReadTime";
@@ -54,13 +54,13 @@ export function SchemaPanel({ onRun, onInsert }: Actions) {
               <Diagram schema={schema} />
               <Entries
                 title={text.ownLabels}
-                entries={schema.labels.filter(({ name }) => isOwn(name))}
+                entries={schema.labels.filter(({ name }) => isOwnKind(name))}
                 onRun={onRun}
                 onInsert={onInsert}
               />
               <Entries
                 title={text.builtInKinds}
-                entries={schema.labels.filter(({ name }) => !isOwn(name))}
+                entries={schema.labels.filter(({ name }) => !isOwnKind(name))}
                 onRun={onRun}
                 onInsert={onInsert}
               />
@@ -77,9 +77,9 @@ export function SchemaPanel({ onRun, onInsert }: Actions) {
 function Diagram({ schema, onRun }: { schema: GraphSchema; onRun?: Actions["onRun"] }) {
   const [selected, setSelected] = useState<string>();
   const graph = useMemo(() => {
-    const hasOwn = schema.labels.some(({ name }) => isOwn(name));
+    const hasOwn = schema.labels.some(({ name }) => isOwnKind(name));
     const relations = schema.relations
-      .filter(({ source, target }) => !hasOwn || isOwn(source) || isOwn(target))
+      .filter(({ source, target }) => !hasOwn || isOwnKind(source) || isOwnKind(target))
       .map((each) => ({
         ...each,
         id: relationQuery(each),
@@ -91,7 +91,9 @@ function Diagram({ schema, onRun }: { schema: GraphSchema; onRun?: Actions["onRu
       .map(({ name }) => ({ id: nodeQuery(name), label: name, caption: name || "()", isCard: true }))
       .filter(
         ({ id, label }) =>
-          !hasOwn || isOwn(label) || relations.some(({ source, target }) => id === source || id === target),
+          !hasOwn ||
+          isOwnKind(label) ||
+          relations.some(({ source, target }) => id === source || id === target),
       );
     return { nodes: nodes.slice(0, MAX_DIAGRAM_LABELS), relations, isCut: nodes.length > MAX_DIAGRAM_LABELS };
   }, [schema]);

@@ -1,4 +1,4 @@
-import { isOwn } from "../../../drawing/labels";
+import { isOwnKind } from "../../../domain/kinds";
 
 /** The nodes with one label, or the relations of one kind between two labels. Nodes without a label have "". */
 export interface SchemaEntry {
@@ -33,8 +33,9 @@ export function parseSchema(rows: readonly (readonly unknown[])[]): GraphSchema 
     if (type === "node") schema.labels.push({ name: source, count, properties });
     else schema.relations.push({ name, count, properties, source, target });
   }
-  const ownEnds = ({ source, target }: SchemaRelation) => Number(isOwn(source)) + Number(isOwn(target));
-  schema.labels.sort((one, other) => Number(isOwn(other.name)) - Number(isOwn(one.name)));
+  const ownEnds = ({ source, target }: SchemaRelation) =>
+    Number(isOwnKind(source)) + Number(isOwnKind(target));
+  schema.labels.sort((one, other) => Number(isOwnKind(other.name)) - Number(isOwnKind(one.name)));
   schema.relations.sort((one, other) => ownEnds(other) - ownEnds(one) || other.count - one.count);
   return schema;
 }
@@ -61,7 +62,9 @@ export const relationQuery = (relation: SchemaRelation) => `${matchRelations(rel
 export function suggestQueries({ relations }: GraphSchema): string[] {
   // A line break in a name would end the comment.
   const titled = (title: string, query: string) => `// ${title.replace(/\s/g, " ")}\n${query}`;
-  const own = relations.filter(({ source, target }) => source && target && (isOwn(source) || isOwn(target)));
+  const own = relations.filter(
+    ({ source, target }) => source && target && (isOwnKind(source) || isOwnKind(target)),
+  );
   const paths = own
     .slice(0, MAX_EXAMPLES)
     .map((each) => titled(`${each.source} ${each.name} ${each.target}`, relationQuery(each)));
