@@ -112,8 +112,8 @@ class Embedding(BaseModel):
     price: float = Field(0.02, ge=0)
     """Price of a million tokens, in the currency of `spend`; 0 for a free API."""
     spend: float = Field(5.0, ge=0)
-    """Maximum that one process spends on the API, so that a runaway client does not end up on the bill. It is computed
-    from the tokens that the API reports, and starts at 0 with each process."""
+    """Maximum that a server spends on the API, so that a runaway client does not end up on the bill. It is computed
+    from the tokens that the API reports. The server's processes divide it, and each starts at 0."""
 
 
 class Settings(BaseSettings):
