@@ -236,7 +236,13 @@ def _show_shop(folder: Path, settings: Settings, url: str, key: str) -> Iterator
     for title, *arguments in (
         ("Ask a question that needs two documents:", "search", shop.QUESTION, "--first", "2"),
         ("Follow complaints to the suppliers:", "query", shop.COMPLAINTS_QUERY.replace("\n", " ")),
-        ("See the source of an answer that a new policy has made outdated:", "show", str(answer), "--first", "0"),
+        (
+            "See the source of an answer that is outdated, since returns now have 14 days:",
+            "show",
+            str(answer),
+            "--first",
+            "0",
+        ),
     ):
         words = [*arguments, "--tenant", shop.TENANT, *_location_options(settings)]
         command = " ".join([program_name(), *map(quote_word, words)])

@@ -124,6 +124,7 @@ def serve(
         log_format.configure_logging(settings.log_format, settings.log_level, sys.stderr)
 
         def on_start(is_running: serving.RunningCheck) -> None:
+            first_request = example_command(f"{url}/graphql", key_file if key_requirement else "")
             typer.echo(
                 f"MemQL {__version__} serves {url}/graphql\n"
                 f"data in {abbreviate_home(settings.data)}\n"
@@ -132,8 +133,9 @@ def serve(
                 + (f"open {url}/ in a browser for the web console\n" if app.has_console(settings) else "")
                 + _describe_missing_embedder(settings)
                 + _describe_missing_parser(settings)
-                + f"try it:\n  {example_command(f'{url}/graphql', key_file if key_requirement else '')}\n"
-                "Ctrl-C stops it."
+                # With data in the default tenant, the console would open that instead of the demo.
+                + ("" if demo else f"try it:\n  {first_request}\n")
+                + "Ctrl-C stops it."
             )
             sys.stdout.flush()
             delete_obsolete_files()

@@ -35,7 +35,7 @@ def take_picture(url: str) -> None:
         page = browser.new_page(viewport={"width": 1400, "height": 800}, locale="en-GB", timezone_id="UTC")
         page.goto(url.removesuffix("graphql"))
         page.get_by_role("link", name="Follow complaints").click()
-        expect(page.get_by_text("12 nodes")).to_be_visible()
+        expect(page.get_by_text("13 nodes")).to_be_visible()
         page.wait_for_timeout(SETTLE_MS)
         page.screenshot(path=PICTURE)
 

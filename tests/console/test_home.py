@@ -141,7 +141,7 @@ def test_the_example_opens_with_three_things_to_try(page: Page, example_server: 
         for link, parameter, result in (
             ("Ask across two documents", demo_shop.QUESTION, "Nadia Brandt"),
             ("Follow complaints", demo_shop.COMPLAINTS_QUERY.partition("RETURN")[0], "Brennmark Metal"),
-            ("Trace an outdated answer", "", "within 30 days"),
+            ("Trace an outdated answer", "", "The document now says"),
         ):
             page.get_by_role("link", name=link).click()
             expect(page.get_by_role("main")).to_contain_text(result)

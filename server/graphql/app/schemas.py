@@ -24,9 +24,10 @@ _MAX_CACHED_CHARACTERS = 200_000
 _MAX_KEPT_DOCUMENTS = 100
 """Cached documents that are validated again for new types, while the first request waits."""
 _BUILD_LOCK = threading.Lock()
+_NO_TYPEDEFS_HINT = "name another tenant in X-MemQL-Tenant, or apply some with `memql typedefs apply FILE`"
 NO_TYPES = Refusal(
     Reason.NOT_FOUND,
-    (Problem("NO_TYPEDEFS", "this tenant has no type definitions", "", "apply some with `memql typedefs apply FILE`"),),
+    (Problem("NO_TYPEDEFS", "this tenant has no type definitions", "", _NO_TYPEDEFS_HINT),),
 )
 
 

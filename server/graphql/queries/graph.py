@@ -374,6 +374,8 @@ def item_label(view: ReadView, item: ItemState) -> str:
     text = "" if item.kind == PLAIN_KIND else view.catalog.text_of(item.kind, item.properties)
     is_own = item.kind == PLAIN_KIND or view.catalog.is_declared(item.kind)
     text = str(title or text or (_own_caption(item) if is_own else item.properties.get("name")) or "")
+    if item.kind == "AgentAnswer":  # The catalog has no text for it, since it isn't searched.
+        text = str(item.properties.get("content") or "")
     line = " ".join(text[: 4 * _MAX_LABEL_LENGTH].split())
     return line if len(line) <= _MAX_LABEL_LENGTH else f"{line[: _MAX_LABEL_LENGTH - 1].rstrip()}…"
 

@@ -13,7 +13,7 @@ export const text = {
   noneHint: "Use other words, remove filters, or look at a later point in time.",
   onlyWords: "Found by words so far …",
   more: "Show more",
-  answerByModel: "Answer",
+  answerByModel: "Ask a language model",
   noAnswer: "No answer",
   prefer: "Order",
   preferences: {
@@ -25,7 +25,7 @@ export const text = {
   conversation: "Conversation",
   scores: "Scores",
   facts: "Facts it tells",
-  found: "Found",
+  found: "Reached through the graph:",
   until: "until",
   sources: (count: number) => `from ${count.toLocaleString()} events`,
   hits: (shown: number, total: number) =>
@@ -57,7 +57,8 @@ export const text = {
 
   prompt: "For a prompt",
   promptHint:
-    "What an agent gets for its prompt when it asks this question. The numbers lead to the sources, so that it can cite them.",
+    "What an agent with your rights gets for its prompt when it asks this question. For an administrator, that includes " +
+    "the items of all users; a user's page shows what that user gets. The numbers lead to the sources.",
   space: "At most",
   tokenCounts: { "250": "250 tokens", "500": "500 tokens", "2000": "2,000 tokens", "8000": "8,000 tokens" },
   promptSize: (hits: number, tokens: number, omitted: number) =>

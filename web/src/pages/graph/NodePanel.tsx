@@ -1,7 +1,8 @@
 import { Route, X } from "lucide-react";
 import { useRead } from "../../api/hooks";
 import { GraphItem } from "../../api/operations";
-import { kindStyle } from "../../domain/kinds";
+import { kindStyle, PLAIN_KIND } from "../../domain/kinds";
+import { formatProperty, propertyLabel } from "../../domain/properties";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { ItemLink } from "../../ui/Item";
@@ -34,6 +35,15 @@ export function NodePanel({ id, isExpanded, onToggle, onStartPath, onClose }: No
                 <X size={16} aria-hidden />
               </Button>
             </div>
+            {item.__typename === "CustomItem" && (
+              <ul>
+                {Object.entries(item.properties as Record<string, unknown>).map(([name, value]) => (
+                  <li key={name}>
+                    {propertyLabel(name)}: {formatProperty(value)}
+                  </li>
+                ))}
+              </ul>
+            )}
             {total === 0 && <p>{text.noNeighbours}</p>}
             <table className={styles.counts} aria-label={text.neighbours}>
               <tbody>
@@ -42,7 +52,7 @@ export function NodePanel({ id, isExpanded, onToggle, onStartPath, onClose }: No
                     <td>{count.toLocaleString()}</td>
                     <td>
                       {direction === "OUT" ? `${relationName(kind)} →` : `← ${relationName(kind)}`}{" "}
-                      {kindStyle(otherKind).plural}
+                      {otherKind !== PLAIN_KIND && kindStyle(otherKind).plural}
                     </td>
                   </tr>
                 ))}

@@ -6,6 +6,7 @@ import { KindMark } from "../../ui/Item";
 import { Time } from "../../ui/Time";
 import { WordDiff } from "../../ui/WordDiff";
 import styles from "./answer.module.css";
+import { NewSections } from "./NewSections";
 import { text } from "./text";
 
 /** Return the ID of the element that shows the source with a label. */
@@ -41,6 +42,9 @@ export function SourceCard({ source }: { source: ReliedSourceFragment }) {
             </p>
             {itemText(item) !== itemText(current) && (
               <WordDiff before={itemText(item)} after={itemText(current)} />
+            )}
+            {item.__typename === "Memory" && item.role === "document" && item.stream && current.retiredAt && (
+              <NewSections section={itemText(item)} stream={item.stream.id} removedAt={current.retiredAt} />
             )}
           </div>
         )}

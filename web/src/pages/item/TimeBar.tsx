@@ -7,7 +7,11 @@ import { text } from "./text";
 /** When an item was true in the world, and when this was known, on one scale. */
 export function TimeBar({ item }: { item: ShownItemFragment }) {
   const isEvent = item.__typename === "Event" || item.__typename === "AgentAnswer";
-  const valid: Period = { from: item.validFrom, to: isEvent ? item.validFrom : item.validTo };
+  // Nothing is known about a forgotten item, so it isn't shown as still true.
+  const valid: Period = {
+    from: item.validFrom,
+    to: isEvent ? item.validFrom : (item.validTo ?? item.retiredAt),
+  };
   const recorded: Period = { from: item.recordedAt, to: item.retiredAt };
   const [validSpan, recordedSpan] = toSpans([valid, recorded], new Date());
   return (

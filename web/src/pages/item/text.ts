@@ -76,7 +76,9 @@ export const text = {
   uncited: (count: number) => `Also given, but not cited (${count.toLocaleString()})`,
   goToSource: (label: string) => `Source ${label}`,
   tells: (label: string) => (label ? `[${label}] tells:` : "Tells:"),
-  saidBy: (speaker: string) => (speaker ? `Said by ${speaker},` : "Said"),
+  saidBy: (speaker: string) =>
+    speaker === "document" ? "From a document," : speaker ? `Said by ${speaker},` : "Said",
+  newSections: "The document now says:",
   sourceChanges: { CORRECTED: "Corrected", SUPERSEDED: "No longer true", FORGOTTEN: "Forgotten" },
   reliedOnBy: (count: number) =>
     `${count === 1 ? "One answer" : `${count.toLocaleString()} answers`} relied on it`,
