@@ -46,7 +46,7 @@ async def test_every_metric_is_documented(caller: Any) -> None:
     await caller.ask(CREATE, None, input={"name": "shop", "partitions": 2})
     await caller.http.post("/graphql", json={"query": "{ position }"}, headers={"x-memql-tenant": "shop"})
     names = {name for name in await read_metrics(caller) if name.startswith("memql_")}
-    page = (ROOT / "docs/guides/monitoring.md#metrics").read_text("utf-8")
+    page = (ROOT / "docs/guides/monitoring.md").read_text("utf-8")
     suffixes = re.compile("_(bucket|count|sum|created)$")
     documented = {name for name in DOCUMENTED.findall(page) if not name.startswith("memql_cluster_")}
     documented.remove("memql_webhook_failures")  # It has samples only with a webhook, whose tests read it.
