@@ -107,9 +107,7 @@ def test_commands_of_the_guide(tmp_path):
         command = [*forked_program(), "labels", *arguments, "--data", str(tmp_path)]
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
-    commands = re.findall(
-        r"(?m)^    memql labels (.*)", (ROOT / "docs/guides/steering.md").read_text("utf-8")
-    )
+    commands = re.findall(r"(?m)^    memql labels (.*)", (ROOT / "docs/guides/steering.md").read_text("utf-8"))
     with open_with_defaults(tmp_path) as db:
         db.user("ann").add("I have diabetes.")
         settle(db)

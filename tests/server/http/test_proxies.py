@@ -31,9 +31,7 @@ UNKNOWN_KEY = {"authorization": f"Bearer {generate_key(bytes(42))[1]}"}
 
 
 def read_example(language: str) -> str:
-    return re.search(
-        f"```{language}\n(.*?)```", (ROOT / "docs/guides/deploy.md").read_text("utf-8"), re.DOTALL
-    )[1]
+    return re.search(f"```{language}\n(.*?)```", (ROOT / "docs/guides/deploy.md").read_text("utf-8"), re.DOTALL)[1]
 
 
 @dataclass
