@@ -50,7 +50,8 @@ def test_line_of_a_correction_has_the_old_value(page: Page, example_server: Serv
     expect(lines.locator("del")).to_have_text(["green", "red"])
     expect(lines.locator("ins")).to_have_text(["blue", "green"])
     expect(lines.first).to_contain_text("The gate is <b>")
-    assert len([body for body in requests if "query Audit" in body]) == 1
+    # The page repeats its requests after any change in the tenant, such as one that consolidation makes meanwhile.
+    assert len({body for body in requests if "query Audit" in body}) == 1
     assert find_violations(page) == []
 
 
