@@ -106,7 +106,7 @@ def run_demo(settings: Settings, url: str) -> Iterator[str]:
         yield from asyncio.run(import_chats(examples, url, key))
         asyncio.run(_record_answer(CHATS_TENANT, _describe_outing, url, key))
         yield f"The examples of the manual use two more tenants, `{TENANT}` and `{CHATS_TENANT}`, which are ready too."
-    except (DemoError, ClientError) as problem:
+    except DemoError as problem:
         yield f"demo: {problem}"
     except subprocess.TimeoutExpired:
         yield f"demo: a command took too long; check the server at {url}/readyz"
@@ -228,22 +228,22 @@ def _show_shop(folder: Path, settings: Settings, url: str, key: str) -> Iterator
     if not folder.is_dir():
         raise FileNotFoundError(folder)
     asyncio.run(_create_tenant(shop.TENANT, url, key))
-    with Database.connect(url, key=key, tenant=shop.TENANT, timeout=COMMAND_SECONDS) as db:
-        if shop.load_shop(db, folder, instant(SystemClock().now())):
-            yield f"demo: a shop's graph, handbook and chats are in the tenant `{shop.TENANT}`"
-        answer = shop.find_outdated_answer(db)
-    yield "\nThree things to try, here or on the home page of the console:\n"
-    for title, *arguments in (
-        ("Ask a question that needs two documents:", "search", shop.QUESTION, "--first", "2"),
-        ("Follow complaints to the suppliers:", "query", shop.COMPLAINTS_QUERY.replace("\n", " ")),
-        (
-            "See the source of an answer that is outdated, since returns now have 14 days:",
-            "show",
-            str(answer),
-            "--first",
-            "0",
-        ),
-    ):
+    try:
+        with Database.connect(url, key=key, tenant=shop.TENANT, timeout=COMMAND_SECONDS) as db:
+            if shop.load_shop(db, folder, instant(SystemClock().now())):
+                yield f"demo: a shop's graph, handbook and chats are in the tenant `{shop.TENANT}`"
+            answer = shop.find_outdated_answer(db)
+    except ClientError as error:  # The other examples may still load.
+        yield f"demo: the shop could not be loaded into `{shop.TENANT}`: {error}"
+        return
+    commands = {
+        "Ask a question that needs two documents:": ["search", shop.QUESTION, "--first", "2"],
+        "Follow complaints to the suppliers:": ["query", shop.COMPLAINTS_QUERY.replace("\n", " ")],
+    }
+    if answer:
+        commands["See the source of an answer that has become outdated:"] = ["show", answer, "--first", "0"]
+    yield "\nThings to try, here or on the home page of the console:\n"
+    for title, arguments in commands.items():
         words = [*arguments, "--tenant", shop.TENANT, *_location_options(settings)]
         command = " ".join([program_name(), *map(quote_word, words)])
         yield f"{title}\n\n  {command}\n\n{_indent_lines(_run_command(arguments, url, key))}\n"

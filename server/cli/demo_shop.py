@@ -25,9 +25,10 @@ _SECONDS_PER_TURN = 20
 def load_shop(db: Database, folder: Path, now: datetime) -> bool:
     """Load the files of `folder`, with the chats in the weeks before `now`. Return false if that was done before.
 
-    The last step makes an answer outdated. A start that was interrupted before it is completed by the next one.
+    The last step records an answer. A start that was interrupted before it is completed by the next one.
     """
-    if find_outdated_answer(db):
+    # The audit log still has that step if somebody has since changed or erased the example, which must stay so.
+    if db.graphql('{ audit(command: "recordAnswer", first: 0) { totalCount } }')["audit"]["totalCount"]:
         return False
     db.apply_typedefs((folder / "types.graphql").read_text("utf-8"))
     if not db.query("MATCH (p:Product) RETURN p.sku LIMIT 1"):

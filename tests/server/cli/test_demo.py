@@ -21,7 +21,7 @@ import memql
 from server.cli import demo
 from server.cli.demo import quote_word
 from server.cli.demo_dates import move_to_present
-from server.cli.demo_shop import load_shop
+from server.cli.demo_shop import find_outdated_answer, load_shop
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.importers.lines import EventLine, Location
@@ -95,6 +95,14 @@ def test_printed_commands_return_the_printed_output(
         assert re.search(r"Product item_\w+ Ridge Tent", run_command(environ, *orders))
         assert "Ridge Tent" not in run_command(environ, *orders, "--as", "tom")
 
+        in_demo = ("--url", url, "--tenant", "demo")
+        question = "What is on the tank grille every morning, but not on Sundays?"
+        assert "it's the gull??" in run_command(environ, "search", question, "--first", "3", *in_demo)
+        pump = "MATCH (m:Memory {author: 'Mina'})-[:MENTIONS]->(:Entity {name: 'Pump Two'}) RETURN m.text"
+        rows = run_command(environ, "query", pump, *in_demo)
+        starts = ("Decision 3:", "Saw P2", "Nobody runs the old pump", "Decision 10,", "Decision 15:", "P2 has been")
+        assert [start for start in starts if start not in rows] == []
+
         prompt = run_command(environ, "context", "Draft my weekly update", "--profile", "--as", "ravi", *in_chats)
         assert prompt.startswith("Profile of Ravi\n")
         assert "Nora" not in prompt
@@ -142,6 +150,27 @@ def test_an_interrupted_start_is_completed_by_the_next(tmp_path: Path) -> None:
         assert load_shop(db, shop, datetime.now(UTC) + timedelta(days=1))
         assert list(db.query(count)) == before
         assert not load_shop(db, shop, datetime.now(UTC))
+
+
+@pytest.mark.slow
+def test_changes_of_the_shop_stay_at_the_next_start(tmp_path: Path) -> None:
+    shop = ROOT / "examples" / "shop"
+    with run_server(tmp_path / "data") as url, memql.connect(url) as db:
+        load_shop(db, shop, datetime.now(UTC))
+        db.user("elin").erase()
+        db.remove_document("care", domain="organization")
+        assert find_outdated_answer(db) is None
+        assert not load_shop(db, shop, datetime.now(UTC))
+        assert "care" not in [document.key for document in db.documents()]
+
+
+@pytest.mark.slow
+def test_a_refused_shop_is_reported_without_ending_the_demo(tmp_path: Path) -> None:
+    with run_server(tmp_path / "data") as url:
+        examples = shutil.copytree(ROOT / "examples" / "shop", tmp_path / "shop")
+        (examples / "types.graphql").write_text("type {")
+        (message,) = demo._show_shop(examples, Settings(data=tmp_path / "data"), url.removesuffix("/graphql"), "")
+        assert message.startswith("demo: the shop could not be loaded into `demo-shop`: ")
 
 
 @pytest.mark.slow
