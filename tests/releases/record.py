@@ -19,6 +19,7 @@ import httpx
 
 import memql
 from server import __version__
+from server.cli.typedefs import generate_schema
 from server.cluster.etcd import Get, prefix_end
 from server.cluster.etcd_client import EtcdClient
 from tests.harness.embedding_api import serve_api
@@ -26,7 +27,8 @@ from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, run_etcd
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
-from tests.releases import client_packages, interfaces, sample_chats, sample_data, sample_decisions
+from tests.harness.waiting import wait_until
+from tests.releases import client_packages, interfaces, sample_chats, sample_data, sample_decisions, sample_shop
 from tests.releases.release_files import FOLDER, KEY_PREFIX, SECRET_PREFIX, ask
 from tests.server.conftest import Caller, run_server
 
@@ -48,6 +50,8 @@ def main() -> None:
         draft.mkdir()
         asyncio.run(record_interfaces(draft, work))
         record_client(draft)
+        record_typed_client(draft)
+        record_shop(draft, work / "shop")
         record_applications(draft, work / "clients")
         asyncio.run(record_data(draft, work))
         record_chats(draft, work / "chats")
@@ -71,6 +75,15 @@ async def record_interfaces(release: Path, work: Path) -> None:
 def record_client(release: Path) -> None:
     run_memql("codegen", (FOLDER / "client_operations.graphql").relative_to(ROOT), "--out", release / "client")
     shutil.copy(FOLDER / "client_program.py", release)
+
+
+def record_typed_client(release: Path) -> None:
+    types = (FOLDER / "types.graphql").relative_to(ROOT)
+    operations = (FOLDER / "typed_operations.graphql").relative_to(ROOT)
+    run_memql("codegen", operations, "--typedefs", types, "--out", release / "typed_client")
+    (release / "typed_schema.graphql").write_text(generate_schema(str(ROOT / types)), "utf-8")
+    shutil.copy(ROOT / types, release)
+    shutil.copy(FOLDER / "typed_program.py", release)
 
 
 def record_applications(release: Path, clients: Path) -> None:
@@ -144,9 +157,24 @@ def record_decisions(release: Path, data: Path) -> None:
     pack_tenants(data, release / "decisions.tar.xz")
 
 
+def record_shop(release: Path, data: Path) -> None:
+    """Write a data directory that has the shop with and without partitions, and what each user sees of it."""
+    states = {}
+    with memql.open(data) as server:
+        for tenant, partitions in sample_shop.TENANTS.items():
+            sample_chats.mutate(server, "createTenant", name=tenant, partitions=partitions)
+            with memql.open(data, tenant=tenant) as db:
+                sample_shop.fill(db, (release / "types.graphql").read_text("utf-8"))
+                for user in map(db.user, sample_shop.USERS):
+                    wait_until(lambda user=user: all(sample_shop.read_state(user).values()))
+                states[tenant] = {name: sample_shop.read_state(db.user(name)) for name in sample_shop.USERS}
+    write_json(release / "shop.json", states)
+    pack_tenants(data, release / "shop.tar.xz")
+
+
 def pack_tenants(data: Path, archive_path: Path) -> None:
     for path in data.iterdir():
-        if path.name != "tenants":  # The server's log and address name this machine.
+        if path.is_file():  # The server's log and address name this machine.
             path.unlink()
     pack(data, archive_path)
 

@@ -16,6 +16,7 @@ RELEASES_WITH_DOCUMENTS = [path for path in RELEASES_WITH_CLIENTS if path.name !
 RELEASES_WITH_CHATS = [path for path in RELEASES_WITH_DOCUMENTS if path.name != "0.3.0"]
 """These also have the REST API and mem0's routes."""
 RELEASES_WITH_DECISIONS = [path for path in RELEASES_WITH_CHATS if path.name != "0.4.0"]
+RELEASES_WITH_TYPES = [path for path in RELEASES_WITH_DECISIONS if path.name != "0.5.0"]
 KEY_PREFIX, SECRET_PREFIX = "mk_", "whsec_"
 """Keys and secrets of webhooks are recorded without these, since scanners for leaked credentials look for them."""
 
