@@ -1,5 +1,6 @@
 """What the tenants of a process share."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -12,6 +13,7 @@ from engine.text.annotation import Reader
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser
 from engine.text.rule_extractor import RuleFactExtractor
+from memql.catalog.prompt_rules import NO_PROMPT_RULES, PromptRules
 
 GraphEngine = Literal["kuzu", "ladybug"]
 
@@ -32,6 +34,8 @@ class Environment:
     """Annotates people's messages. Without it, their sentences are labelled one by one."""
     mask_stored_secrets: bool = False
     attachment_readers: tuple[AttachmentReader, ...] = ()
+    read_prompt_rules: Callable[[str], PromptRules] = lambda _: NO_PROMPT_RULES
+    """Returns what a file of type definitions offers to prompts. The server provides it, since the file is GraphQL."""
     priorities: Priorities = field(init=False)
 
     def __post_init__(self) -> None:

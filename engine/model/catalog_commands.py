@@ -72,10 +72,12 @@ class DropIndex(Command):
 
 
 class DeclareTypes(Command):
-    """Replace the type definitions by `text`, from which the `constraints` follow. An empty text removes them."""
+    """Replace the type definitions by `text`, from which the `constraints` follow. An empty text removes them.
+    With `keeps_public_nodes`, a type may become private although every user can still read its present nodes."""
 
     text: str
     constraints: TypeConstraints
+    keeps_public_nodes: bool = False
 
 
 class SetCatalog(Command):

@@ -4,6 +4,7 @@ import asyncio
 import threading
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
+from functools import lru_cache
 from pathlib import Path
 from typing import Self, TypeVar
 
@@ -71,6 +72,7 @@ from engine.tenant.removals import add_removals, add_withheld_echoes, may_remove
 from engine.tenant.tenant_source import OpenedLog
 from engine.text.labels.classifier import is_known_word
 from memql.catalog.catalog import Catalog
+from memql.catalog.prompt_rules import PromptRules
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable
 
@@ -117,6 +119,7 @@ class Tenant:
         self._screening_cache = ScreeningCache(
             lambda position: self.readiness.wait(ReadOptions(stores=["vectors"]), position, WORKER)
         )
+        self._read_prompt_rules = lru_cache(maxsize=1)(environment.read_prompt_rules)
         self._node_names = NodeNames(self.columns, self.parser.is_in_dictionary if self.parser else is_known_word)
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
         self._column_writer = ColumnWriter(journal, self.columns, column_file, lambda: self.catalog, self.limits)
@@ -495,6 +498,10 @@ class Tenant:
         """Return these counts of a copy, for the process that can record them."""
         return self._usage.take_counts() if self._usage else {}
 
+    @property
+    def prompt_rules(self) -> PromptRules:
+        return self._read_prompt_rules(self.catalog.typedefs)
+
     def _create_view(self, scope: Scope, index: ItemIndex) -> ReadView:
         cancellation, deadline = current_cancellation(), self.clock.monotonic() + self.limits.read_ms / 1000
         return ReadView(
@@ -503,7 +510,7 @@ class Tenant:
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
             self._node_names, self.analysis_file, label_sentences, self.embedder, self.reader,
-            self._lifecycle.missing_vector_count, self.clock.now(),
+            self._lifecycle.missing_vector_count, self.clock.now(), self.prompt_rules,
         )  # fmt: skip
 
     async def read(

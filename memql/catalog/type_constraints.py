@@ -80,39 +80,6 @@ class NameProperty:
 
 
 @dataclass(frozen=True, slots=True)
-class ShownProperty:
-    """A property that contexts show, under the name of its field."""
-
-    field: str
-    name: str
-
-
-@dataclass(frozen=True, slots=True)
-class ShownRelation:
-    """Relations that contexts follow to the nodes with a label, and the properties of theirs that they show."""
-
-    field: str
-    type: str
-    direction: Literal["out", "in"]
-    label: str
-    is_list: bool = False
-    properties: tuple[ShownProperty, ...] = ()
-
-
-@dataclass(frozen=True, slots=True)
-class NodeDisplay:
-    """What contexts show of the nodes with a label. `title` is the name of their type, and `caption` the property that
-    stands for one. Unless `is_described`, they are only neighbours of others, and have no more than that."""
-
-    label: str
-    title: str
-    caption: str = ""
-    is_described: bool = False
-    properties: tuple[ShownProperty, ...] = ()
-    relations: tuple[ShownRelation, ...] = ()
-
-
-@dataclass(frozen=True, slots=True)
 class NodeConstraint:
     """The properties of the nodes with a label, and the domain of new ones."""
 
@@ -143,11 +110,6 @@ class TypeConstraints:
     nodes: tuple[NodeConstraint, ...] = ()
     relations: tuple[RelationConstraint, ...] = ()
     name_properties: tuple[NameProperty, ...] = ()
-    displays: tuple[NodeDisplay, ...] = ()
-
-    @cached_property
-    def displays_by_label(self) -> Mapping[str, NodeDisplay]:
-        return {each.label: each for each in self.displays}
 
     def has_names(self, labels: Collection[str]) -> bool:
         """Return whether memories are linked to a node with this kind and these labels by its names."""

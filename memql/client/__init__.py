@@ -39,7 +39,7 @@ from .table import LiveTable, Table
 from .tool_definitions import Tool
 from .tools_sync import Tools
 from .tracked_items import Amount, Goal, GoalPeriod, Sentence, Task, Thread
-from .typedefs import TypedefsChange
+from .typedefs import TypeAccess, TypedefsChange
 from .user_sync import User
 
 if TYPE_CHECKING:
@@ -66,5 +66,5 @@ __all__ = [
     "Grant", "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError",
     "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
     "RetentionTemplate", "Retries", "Sentence", "ServerBusyError", "StatementError", "Table", "Task", "Thread", "Tool",
-    "Tools", "TypedefsChange", "UnavailableError", "User",
+    "Tools", "TypeAccess", "TypedefsChange", "UnavailableError", "User",
 ]  # fmt: skip

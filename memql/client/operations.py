@@ -191,7 +191,8 @@ INFER_TYPEDEFS = Document("InferTypedefs", "query InferTypedefs { result: typede
 
 APPLY_TYPEDEFS = _mutation(
     "applyTypedefs",
-    "... on ApplyTypedefsPayload { position isChanged additions breakingChanges brokenOperations }",
+    "... on ApplyTypedefsPayload { position isChanged additions breakingChanges brokenOperations "
+    "access { name domain publicNodeCount promptFields isScreened } }",
     has_key=False,
 )
 RECORD_EVENTS = _mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }")

@@ -8,6 +8,26 @@ from typing import Any
 
 
 @dataclass(frozen=True, slots=True)
+class TypeAccess:
+    """Who can read the nodes of a type, and what their prompts can get."""
+
+    name: str
+    domain: str
+    """That of new nodes. Every user reads them with "organization", and else their owner and administrators do."""
+    public_node_count: int
+    """The existing nodes that every user can read, whatever the domain is."""
+    prompt_fields: tuple[str, ...]
+    """The fields that a context can show. A relation has what it brings in parentheses."""
+    is_screened: bool
+    """Whether withheld labels keep such nodes out of prompts."""
+
+    @classmethod
+    def parse(cls, result: Mapping[str, Any]) -> TypeAccess:
+        fields = tuple(result["promptFields"])
+        return cls(result["name"], result["domain"].lower(), result["publicNodeCount"], fields, result["isScreened"])
+
+
+@dataclass(frozen=True, slots=True)
 class TypedefsChange:
     """What type definitions have changed, or in a preview would change."""
 
@@ -20,8 +40,15 @@ class TypedefsChange:
     """The changes of the typed API that can break a client."""
     broken_operations: tuple[str, ...]
     """The operations that the server knows of and that fail with the new definitions, each with its error."""
+    access: tuple[TypeAccess, ...] = ()
 
     @classmethod
     def parse(cls, result: Mapping[str, Any]) -> TypedefsChange:
-        lists = (tuple(result[name]) for name in ("additions", "breakingChanges", "brokenOperations"))
-        return cls(result["position"], result["isChanged"], *lists)
+        return cls(
+            position=result["position"],
+            is_changed=result["isChanged"],
+            additions=tuple(result["additions"]),
+            breaking_changes=tuple(result["breakingChanges"]),
+            broken_operations=tuple(result["brokenOperations"]),
+            access=tuple(map(TypeAccess.parse, result.get("access", ()))),
+        )

@@ -17,12 +17,18 @@ if TYPE_CHECKING:
 
 APPLY_MUTATION = """
     mutation ($input: ApplyTypedefsInput!) { answer: applyTypedefs(input: $input) {
-        ... on ApplyTypedefsPayload { position isChanged additions breakingChanges brokenOperations }
+        ... on ApplyTypedefsPayload {
+            position isChanged additions breakingChanges brokenOperations
+            access { name domain publicNodeCount promptFields isScreened }
+        }
         ... on Error { problems { code message hint line column length } }
     } }
 """
 Preview = Annotated[bool, typer.Option("--preview", help="Check everything and show what would change, but don't.")]
-Force = Annotated[bool, typer.Option("--force", help="Go ahead even if that can break clients.")]
+Force = Annotated[
+    bool,
+    typer.Option("--force", help="Go ahead even if that can break clients, or leaves nodes of a private type public."),
+]
 
 
 def apply_typedefs(
@@ -34,7 +40,8 @@ def apply_typedefs(
     """Give your own graph types. They hold for every write, and /graphql/app serves their API.
 
     The file replaces the present definitions. It is refused if data doesn't fit it, or without --force if it can break
-    a client. No data is changed, and [bold]memql undo[/bold] takes it back.
+    a client. No data is changed, and [bold]memql undo[/bold] takes it back. The command shows who can read each type,
+    and what a prompt can get of it.
 
     [bold]memql typedefs apply shop.graphql[/bold]
     """
@@ -116,15 +123,31 @@ def _apply(connection: ConnectionOptions, file: str, text: str | None, *, previe
         _exit_with_places([_to_problem(each) for each in result["problems"]], text or "", file)
     if not result["isChanged"]:
         typer.echo("The tenant has these definitions already." if text else "The tenant has no definitions.")
+        _print_access(result["access"])
         return
     sections = {"Adds": "additions", "Can break clients": "breakingChanges", "Breaks": "brokenOperations"}
     for title, lines in ((title, result[name]) for title, name in sections.items() if result[name]):
         typer.echo("\n".join([f"{title}:", *(f"  {replace_control_characters(line)}" for line in lines)]))
+    _print_access(result["access"])
     if preview:
         print_note("The data fits. Nothing was changed.")
     else:
         undo = " ".join(["memql undo", str(result["position"]), *replace(connection, partition=partition).arguments])
         print_note(f"{'Applied: the API is at /graphql/app' if text else 'Removed'}. To take it back: {undo}")
+
+
+def _print_access(types: Sequence[Mapping[str, Any]]) -> None:
+    if types:
+        typer.echo("Access (readers get all fields by a query, and so does their agent's tool `query`):")
+    for access in types:
+        readers = "its owner and administrators"
+        if access["domain"] == "ORGANIZATION":
+            readers = "every user"
+        elif count := access["publicNodeCount"]:
+            readers += f", but EVERY USER for {count:,} of the present nodes"
+        fields = ", ".join(access["promptFields"]) or "nothing"
+        screening = "" if access["isScreened"] else "; withheld labels don't apply"
+        typer.echo(f"  {access['name']}\n    read by: {readers}\n    a prompt can get: {fields}{screening}")
 
 
 def _to_problem(details: Mapping[str, Any]) -> "Problem":

@@ -64,6 +64,7 @@ from server.http.rest.paths import find_prefix
 from server.http.sign_in import create_sign_in_routes
 from server.partitions.routing import PARTITION_HEADER
 from server.processes.server_process import ServerProcess
+from server.typedefs.prompts import read_prompt_rules
 from server.webhooks.dispatcher import WebhookDispatcher
 from server.webhooks.outbox import Outbox
 from server.webhooks.store import WebhookFiles
@@ -381,6 +382,7 @@ def make_app_from_settings(
             reader=create_reader(settings),
             mask_stored_secrets=settings.mask_stored_secrets,
             attachment_readers=create_attachment_readers(settings, clock),
+            read_prompt_rules=read_prompt_rules,
         ),
         peers.tenants if peers else None,
         is_shared=isinstance(peers, ServerProcess),

@@ -50,12 +50,18 @@ def read_typedefs(text: str, limits: Limits, requests: RequestLimits) -> TypeDef
 def check_in_tenant(view: ReadView, types: TypeDefinitions) -> Refusal | None:
     """Return a refusal if the types contradict the kinds of a tenant, or a computed field is wrong. The view is that of
     an administrator."""
-    constraints, catalog = types.build_constraints(), view.own_catalog
-    names = (catalog.plain_names or PlainNames()).union(constraints.names)
-    catalog = replace(catalog, types=constraints, plain_names=names)
-    problems = [problem for node in types.nodes.values() for problem in _check_kind(catalog, node)]
-    problems = problems or list(islice(_check_computed(replace(view, catalog=catalog), types), MAX_PROBLEMS))
+    view = assume_types(view, types)
+    problems = [problem for node in types.nodes.values() for problem in _check_kind(view.catalog, node)]
+    problems = problems or list(islice(_check_computed(view, types), MAX_PROBLEMS))
     return Refusal(Reason.INVALID, tuple(problems[:MAX_PROBLEMS])) if problems else None
+
+
+def assume_types(view: ReadView, types: TypeDefinitions) -> ReadView:
+    """Return the view with the catalog that it would have if the types were applied."""
+    constraints = types.build_constraints()
+    catalog = view.own_catalog
+    names = (catalog.plain_names or PlainNames()).union(constraints.names)
+    return replace(view, catalog=replace(catalog, types=constraints, plain_names=names))
 
 
 def _check_kind(catalog: Catalog, node: NodeType) -> Iterator[Problem]:

@@ -7,12 +7,9 @@ from typing import Literal
 from memql.catalog.type_constraints import (
     NameProperty,
     NodeConstraint,
-    NodeDisplay,
     PropertyConstraint,
     RelationConstraint,
     ScalarName,
-    ShownProperty,
-    ShownRelation,
     TypeConstraints,
     ValueConstraint,
 )
@@ -96,24 +93,32 @@ class ComputedField(Field):
     arguments: tuple[PropertyField, ...]
 
 
+@dataclass(frozen=True, slots=True)
+class ContextDirective:
+    """`@context`, with the names of its `fields` if it lists them."""
+
+    fields: tuple[str, ...] | None
+
+
 @dataclass(frozen=True, slots=True, eq=False)
 class PropertiesType(Definition):
     """The properties of relations, or of nodes."""
 
     properties: tuple[PropertyField, ...]
+    context: ContextDirective | None
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class NodeType(PropertiesType):
-    """The nodes with a label. `plural` is the name of their list, and `domain` that of new ones. `context` has
-    the names of the fields that contexts show; it is None if they don't describe these nodes."""
+    """The nodes with a label. `plural` is the name of their list, and `domain` that of new ones. Unless
+    `is_screened`, prompts get them even with a withheld label."""
 
     label: str
     plural: str
     domain: Literal["user", "agent", "organization"]
     relations: tuple[RelationField, ...]
     computed: tuple[ComputedField, ...]
-    context: tuple[str, ...] | None = None
+    is_screened: bool = True
 
     @property
     def fields(self) -> list[Field]:
@@ -127,13 +132,6 @@ class NodeType(PropertiesType):
     @property
     def names(self) -> list[PropertyField]:
         return [each for each in self.properties if each.is_name]
-
-    @property
-    def caption(self) -> PropertyField | None:
-        """The field that stands for a node in a context: a name, or else a key that people have chosen."""
-        usual = (each for each in self.properties if each.name in ("name", "title"))
-        fields = (*self.names, *usual, *(each for each in self.keys if not each.is_generated))
-        return next((each for each in fields if not each.type.is_list), None)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -157,7 +155,9 @@ class TypeDefinitions:
         return self.relation_properties[field.properties] if field.properties else None
 
     def find_span(self, field: str) -> Span | None:
-        """Return where the file has a field such as `Product.price`."""
+        """Return where the file has a field such as `Product.price`, or the type of a label."""
+        if labelled := next((node for node in self.nodes.values() if node.label == field), None):
+            return labelled.span
         type_name, _, name = field.partition(".")
         type_ = self.nodes.get(type_name) or self.relation_properties.get(type_name)
         fields: Iterable[Field] = type_.fields if isinstance(type_, NodeType) else type_.properties if type_ else ()
@@ -169,22 +169,6 @@ class TypeDefinitions:
             tuple(NodeConstraint(each.label, each.domain, self._constrain_properties(each)) for each in nodes),
             tuple(constraint for each in nodes for constraint in self._constrain_relations(each)),
             tuple(NameProperty(each.label, it.property, it.has_ordinary_words) for each in nodes for it in each.names),
-            tuple(map(self._display, nodes)) if any(each.context is not None for each in nodes) else (),
-        )
-
-    def _display(self, node: NodeType) -> NodeDisplay:
-        shown, caption = node.context or (), node.caption
-        relations = tuple(
-            ShownRelation(
-                each.name, each.relation_type, each.direction, self.nodes[each.type.name].label, each.type.is_list,
-                _show(filter(is_shown_by_default, own.properties if (own := self.find_properties(each)) else ())),
-            )
-            for each in node.relations
-            if each.name in shown
-        )  # fmt: skip
-        properties = _show(each for each in node.properties if each.name in shown and each is not caption)
-        return NodeDisplay(
-            node.label, node.name, caption.property if caption else "", node.context is not None, properties, relations
         )
 
     def _constrain_properties(self, type_: PropertiesType | None) -> tuple[PropertyConstraint, ...]:
@@ -202,13 +186,3 @@ class TypeDefinitions:
                 self._constrain_properties(self.find_properties(field)),
                 None if field.type.is_list else "source" if is_out else "target",
             )  # fmt: skip
-
-
-def is_shown_by_default(field: Field) -> bool:
-    """Return whether `@context` without `fields` shows a field. Generated IDs and JSON are for programs."""
-    is_for_programs = field.type.name == "JSON" or (isinstance(field, PropertyField) and field.is_generated)
-    return not (isinstance(field, ComputedField) or is_for_programs or field.deprecation)
-
-
-def _show(fields: Iterable[PropertyField]) -> tuple[ShownProperty, ...]:
-    return tuple(ShownProperty(each.name, each.property) for each in fields)

@@ -41,6 +41,7 @@ from server.typedefs.definitions import (
     SCALARS,
     TIMES,
     ComputedField,
+    ContextDirective,
     Definition,
     EnumType,
     EnumValue,
@@ -51,7 +52,6 @@ from server.typedefs.definitions import (
     PropertyField,
     RelationField,
     TypeDefinitions,
-    is_shown_by_default,
 )
 from server.typedefs.naming import lower_first, pluralize
 
@@ -59,7 +59,7 @@ D = TypeVar("D", bound=Definition)
 INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE = "INVALID_TYPEDEFS", "UNSUPPORTED_DIRECTIVE"
 
 _SCHEMA = build_schema("""
-    directive @node(labels: [String!], domain: Domain! = USER) on OBJECT
+    directive @node(labels: [String!], domain: Domain! = USER, screened: Boolean! = true) on OBJECT
     directive @plural(value: String!) on OBJECT
     directive @context(fields: [String!]) on OBJECT
     directive @relationshipProperties on OBJECT
@@ -180,9 +180,10 @@ class _Parser:
         return EnumType(*self._read_head(node), tuple(self._index(values).values()))
 
     def _read_properties(self, node: ObjectTypeDefinitionNode) -> PropertiesType:
-        self._read_directives(node, ("relationshipProperties",))
+        directives = self._read_directives(node, ("relationshipProperties", "context"))
         fields = [self._read_property(each, ("alias", "default")) for each in node.fields or ()]
-        return PropertiesType(*self._read_head(node), self._check_properties(node, self._index(fields).values()))
+        properties = self._check_properties(node, self._index(fields).values())
+        return PropertiesType(*self._read_head(node), properties, self._read_context(node, directives, properties))
 
     def _read_node(self, node: ObjectTypeDefinitionNode) -> NodeType:
         name, directives = node.name.value, self._read_directives(node, ("node", "plural", "context"))
@@ -197,24 +198,40 @@ class _Parser:
         self._check_stored_name(labels[0], node)
         self._check_name(plural, node)
         fields = self._index(map(self._read_field, node.fields or ())).values()
+        domain = options.get("domain", "USER").lower()
+        is_screened = options.get("screened", True)
+        if not is_screened and domain != "organization":
+            hint = "remove `screened`, or add `domain: ORGANIZATION` if this is a catalog that every user may read"
+            self._add_problem("private nodes are always screened for withheld labels", self._span(node), hint)
+
         return NodeType(
             *self._read_head(node),
-            self._check_properties(node, (each for each in fields if isinstance(each, PropertyField))),
-            labels[0], lower_first(plural), options.get("domain", "USER").lower(),
-            tuple(each for each in fields if isinstance(each, RelationField)),
-            tuple(each for each in fields if isinstance(each, ComputedField)),
-            self._read_context(node, directives["context"].get("fields"), fields) if "context" in directives else None,
-        )  # fmt: skip
+            properties=self._check_properties(node, (field for field in fields if isinstance(field, PropertyField))),
+            context=self._read_context(node, directives, fields),
+            label=labels[0],
+            plural=lower_first(plural),
+            domain=domain,
+            relations=tuple(field for field in fields if isinstance(field, RelationField)),
+            computed=tuple(field for field in fields if isinstance(field, ComputedField)),
+            is_screened=is_screened,
+        )
 
-    def _read_context(self, node: Node, names: Sequence[str] | None, fields: Collection[Field]) -> tuple[str, ...]:
-        """Return the names of the fields that contexts show."""
+    def _read_context(
+        self, node: Node, directives: Mapping[str, Mapping[str, Any]], fields: Collection[Field]
+    ) -> ContextDirective | None:
+        if "context" not in directives:
+            return None
+        names = directives["context"].get("fields")
         if names is None:
-            return tuple(each.name for each in fields if is_shown_by_default(each))
-        stored = [each.name for each in fields if not isinstance(each, ComputedField)]
-        for name in (each for each in names if each not in stored):
+            return ContextDirective(None)
+
+        stored = [field.name for field in fields if not isinstance(field, ComputedField)]
+        for name in (name for name in names if name not in stored):
             hint = suggest_name(name, stored) or "name properties and relations of this type, and no computed field"
+            if "." in name:
+                hint = "list a field of a relation or of a neighbor in the `@context` of its own type"
             self._add_problem(f"`@context` can't show `{name[:80]}`", self._span(node), hint)
-        return tuple(names)
+        return ContextDirective(tuple(names))
 
     def _check_properties(
         self, node: ObjectTypeDefinitionNode, fields: Iterable[PropertyField]

@@ -22,14 +22,14 @@ type Product @node(domain: ORGANIZATION) @context(fields: ["price", "note", "sup
   supplier: Supplier @relationship(type: "SUPPLIES", direction: IN)
   orders: [Order!]! @relationship(type: "FOR", direction: IN, properties: "Line")
 }
-type Supplier @node(domain: ORGANIZATION) @context {
+type Supplier @node(domain: ORGANIZATION) @context(fields: ["country", "manager"]) {
   name: String! @name
   country: String
   manager: Person @relationship(type: "MANAGES", direction: IN)
 }
 type Person @node(domain: ORGANIZATION) { name: String! salary: Int }
 type Order @node { code: String! @unique }
-type Line @relationshipProperties { quantity: Int }
+type Line @relationshipProperties @context { quantity: Int }
 type Pet @node @context { name: String! @name species: String }
 """
 DATA = """CREATE (leaf:Supplier {name: 'Leaf & Co', country: 'India', domain: 'organization'}),

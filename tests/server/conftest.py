@@ -44,6 +44,7 @@ from server.graphql.tenant_access import TenantAccess
 from server.http.app import RequestMiddleware, make_app
 from server.http.graphql_http import Endpoint
 from server.http.http_protocol import WebSocketProtocol
+from server.typedefs.prompts import read_prompt_rules
 from tests.harness.rule_extractor import commands_use_rules
 from tests.harness.servers.copy_pair import STALENESS, run_copy_pair
 from tests.harness.servers.process_pair import run_process_pair
@@ -202,7 +203,13 @@ async def run_server(
     share its documents, so that each is validated and compiled once."""
     server_clock = clock or SystemClock()
     server_settings = Settings(data=data, **{"console": None, "processes": PROCESSES, **settings})
-    environment = Environment(server_clock, server_settings.limits, embedder=model, consolidate=consolidate)
+    environment = Environment(
+        server_clock,
+        server_settings.limits,
+        embedder=model,
+        consolidate=consolidate,
+        read_prompt_rules=read_prompt_rules,
+    )
     environment = replace(environment, extractor=extractor or environment.extractor, reader=reader, parser=parser)
     if server_settings.processes > 1:
         async with (

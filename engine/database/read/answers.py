@@ -27,7 +27,7 @@ from engine.model.documents import is_section, read_body
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState, RelationState, create_item_state
 from engine.model.tracked_items import read_sort
-from memql.catalog.catalog import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM, PINNED, Catalog
+from memql.catalog.catalog import ANNOTATION_PROPERTY, ANSWER_KIND, ANSWERED_FROM, PINNED
 
 SourceChange: TypeAlias = Literal["corrected", "superseded", "forgotten"]
 
@@ -107,8 +107,8 @@ def _load_sources(view: ReadView, rows: Numbers, record: _NextRecord = _NO_RECOR
     for relation in relations:
         given, label = find_version_read(view, items[relation.target], relation), str(relation.properties.get("label"))
         current = record.items.get(relation.target, items[relation.target])
-        if label.startswith(LABEL_PREFIX) and find_displays(view.catalog, given):
-            change = _find_node_change(view.catalog, given, current)
+        if label.startswith(LABEL_PREFIX) and find_displays(view, given):
+            change = _find_node_change(view, given, current)
             node = first_nodes.setdefault((relation.source, label), given)
             if not change and node.root != given.root:
                 is_lost = has_lost_relation(view, node, given.root, relation.born, record.events)
@@ -119,11 +119,11 @@ def _load_sources(view: ReadView, rows: Numbers, record: _NextRecord = _NO_RECOR
     return sources
 
 
-def _find_node_change(catalog: Catalog, before: ItemState, after: ItemState) -> SourceChange | None:
+def _find_node_change(view: ReadView, before: ItemState, after: ItemState) -> SourceChange | None:
     """Like `find_change`, for a node of which a context has shown only some properties."""
     if after.retired:
         return "forgotten"
-    if read_shown(catalog, before) != read_shown(catalog, after):
+    if read_shown(view, before) != read_shown(view, after):
         return "corrected"
     return "superseded" if after.valid_to < before.valid_to else None
 
@@ -132,7 +132,7 @@ def _load_dependents(view: ReadView, roots: Numbers, record: _NextRecord = _NO_R
     """Return the sources on which answers have relied, and which are these items."""
     uses = find_uses(view, roots)
     rows = uses.rows
-    if view.catalog.types.displays:
+    if view.prompt_rules.displays:
         of_nodes = view.scope.columns.are_of_kinds(uses.origins, list_own_kinds(view.catalog))
         rows = np.union1d(rows, view.expand(np.unique(uses.ends[of_nodes]), "out", [ANSWERED_FROM]).rows)
     wanted = set(uses.rows.tolist())
@@ -141,7 +141,8 @@ def _load_dependents(view: ReadView, roots: Numbers, record: _NextRecord = _NO_R
 
 def _list_ends(view: ReadView, rows: Numbers) -> Numbers:
     """Return the roots at the ends of those of these relations that contexts show."""
-    adjacency, displays = view.adjacency, view.catalog.types.displays
+    adjacency = view.adjacency
+    displays = view.prompt_rules.displays.values()
     rows = rows[adjacency.are_of_kinds(rows, {field.type for each in displays for field in each.relations})]
     return np.union1d(adjacency.column("source")[rows], adjacency.column("target")[rows])
 
@@ -169,7 +170,7 @@ def find_outdated_answers(view: ReadView) -> Numbers:
     scope = view.scope
     has_ended = scope.select(scope.accessible_mask, lambda rows: scope.columns.column("died")[rows] <= view.position)
     changed_roots = np.unique(scope.columns.column("root")[np.flatnonzero(has_ended)])
-    if view.catalog.types.displays:
+    if view.prompt_rules.displays:
         ends = _list_ends(view, np.flatnonzero(view.adjacency.column("died") <= view.position))
         changed_roots = np.union1d(changed_roots, ends)
     sources = _load_dependents(view, changed_roots)
@@ -194,7 +195,7 @@ def _find_changes(view: ReadView, events: Sequence[Event]) -> tuple[dict[int, It
     changed = [
         root
         for root, item in after.items()
-        if find_change(before[root], item) or read_shown(view.catalog, before[root]) != read_shown(view.catalog, item)
+        if find_change(before[root], item) or read_shown(view, before[root]) != read_shown(view, item)
     ]
     return after, changed
 

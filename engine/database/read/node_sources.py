@@ -12,22 +12,21 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.events import Event, RelationRecorded, RelationRetired
 from engine.model.state import ItemState, RelationState
-from memql.catalog.catalog import Catalog
-from memql.catalog.type_constraints import NodeDisplay
+from memql.catalog.prompt_rules import NodeDisplay
 
 LABEL_PREFIX = "S"
 
 
-def find_displays(catalog: Catalog, item: ItemState) -> list[NodeDisplay]:
+def find_displays(view: ReadView, item: ItemState) -> list[NodeDisplay]:
     """Return what contexts show of an item; nothing unless it is a typed node."""
-    displays = catalog.types.displays_by_label
-    labels = (item.kind, *item.labels) if displays and catalog.is_own_kind(item.kind) else ()
+    displays = view.prompt_rules.displays
+    labels = (item.kind, *item.labels) if displays and view.catalog.is_own_kind(item.kind) else ()
     return [displays[label] for label in labels if label in displays]
 
 
-def read_shown(catalog: Catalog, item: ItemState) -> Mapping[str, object]:
+def read_shown(view: ReadView, item: ItemState) -> Mapping[str, object]:
     """Return the properties that a context may show of a node."""
-    displays = find_displays(catalog, item)
+    displays = find_displays(view, item)
     names = {name for each in displays for name in (each.caption, *(it.name for it in each.properties))}
     return {name: item.properties.get(name) for name in names}
 
@@ -38,7 +37,7 @@ def has_lost_relation(
     """Return whether a relation between a node and the root of a neighbour has ended or changed after the position
     `answered`, also by the `events` of the next record. If they had none then, it has ended while the answer was being
     written."""
-    fields = [field for display in find_displays(view.catalog, node) for field in display.relations]
+    fields = [field for display in find_displays(view, node) for field in display.relations]
     column, kinds = view.adjacency.column, {each.type for each in fields}
     rows = view.adjacency.rows_at(np.array([node.root]))
     rows = rows[(column("source")[rows] == neighbour) | (column("target")[rows] == neighbour)]

@@ -34,6 +34,7 @@ from engine.runtime.cancellation import current_cancellation
 from engine.runtime.refusals import RefusedError
 from engine.text.annotation import Reader
 from memql.catalog.catalog import Catalog
+from memql.catalog.prompt_rules import NO_PROMPT_RULES, PromptRules
 from memql.errors import Problem, Reason, Refusal, over_limit
 
 
@@ -79,6 +80,7 @@ class ReadView:
     missing_vector_count: int = 0
     now: int = 0
     """When the read began, in microseconds, whatever times it asks for."""
+    prompt_rules: PromptRules = NO_PROMPT_RULES
     redact: Callable[[ItemState], ItemState] | None = None
     """In a view for a prompt, what takes the withheld words out of each item: see engine/memory/withholding."""
     redaction_state: int = 0

@@ -15,6 +15,7 @@ from engine.database.write.decide.decision import Decision, DecisionView, with_s
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.database.write.uniqueness import DuplicateFinder, GroupKeys
+from engine.model.catalog_commands import DeclareTypes
 from engine.model.commands import CommandRequest, Curate, Principal
 from engine.model.events import ItemRecorded, RelationRecorded, TypesDeclared
 from engine.model.state import NEVER, ItemState, RelationState
@@ -36,7 +37,11 @@ def check_types(
     """Return a refusal if the types would not hold after the decision. `view` is the state before it."""
     match decision.events:
         case (TypesDeclared(constraints=types), *_):
-            return None if types == view.catalog.types else _check_existing_data(view, keys, adjacency, types)
+            if types == view.catalog.types:
+                return None
+            refusal = _check_existing_data(view, keys, adjacency, types)
+            is_forced = isinstance(request.command, DeclareTypes) and request.command.keeps_public_nodes
+            return refusal if refusal or is_forced else _check_domains(view, keys, types)
     types = view.catalog.types
     events = [
         event
@@ -174,6 +179,30 @@ def _check_existing_data(
         for subject, problem in sorted(examples, key=lambda example: example[1].place)
     )  # fmt: skip
     return Refusal(Reason.CONFLICT, problems) if problems else None
+
+
+def _check_domains(view: DecisionView, keys: GroupKeys, types: TypeConstraints) -> Refusal | None:
+    """Return a refusal if a type of the organization becomes private while it has nodes, which keep their domain. The
+    place of each problem is a label."""
+    were_public = {node.label for node in view.catalog.types.nodes if node.domain == "organization"}
+    labels = were_public & {node.label for node in types.nodes if node.domain != "organization"}
+    if not labels:
+        return None
+
+    counts: Counter[str] = Counter()
+    for item in keys.scan_labels(view.catalog, labels, view.next_dense):
+        if item.domain == "organization" and item.valid_to > view.recorded_at:
+            counts.update(labels.intersection(find_typed_labels(view.catalog, types, item)))
+
+    hint = (
+        "a node keeps its domain: apply the file with `force`, then copy the nodes to their owners and erase the "
+        'public ones, as in "Make a type private" in docs/guides/named-nodes.md'
+    )
+    problems = []
+    for label, count in sorted(counts.items())[:MAX_PROBLEMS]:
+        message = f"`{label}` would be private, but every user could still read {count:,} of its nodes"
+        problems.append(Problem(DATA_MISMATCH, message, label, hint))
+    return Refusal(Reason.CONFLICT, tuple(problems)) if problems else None
 
 
 def _find_violations(

@@ -79,10 +79,11 @@ class Sources:
             : request.max_tokens // _TOKENS_PER_LINE
         ]
         self.draft.prepare([each.message for each in (*likely, *(line.sentences[0] for line in self.pinned))])
-        types, self._nodes = view.catalog.types, None
+        self._nodes = None
         self.lacks_nodes = False
         """Whether no node is described only because their names are still being read."""
-        if types.displays and types.name_properties and request.wants_nodes and not request.is_overview:
+        has_nodes = view.prompt_rules.displays and view.catalog.types.name_properties
+        if has_nodes and request.wants_nodes and not request.is_overview:
             table = view.node_names.update(view.catalog, view.index, view.scope.count)
             self._nodes = table and NamedNodes(corpus, table, request, self.candidates, self.draft)
             self.lacks_nodes = table is None

@@ -72,8 +72,8 @@ def find_withheld_echoes(view: ReadView, roots: Iterable[int]) -> set[int] | Non
 
 
 def _find_screening(view: ReadView) -> Screening:
-    labels, displays = view.catalog.settings.withheld_labels, view.catalog.types.displays
-    return view.screening_cache.find((labels, MessageReader(view).vector_state, displays))
+    labels = view.catalog.settings.withheld_labels
+    return view.screening_cache.find((labels, MessageReader(view).vector_state, view.prompt_rules))
 
 
 class WithheldVersions:

@@ -128,7 +128,7 @@ class Screener:
 
     def _is_labelled_otherwise(self, item: ItemState, text: str, repeats: Callable[[str], bool]) -> bool:
         """Return whether an item has a label apart from its main text."""
-        values = [*map(item.properties.get, _OTHER_TEXTS), *read_shown(self._view.catalog, item).values()]
+        values = [*map(item.properties.get, _OTHER_TEXTS), *read_shown(self._view, item).values()]
         members = (each for value in values for each in (value if isinstance(value, list) else (value,)))
         others = (it for it in members if isinstance(it, str) and it not in text)
         sentences = [sentence for other in others for sentence in split_sentences(other)]

@@ -14,6 +14,7 @@ from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.catalog.type_constraints import NO_TYPES
 from memql.errors import Problem, Reason, Refusal
+from server.graphql.app.access import TypeAccess, describe_access
 from server.graphql.app.administration import ApiChange, compare_typedefs
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.mutations.field import create_mutation
@@ -30,7 +31,10 @@ class ApplyTypedefsInput:
         "The definitions in GraphQL, which replace the present ones; null removes them. At most "
         "`requests.document_characters`."
     )
-    force: bool = strawberry.field(default=False, description="Applies them even if that can break clients.")
+    force: bool = strawberry.field(
+        default=False,
+        description="Applies them even if that can break clients, or leaves nodes of a private type public.",
+    )
     dry_run: bool = strawberry.field(default=False, description="Checks them and the data, and changes nothing.")
 
 
@@ -44,6 +48,7 @@ class ApplyTypedefsPayload:
         "The operations that fail with the new definitions, each with its error. The server knows the trusted "
         "documents, and those that clients have sent since it started and the definitions last changed."
     )
+    access: list[TypeAccess] = field("Who can read each type of nodes, and what a prompt can get of it.")
 
 
 async def _apply_typedefs(info: ResolverInfo, input_: ApplyTypedefsInput) -> ApplyTypedefsPayload | Refusal:
@@ -62,13 +67,20 @@ def _apply(
     context: Context, input_: ApplyTypedefsInput, documents: Sequence[DocumentNode], tenant: Tenant
 ) -> ApplyTypedefsPayload:
     types = None if input_.text is None else unwrap(read_typedefs(input_.text, tenant.limits, context.limits))
+    access: list[TypeAccess] = []
     if types:
         options = ReadOptions(at_least=tenant.position)
         unwrap(tenant.read_sync(lambda view: check_in_tenant(view, types), context.principal, options))
+        access = unwrap(tenant.read_sync(lambda view: describe_access(view, types), context.principal, options))
+
     old_text = tenant.catalog.typedefs
     old_types = parse_typedefs(old_text)
     change = compare_typedefs(None if isinstance(old_types, Refusal) else old_types, types, documents)
-    command = DeclareTypes(text=input_.text or "", constraints=types.build_constraints() if types else NO_TYPES)
+    command = DeclareTypes(
+        text=input_.text or "",
+        constraints=types.build_constraints() if types else NO_TYPES,
+        keeps_public_nodes=input_.force,
+    )
     position = tenant.position
     if input_.dry_run or (change.breaking_changes and not input_.force):
         _locate_refusal(tenant.preview(command, context.principal), types)
@@ -78,7 +90,9 @@ def _apply(
         receipt = tenant.write_sync(command, context.principal)
         _locate_refusal(receipt, types)
         position = unwrap(receipt).position
-    return ApplyTypedefsPayload(position=Position(position), is_changed=command.text != old_text, **change._asdict())
+    return ApplyTypedefsPayload(
+        position=Position(position), is_changed=command.text != old_text, access=access, **change._asdict()
+    )
 
 
 def _locate_refusal(outcome: object, types: TypeDefinitions | None) -> None:

@@ -40,7 +40,7 @@ class OutdatedAnswerFeed:
         ]
         relation_changes = [
             event
-            for event in (record.events if tenant.catalog.types.displays else ())
+            for event in (record.events if tenant.prompt_rules.displays else ())
             if isinstance(event, RelationRetired) or (isinstance(event, RelationRecorded) and event.previous)
         ]
         if not (changes or relation_changes) or ANSWERED_FROM not in tenant.columns.codes:

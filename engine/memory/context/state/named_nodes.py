@@ -21,7 +21,7 @@ from engine.model.state import ItemState
 from engine.text.annotation import Attribution
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.labels.labels import Ask
-from memql.catalog.type_constraints import NodeDisplay
+from memql.catalog.prompt_rules import NodeDisplay
 
 _MAX_LINES = 4
 _MAX_READ_MATCHES, _MAX_READ_SENTENCES, _MAX_LINKED_MEMORIES = 12, 20, 500
@@ -45,7 +45,7 @@ class NamedNodes:
         self, corpus: Corpus, table: NameTable, request: Request, candidates: Sequence[Candidate], draft: Draft
     ) -> None:
         view = self._view = corpus.view
-        self._draft, self._displays = draft, view.catalog.types.displays_by_label
+        self._draft, self._displays = draft, view.prompt_rules.displays
         self._finder, self._candidates = NodeFinder(view, table), candidates
         self._corpus, self._request = corpus, request
         principal = view.scope.principal

@@ -25,7 +25,7 @@ from engine.memory.context.text import NOT_THE_USERS, join_lines
 from engine.model.state import ItemState
 from engine.text.analyzer import split_identifier
 from engine.text.speaker_labels import quote_name
-from memql.catalog.type_constraints import NodeDisplay, ShownProperty, ShownRelation
+from memql.catalog.prompt_rules import NodeDisplay, ShownProperty, ShownRelation
 from memql.syntax import quoting
 from memql.types.graph_values import entity_property
 from memql.types.values import to_plain_json
@@ -70,7 +70,7 @@ class NodeWriter:
 
     def __init__(self, corpus: Corpus, stems: Set[str], named: Set[int]) -> None:
         self._corpus, self._view, self._stems, self._named = corpus, corpus.view, stems, named
-        self._displays = corpus.view.catalog.types.displays_by_label
+        self._displays = corpus.view.prompt_rules.displays
 
     def asks_about(self, display: NodeDisplay) -> bool:
         """Return whether the request has the name of a type, or of one of its fields."""

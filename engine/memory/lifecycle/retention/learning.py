@@ -106,7 +106,7 @@ class _Batch:
                 if isinstance(feedback, str) and feedback in _FEEDBACK_GAINS:
                     self._add(root, f"{feedback}_count", sign, _FEEDBACK_GAINS[feedback])
         # Typed nodes are cited together because they are related already, and their graph is the application's.
-        paired = sorted(root for root, item in cited.items() if not find_displays(view.catalog, item))
+        paired = sorted(root for root, item in cited.items() if not find_displays(view, item))
         if not learned_version and len(paired) <= _MAX_PAIRED_ITEMS and not view.catalog.is_declared(CITED_WITH):
             self._pairs.update(combinations(paired, 2))
 

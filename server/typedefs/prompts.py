@@ -1,0 +1,102 @@
+"""What type definitions offer to prompts.
+
+This is computed from the text of a file, and never stored. So a rule that closes a leak also holds for the files that
+an earlier release has applied.
+"""
+
+from collections.abc import Iterable, Iterator
+
+from memql.catalog.prompt_rules import NO_PROMPT_RULES, NodeDisplay, PromptRules, ShownProperty, ShownRelation
+from memql.errors import Refusal
+from server.typedefs.definitions import Field, NodeType, PropertiesType, PropertyField, RelationField, TypeDefinitions
+from server.typedefs.parser import parse_typedefs
+
+
+def read_prompt_rules(text: str) -> PromptRules:
+    """Return the rules of the file that a tenant has applied."""
+    types = parse_typedefs(text)
+    return NO_PROMPT_RULES if isinstance(types, Refusal) else build_prompt_rules(types)
+
+
+def build_prompt_rules(types: TypeDefinitions) -> PromptRules:
+    nodes = types.nodes.values()
+    has_context = any(node.context for node in nodes)
+    return PromptRules(
+        {node.label: _build_display(types, node) for node in nodes} if has_context else {},
+        frozenset(node.label for node in nodes if not node.is_screened),
+    )
+
+
+def list_prompt_fields(types: TypeDefinitions, rules: PromptRules, node: NodeType) -> Iterator[str]:
+    """Yield the fields of a type that a context can show. A relation has what it brings in parentheses, as in
+    `supplier (Supplies.leadDays, Supplier.name)`."""
+    is_neighbour = any(field.label == node.label for display in rules.displays.values() for field in display.relations)
+    if not (node.context or is_neighbour):
+        return
+    yield from _list_own_fields(rules, node)
+
+    fields = {field.name: field for field in node.relations}
+    for relation in rules.displays[node.label].relations:
+        field = fields[relation.field]
+        neighbour = types.nodes[field.type.name]
+        names = [f"{field.properties}.{shown.field}" for shown in relation.properties]
+        names += [f"{neighbour.name}.{name}" for name in _list_own_fields(rules, neighbour)]
+        yield f"{field.name} ({', '.join(names)})" if names else field.name
+
+
+def _list_own_fields(rules: PromptRules, node: NodeType) -> Iterator[str]:
+    if caption := _find_caption(node):
+        yield caption.name
+    yield from (shown.field for shown in rules.displays[node.label].properties)
+
+
+def _build_display(types: TypeDefinitions, node: NodeType) -> NodeDisplay:
+    caption = _find_caption(node)
+    return NodeDisplay(
+        label=node.label,
+        title=node.name,
+        caption=caption.property if caption else "",
+        is_described=node.context is not None,
+        properties=_show_properties(types, node, (field for field in node.properties if field is not caption)),
+        relations=tuple(_show_relation(types, field) for field in node.relations if _is_offered(types, node, field)),
+    )
+
+
+def _find_caption(node: NodeType) -> PropertyField | None:
+    """Return the field that stands for a node in a context: a name, or else a key that people have chosen. A key may
+    be an address or the number of an account, so a type that lists its fields has to list it."""
+    listed = node.context.fields if node.context else None
+    usual_names = (field for field in node.properties if field.name in ("name", "title"))
+    keys = (key for key in node.keys if not key.is_generated and (listed is None or key.name in listed))
+    return next((field for field in (*node.names, *usual_names, *keys) if not field.type.is_list), None)
+
+
+def _show_relation(types: TypeDefinitions, field: RelationField) -> ShownRelation:
+    own_type = types.find_properties(field)
+    return ShownRelation(
+        field=field.name,
+        type=field.relation_type,
+        direction=field.direction,
+        label=types.nodes[field.type.name].label,
+        is_list=field.type.is_list,
+        properties=_show_properties(types, own_type, own_type.properties) if own_type else (),
+    )
+
+
+def _show_properties(
+    types: TypeDefinitions, type_: PropertiesType, fields: Iterable[PropertyField]
+) -> tuple[ShownProperty, ...]:
+    return tuple(ShownProperty(field.name, field.property) for field in fields if _is_offered(types, type_, field))
+
+
+def _is_offered(types: TypeDefinitions, type_: PropertiesType, field: Field) -> bool:
+    if type_.context is None:
+        return False
+    if type_.context.fields is not None:
+        return field.name in type_.context.fields
+    if field.deprecation:
+        return False
+    if isinstance(field, PropertyField):
+        return not field.is_generated and field.type.name != "JSON"  # These are for programs.
+    # Nobody has asked for this relation, so the type at its other end has to offer itself.
+    return types.nodes[field.type.name].context is not None
