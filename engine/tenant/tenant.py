@@ -311,7 +311,8 @@ class Tenant:
     def _plan(self, plan: Callable[[StoredItems], ErasurePlan], erased: Set[int]) -> ErasurePlan:
         try:
             with self.committer.paused(), self.journal.read_connection() as db:
-                data = StoredItems(ItemIndex(db, self._names), self.columns, self.adjacency, self._read_record)
+                index = ItemIndex(db, self._names)
+                data = StoredItems(index, self.columns, self.adjacency, self.catalog, self._read_record)
                 data.erased_mask[list(erased)] = True
                 with self._guard_reads():
                     return plan(data)

@@ -262,7 +262,7 @@ class CommitGroup:
         if not isinstance(command, EraseItem | Undo | RecordVectors | CopyRecord):
             self.read_items = self._read_link_targets(command)
             return decide(self, request)
-        data = StoredItems(self.index, self.columns, self.adjacency, self.record)
+        data = StoredItems(self.index, self.columns, self.adjacency, self.catalog, self.record)
         match command:
             case EraseItem():
                 return decide_erasure(self, data, command, request)

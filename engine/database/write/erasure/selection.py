@@ -8,6 +8,7 @@ from functools import cached_property
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.write.erasure.earlier_nodes import find_earlier_nodes
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.commands import RETENTION_ID, EraseItem, Principal
 from engine.model.documents import is_section, read_body, read_document_details
@@ -123,7 +124,7 @@ class _EarlierLives:
 
     def find(self, items: Sequence[ItemState]) -> dict[int, int]:
         """Return the roots of the earlier lives of these items, oldest first, each with the root of its item."""
-        origins: dict[int, int] = {}
+        origins = find_earlier_nodes(self._data, items)
         sections: defaultdict[int, list[ItemState]] = defaultdict(list)
         messages: defaultdict[int, list[ItemState]] = defaultdict(list)
         for item in items:

@@ -13,6 +13,7 @@ from engine.database.projections.columns.visibility import Columns, Mask, Number
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState
+from memql.catalog.catalog import Catalog
 
 STATEMENT_COMMAND = "Curate"
 """The command of records that hold several writes."""
@@ -25,9 +26,16 @@ class StoredItems:
     record at a position."""
 
     def __init__(
-        self, index: ItemIndex, columns: Columns, adjacency: Adjacency, read_record: Callable[[int], Record]
+        self,
+        index: ItemIndex,
+        columns: Columns,
+        adjacency: Adjacency,
+        catalog: Catalog,
+        read_record: Callable[[int], Record],
     ) -> None:
-        self.index, self.columns = index, columns
+        self.index = index
+        self.columns = columns
+        self.catalog = catalog
         self._adjacency = adjacency
         self._count = columns.count
         self._read_record = read_record
