@@ -42,6 +42,13 @@ def test_released_typed_client_runs(release, db):
     assert program.stdout == "done\n", program.stderr
 
 
+def test_stored_types_offer_a_prompt_only_what_they_list(db):
+    text = db.user(USERS[0]).context("How much is the Chai, and who is the contact of Leaf & Co?").text
+    assert "supplier: “Leaf & Co” (country “India”)" in text
+    assert "2.75" not in text
+    assert "example.org" not in text
+
+
 def test_shop_is_the_same_and_follows_changes(release, db, tenant):
     assert {name: read_state(db.user(name)) for name in USERS} == read_json(release / "shop.json")[tenant]
     assert not db.apply_typedefs((release / "types.graphql").read_text("utf-8")).is_changed

@@ -83,6 +83,7 @@ class ReadView:
     prompt_rules: PromptRules = NO_PROMPT_RULES
     redact: Callable[[ItemState], ItemState] | None = None
     """In a view for a prompt, what takes the withheld words out of each item: see engine/memory/withholding."""
+    redact_relation: Callable[[RelationState], RelationState] | None = None
     redaction_state: int = 0
     """It changes with what `redact` takes out of a version, so that analyses of the rest can be cached."""
     has_unscreened: bool = False
@@ -204,7 +205,8 @@ class ReadView:
         `expand`."""
         numbers = np.fromiter(rows, np.int64)
         have_ended = self.adjacency.column("died")[numbers] <= self.position
-        return self.relation_cache.read(numbers.tolist(), have_ended.tolist(), self.index.relations)
+        relations = self.relation_cache.read(numbers.tolist(), have_ended.tolist(), self.index.relations)
+        return list(map(self.redact_relation, relations)) if self.redact_relation else relations
 
     def sources(self, roots: Iterable[int]) -> dict[int, list[ItemState]]:
         """Return, for each identity, the events that it was derived from, directly or indirectly, in the order of

@@ -7,9 +7,12 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 
 import numpy as np
+from cachetools import LRUCache
 from numpy.typing import NDArray
 
 from engine.text.passages import Span
+
+_MAX_LABELLED_TEXTS = 100_000
 
 
 class Verdict(IntEnum):
@@ -34,6 +37,8 @@ class Screening:
     """For each of these roots, those of the items that repeat its terms."""
     last_turns: dict[int, tuple[Verdict, frozenset[int]]] = field(default_factory=dict)
     """For each stream whose last message of a person isn't clean, its verdict and its withheld terms."""
+    labelled_texts: LRUCache[int, bool] = field(default_factory=lambda: LRUCache(_MAX_LABELLED_TEXTS))
+    """Whether the text of a relation has one of the labels, by its hash."""
     lock: threading.Lock = field(default_factory=threading.Lock)
 
 

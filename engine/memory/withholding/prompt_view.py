@@ -19,6 +19,7 @@ from engine.database.read.tracked_items import read_sentence_links
 from engine.memory.context.messages import MessageReader
 from engine.memory.reads.fiction import may_have_fiction, tell_fiction
 from engine.memory.reads.model_view import withhold_versions
+from engine.memory.withholding.relations import RelationScreener
 from engine.memory.withholding.screener import ALL, Screener
 from engine.model.documents import is_section
 from engine.model.state import ItemState
@@ -57,9 +58,12 @@ def withhold_labels(view: ReadView, *, keeps_rest: bool = True) -> ReadView:
     withheld = WithheldVersions(view, names, screening := _find_screening(view))
     hidden = withheld.find(keeps_rest=keeps_rest)
     return replace(
-        withhold_versions(view, hidden), redact=partial(_redact, screening, withheld.further_spans),
-        redaction_state=hash((names, repr(withheld.further_spans))), has_unscreened=not withheld.is_complete,
-    )  # fmt: skip
+        withhold_versions(view, hidden),
+        redact=partial(_redact, screening, withheld.further_spans),
+        redaction_state=hash((names, repr(withheld.further_spans))),
+        has_unscreened=not withheld.is_complete,
+        redact_relation=RelationScreener(view, read_labels(names), screening).redact,
+    )
 
 
 def find_withheld_echoes(view: ReadView, roots: Iterable[int]) -> set[int] | None:
@@ -73,7 +77,8 @@ def find_withheld_echoes(view: ReadView, roots: Iterable[int]) -> set[int] | Non
 
 def _find_screening(view: ReadView) -> Screening:
     labels = view.catalog.settings.withheld_labels
-    return view.screening_cache.find((labels, MessageReader(view).vector_state, view.prompt_rules))
+    types = view.catalog.types.by_label.keys(), view.prompt_rules.unscreened_labels
+    return view.screening_cache.find((labels, MessageReader(view).vector_state, types))
 
 
 class WithheldVersions:

@@ -4,7 +4,7 @@ Versions are screened in the order of their recording, since a reply depends on 
 than a false alarm, so either classifier is enough, below the probability from which a sentence has a label.
 """
 
-from collections.abc import Callable, Sequence, Set
+from collections.abc import Callable, Iterator, Sequence, Set
 from functools import partial
 from itertools import pairwise
 
@@ -12,7 +12,6 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.texts.terms import normalize_words
-from engine.database.read.node_sources import read_shown
 from engine.database.read.read_view import ReadView
 from engine.database.read.screening_cache import Screening, Verdict
 from engine.memory.context.messages import NEGATIONS, Message, MessageReader, Sentence, find_terms
@@ -31,7 +30,8 @@ from engine.text.passages import Span
 from engine.text.sentences import split_sentences
 
 ALL: Sequence[Span] = ((0, 2**31),)
-_MIN_WITHHELD, _MAX_CLEAN_CLAUSE = 0.2, 0.1
+MIN_WITHHELD = 0.2
+_MAX_CLEAN_CLAUSE = 0.1
 _MIN_TELLING_WEIGHT = 0.25
 _OTHER_TEXTS = ("title", "description", "summary", "result", "question", "content", "object", "payload")
 _VERSIONS_PER_TURN = 32
@@ -70,9 +70,9 @@ class Screener:
     def _screen_version(self, message: Message) -> None:
         item, screening = message.item, self._screening
         text = self._view.catalog.text_of(item.kind, item.properties)
-        is_exempt = is_section(item) and item.domain == ORGANIZATION  # A handbook tells nothing about a user.
-        self._characters += _VERSION_CHARACTERS + (0 if is_exempt else len(message.text))
-        spans = () if is_exempt else self._find_spans(message, text)
+        is_skipped = is_exempt(self._view, item)
+        self._characters += _VERSION_CHARACTERS + (0 if is_skipped else len(message.text))
+        spans = () if is_skipped else self._find_spans(message, text)
         rest = blank_spans(text, spans)
         has_rest = item.kind == "Memory" and any(map(str.isalnum, rest[message.offset :]))
         verdict = Verdict.CLEAN if not spans else Verdict.PARTLY_WITHHELD if has_rest else Verdict.WITHHELD
@@ -83,7 +83,7 @@ class Screener:
             if message.is_by_person and item.version == 1 and not message.is_section:
                 screening.last_turns.pop(item.stream, None)
                 if spans:
-                    screening.last_turns[item.stream] = verdict, _hash_terms(message.text) - _hash_terms(rest)
+                    screening.last_turns[item.stream] = verdict, hash_terms(message.text) - hash_terms(rest)
         screening.verdicts[item.dense] = verdict
 
     def _screen_event(self, message: Message, text: str, spans: Sequence[Span]) -> None:
@@ -116,7 +116,7 @@ class Screener:
             return ALL
         spans: list[Span] = []
         for sentence in message.sentences:
-            is_labelled = self._rate(sentence) >= _MIN_WITHHELD
+            is_labelled = self._rate(sentence) >= MIN_WITHHELD
             if is_labelled and is_said and not is_reply:
                 spans += (clauses := self._select_clauses(sentence))
                 if sentence.annotation.is_personal and sentence.annotation.find_max(self._labels) >= LIKELY:
@@ -128,13 +128,13 @@ class Screener:
 
     def _is_labelled_otherwise(self, item: ItemState, text: str, repeats: Callable[[str], bool]) -> bool:
         """Return whether an item has a label apart from its main text."""
-        values = [*map(item.properties.get, _OTHER_TEXTS), *read_shown(self._view, item).values()]
-        members = (each for value in values for each in (value if isinstance(value, list) else (value,)))
-        others = (it for it in members if isinstance(it, str) and it not in text)
+        # A query returns any property of a node, also one that contexts don't show.
+        names = item.properties if self._view.catalog.is_own_kind(item.kind) else _OTHER_TEXTS
+        others = (other for name in names for other in list_strings(item.properties.get(name)) if other not in text)
         sentences = [sentence for other in others for sentence in split_sentences(other)]
         self._characters += sum(map(len, sentences))
         return is_labelled_item(read_sort(item) or item.kind.lower(), item.properties, self._labels) or any(
-            self._rate_words(each) >= _MIN_WITHHELD or repeats(each) for each in sentences
+            self._rate_words(each) >= MIN_WITHHELD or repeats(each) for each in sentences
         )
 
     def _rate(self, sentence: Sentence) -> float:
@@ -167,25 +167,49 @@ class Screener:
         for word in filter(str.isalpha, normalize_words(text).lower().split()):
             is_known = classifier.has_word(word)
             if not is_known or max(classifier.weigh_word(word, it) for it in self._labels) >= _MIN_TELLING_WEIGHT:
-                for term in _hash_terms(word) - _hash_terms(message.author):
+                for term in hash_terms(word) - hash_terms(message.author):
                     for is_own in {False, is_sure or is_known}:
                         self._select_telling(item, is_own).setdefault(term, item.root)
 
     def _repeats(self, item: ItemState, is_own: bool, text: str) -> bool:
         """Return whether a text of an item has a telling term, and note whose that is."""
         telling = self._select_telling(item, is_own)
-        terms = telling.keys() & _hash_terms(text) if telling else ()
+        terms = telling.keys() & hash_terms(text) if telling else ()
         for term in terms:
             self._screening.echoes[telling[term]].add(item.root)
         return bool(terms)
 
     def _select_telling(self, item: ItemState, is_own: bool) -> dict[int, int]:
-        return self._screening.telling_terms["" if item.domain == ORGANIZATION else item.owner, is_own]
+        return self._screening.telling_terms[name_audience(item), is_own]
 
 
-def _hash_terms(text: str) -> frozenset[int]:
+def is_exempt(view: ReadView, item: ItemState) -> bool:
+    """Return whether an item is a part of a handbook or of a catalog, which tell nothing about a user."""
+    if item.domain != ORGANIZATION:
+        return False
+    if not view.catalog.is_own_kind(item.kind):
+        return is_section(item)
+    typed_labels = view.catalog.types.by_label.keys() & {item.kind, *item.labels}
+    return bool(typed_labels) and typed_labels <= view.prompt_rules.unscreened_labels
+
+
+def name_audience(item: ItemState) -> str:
+    """Return the owner whose telling terms count for an item; the empty string for the organization."""
+    return "" if item.domain == ORGANIZATION else item.owner
+
+
+def list_strings(value: object) -> Iterator[str]:
+    """Yield the strings in a value, also those in lists."""
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, list):
+        for member in value:
+            yield from list_strings(member)
+
+
+def hash_terms(text: str) -> frozenset[int]:
     return frozenset(map(hash, find_terms(text) - NEGATIONS))
 
 
 def _has_term(text: str, terms: Set[int]) -> bool:
-    return bool(terms) and not terms.isdisjoint(_hash_terms(text))
+    return bool(terms) and not terms.isdisjoint(hash_terms(text))

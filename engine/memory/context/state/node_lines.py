@@ -140,9 +140,7 @@ class NodeWriter:
         fields = [each for each in display.properties if not is_brief or self._is_asked(each)]
         items = view.items(view.scope.visible_versions(steps.ends))
         for item, relation in zip(items, view.relations(steps.rows), strict=True):
-            # The texts of relations aren't screened for withheld labels.
             values = [(each, relation.properties.get(each.name)) for each in field.properties]
-            values = [(each, value) for each, value in values if not (view.redact and isinstance(value, str | list))]
             details = self._format_values(values, _MAX_NEIGHBOUR_PROPERTIES)
             details = ", ".join(
                 filter(None, (details, self._format_properties(item, fields, _MAX_NEIGHBOUR_PROPERTIES)))
