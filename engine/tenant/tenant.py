@@ -69,6 +69,7 @@ from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import WorkerStatus
 from engine.tenant.readiness import Readiness
 from engine.tenant.removals import add_removals, add_withheld_echoes, may_remove_sentences
+from engine.tenant.sqlite_purger import SqlitePurger
 from engine.tenant.tenant_source import OpenedLog
 from engine.text.labels.classifier import is_known_word
 from memql.catalog.catalog import Catalog
@@ -124,6 +125,7 @@ class Tenant:
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
         self._column_writer = ColumnWriter(journal, self.columns, column_file, lambda: self.catalog, self.limits)
         self.checkpoint_writer = CheckpointWriter(directory, journal, opened_columns, self.committer.paused)
+        self._sqlite_purger = SqlitePurger(self.committer, self.analysis_file, environment)
         self.stores = Stores.open(directory, journal.uid.hex(), environment, self._ids)
         self.property_text_index = PropertyTextIndex(self.limits)
         self.graph_layouts = LayoutCache(self.limits.graph_layouts)
@@ -202,6 +204,8 @@ class Tenant:
 
     def _on_commit(self, records: Sequence[Record]) -> None:
         """Pass on the records of a group commit to the projection workers, subscribers and waiting readers."""
+        if records[0].erases_content:
+            self._sqlite_purger.note_erasure()
         self.item_cache.discard_erased()
         self.relation_cache.discard_erased()
         self.analysis_file.discard_erased()
@@ -337,10 +341,9 @@ class Tenant:
         for worker in workers:
             worker.wait_until_purged(position, 0)  # The stores are purged at the same time.
         is_purged = all(worker.wait_until_purged(position, seconds) for worker in workers)
-        is_purged = is_purged and self.committer.truncate_log()
+        is_purged = self._sqlite_purger.purge() and is_purged
         try:
             self.checkpoint_writer.purge()
-            self.analysis_file.purge()
             discard_erased_rollback_copy(self.directory, self.journal)
             sync_directories(self.directory)  # The stores don't sync the deletion of their files.
         except OSError:
@@ -587,6 +590,7 @@ class Tenant:
                 self.search_counts.flush()
         self._column_writer.close()
         self.checkpoint_writer.close()
+        self._sqlite_purger.close()
         if (marker := self.directory / PURGE_MARKER).exists() and "files" not in self.purge_files():
             marker.unlink()
         for worker in self._workers.values():

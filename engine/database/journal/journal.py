@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Self, TypeVar
 
 from engine.database.journal.commit_witness import CommitWitness
+from engine.database.journal.page_scrubber import PageScrubber
 from engine.database.journal.record_rows import RECORD_COLUMNS, is_packed, pack_record, unpack_record
 from engine.model.record_format import GENESIS, RecordDamage, StoredRecord
 from engine.runtime.durable_files import sync_file, sync_handle
@@ -115,6 +116,7 @@ class Journal:
         self.path = path
         self.db = db
         self.uid = uid
+        self.scrubber = PageScrubber(path)
         self._witness = witness
         self.position, self.last_recorded_at, self.last_hash = last_record
         self._idle_connections: list[sqlite3.Connection] = []
@@ -291,6 +293,7 @@ class Journal:
             connections, self._idle_connections = self._idle_connections, []
         for connection in (*connections, self.db):
             connection.close()
+        self.scrubber.close()
         self._witness.close()
 
 

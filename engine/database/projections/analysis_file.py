@@ -17,13 +17,15 @@ import orjson
 import structlog
 
 from engine.database.journal.journal import Journal
+from engine.database.journal.page_scrubber import PageScrubber
 from engine.database.projections.columns.visibility import Columns
 from engine.database.projections.texts.documents import audience_of
 
 log = structlog.get_logger(__name__)
 
 FILE_NAME = "analyses.db"
-FILE_FORMAT = 1
+FILE_FORMAT = 2
+"""Format 1 has the same tables, but its pages may have copies of erased rows."""
 _SCHEMA = """
     CREATE TABLE IF NOT EXISTS closed_at (stamp BLOB);
     CREATE TABLE IF NOT EXISTS analyses (key INTEGER PRIMARY KEY, owner INTEGER, checksum INTEGER, content BLOB);
@@ -53,6 +55,11 @@ class AnalysisFile:
     def __init__(self, directory: Path, journal: Journal, columns: Columns, is_small: Callable[[], bool]) -> None:
         self._path, self._journal, self._columns, self._is_small = directory / FILE_NAME, journal, columns, is_small
         self._lock = threading.Lock()
+        self._scrubber = PageScrubber(self._path)
+        self._has_deleted_rows = False
+        """Whether rows were erased since the last purge."""
+        self._is_purging = False
+        """Nothing is stored meanwhile: balancing could move a page to where the purge has looked already."""
         self._db: sqlite3.Connection | None = None
         self._is_closed = False
         self._erasure_count = columns.erasure_count
@@ -92,6 +99,7 @@ class AnalysisFile:
         if self._db:
             self._db.close()
         self._db = None
+        self._scrubber.close()
         self._path.unlink(missing_ok=True)
 
     @contextmanager
@@ -99,7 +107,7 @@ class AnalysisFile:
         with self._lock:
             try:
                 yield
-            except sqlite3.Error as error:
+            except (sqlite3.Error, OSError) as error:
                 log.warning("analyses are not stored", problem=str(error))
                 self._is_closed = True
                 self._remove()
@@ -121,7 +129,7 @@ class AnalysisFile:
         """Store the analyses of versions, except for those that were erased meanwhile."""
         names, column = self._columns.names, self._columns.column
         with self._use():
-            if analyses and self.is_in_use:
+            if analyses and self.is_in_use and not self._is_purging:
                 rows = [
                     (key, audience_of(names[column("owner")[dense]]), zlib.crc32(content, producer ^ key), content)
                     for dense, content in analyses.items()
@@ -144,13 +152,27 @@ class AnalysisFile:
                 erased = [(key,) for (key,) in keys if columns.column("erased")[key // _KINDS]]
                 with db:
                     db.executemany("DELETE FROM analyses WHERE key = ?", erased)
+                self._has_deleted_rows |= bool(erased)
 
     def purge(self) -> None:
         """Make sure that the disk has no analysis of an erased version."""
         self.discard_erased()
         with self._use():
-            if self._db:
-                self._write_stamp(self._db, None)
+            if not (self._db and self._has_deleted_rows):
+                return
+            self._has_deleted_rows = False
+            self._is_purging = True
+
+        try:
+            pages = self._scrubber.find_pages()  # Without the lock, since contexts read meanwhile.
+        except OSError:
+            pages = None
+        with self._use():
+            self._is_purging = False
+            if self._db and pages is not None:
+                self._scrubber.clear_pages(self._db, pages)
+            else:
+                self._remove()
 
     def close(self) -> None:
         """Close the file, after the last commit."""
@@ -158,6 +180,8 @@ class AnalysisFile:
         with self._use():
             self._is_closed = True
             if self._db:
+                self._write_stamp(self._db, None)  # The rows must be on the disk before the stamp.
                 self._write_stamp(self._db, self._stamp)
                 self._db.close()
                 self._db = None
+            self._scrubber.close()

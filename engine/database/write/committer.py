@@ -307,11 +307,21 @@ class Committer:
         with self._commit_lock:
             yield
 
-    def truncate_log(self) -> bool:
-        """Remove erased content from SQLite's log if that was not possible before. Return whether it holds none."""
+    def purge_journal(self) -> bool:
+        """Remove erased content from SQLite's log, and its copies from the pages. Return False if a read that uses the
+        log prevents that for now. Raise `OSError` if the disk fails."""
+        journal = self._journal
         with self._commit_lock:
-            self._must_truncate_log = self._must_truncate_log and not self._journal.truncate_wal()
-            return not self._must_truncate_log
+            self._must_truncate_log = self._must_truncate_log and not journal.truncate_wal()
+            if self._must_truncate_log or journal.is_closed:
+                return False
+
+        if pages := journal.scrubber.find_pages():
+            with self._commit_lock:
+                if not journal.truncate_wal():
+                    return False
+                journal.scrubber.clear_pages(journal.db, pages)
+        return True
 
     def find_previous(self, request: CommandRequest) -> Record | Refusal | None:
         """Return the record of the same request, if it was already made with the same idempotency key."""

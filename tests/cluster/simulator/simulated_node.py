@@ -159,7 +159,7 @@ class NodeFiles:
         self._node.is_busy = True
         tenant = self._node.open_tenant()
         self._node.is_busy = False
-        return tenant is not None and tenant.committer.truncate_log()
+        return tenant is not None and tenant.committer.purge_journal()
 
 
 class SimulatedNode:
