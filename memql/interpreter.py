@@ -13,10 +13,12 @@ from memql.errors import Problem, Span
 from memql.functions import FUNCTIONS, OPERATORS, UndefinedResultError
 from memql.functions.access import matches_labels, read_member, read_property, read_slice
 from memql.functions.function import check_result_length, describe_value, measure_value
-from memql.functions.lists import integer_range
+from memql.functions.lists import find_member, integer_range, is_member
 from memql.functions.versions import is_lasting_end, versions_overlap
 from memql.ir import Expression, Variable, visitor
 from memql.limits import VALUE_LENGTH
+from memql.list_index import MIN_INDEXED_MEMBERS, RecentLists
+from memql.repeated_results import is_random, reuse_result
 from memql.step_counter import StepCounter
 from memql.types.comparison import (
     Truth,
@@ -40,6 +42,8 @@ _CONTAINER_TYPES = frozenset({"any", "list", "map"})
 """Types of expressions whose value may be a list or a map."""
 _LONG_TYPES = frozenset({"any", "list", "map", "string"})
 """Types of arguments that a function may need long to read."""
+_SEARCHED_ARGUMENTS = {"IN": 1, "coll.indexOf": 0}
+"""The functions that look for a value in a list, with the place of that list."""
 TEXT_AND_TIME_NOTICE = (
     "a string was compared with a date or time, which works only if it is in ISO 8601; "
     "convert it with date(…) or datetime(…)"
@@ -69,7 +73,7 @@ class Evaluator:
 
     `charge` receives the number of steps since the last call: for each member of a list, one per part of the
     expressions that are evaluated for it. It may raise an error to stop the query. Notices on comparisons are added
-    to `notices`, once each.
+    to `notices`, once each. With `is_read_only`, no node or relation changes meanwhile.
     """
 
     def __init__(
@@ -78,15 +82,22 @@ class Evaluator:
         parameters: Mapping[str, Datum],
         charge: Callable[[int], None] = lambda members: None,
         notices: list[str] | None = None,
+        *,
+        is_read_only: bool = False,
     ) -> None:
         self.graph = graph
         self.parameters = parameters
         self._steps = StepCounter(charge)
+        self._lists = RecentLists(self._steps)
+        self._is_read_only = is_read_only
         self._notices = [] if notices is None else notices
 
     def compile(self, expression: Expression, slots: Slots) -> CompiledExpression:
         """Return the function that computes the value of an expression for a row."""
-        return _COMPILERS[type(expression)](self, expression, slots)
+        compute = _COMPILERS[type(expression)](self, expression, slots)
+        if isinstance(expression, ir.Call) and expression.function.lower().startswith("coll."):
+            return reuse_result(compute, expression, slots, is_read_only=self._is_read_only)
+        return compute
 
     def evaluate_constant(self, expression: Expression) -> Datum:
         """Return the value of an expression that depends on no row."""
@@ -199,8 +210,19 @@ class Evaluator:
     ) -> CompiledExpression:
         function = FUNCTIONS.get(expression.function.lower()) or OPERATORS[expression.function]
         compile_argument = self.compile_members if function.accepts_range else self.compile
-        arguments = [self._charged(argument, compile_argument(argument, slots)) for argument in expression.arguments]
-        implementation = self._is_member if function.name == "IN" else implementation or function.implementation
+        arguments = [compile_argument(argument, slots) for argument in expression.arguments]
+        if function.name in _SEARCHED_ARGUMENTS:
+            place = _SEARCHED_ARGUMENTS[function.name]
+            members = expression.arguments[place]
+            arguments[place] = reuse_result(arguments[place], members, slots, is_read_only=self._is_read_only)
+            implementation = self._is_member if function.name == "IN" else self._find_member
+        else:
+            arguments = [
+                compute if function.takes_constant_time and _is_stored(argument) else self._charged(argument, compute)
+                for argument, compute in zip(expression.arguments, arguments, strict=True)
+            ]
+            implementation = implementation or function.implementation
+
         accepts_null, span = function.accepts_null, expression.span
         context = (self.graph,) if function.needs_graph else ()
         if len(arguments) == 1 and not context:
@@ -276,12 +298,16 @@ class Evaluator:
 
         return run
 
-    def _is_member(self, *operands: Datum) -> Datum:
-        value, members = operands
+    def _is_member(self, value: Datum, members: Datum) -> Truth:
         if type(members) is list and members:  # Its ends stand for the list, to keep long ones fast.
             for member in (members[0], members[-1]):
                 self._note_times(value, member, is_order=False)
-        return OPERATORS["IN"].implementation(value, members)
+        index = self._lists.find_index(members, value)
+        return index.contains(value) if index else is_member(value, members)
+
+    def _find_member(self, members: Datum, value: Datum) -> Datum:
+        index = self._lists.find_index(members, value)
+        return index.find(value) if index else find_member(members, value)
 
     def _note_times(self, left: Datum, right: Datum, *, is_order: bool) -> None:
         """Add a notice if a comparison with a time may not do what its author expects."""
@@ -430,7 +456,22 @@ class Evaluator:
                 return None
             return evaluate_quantifier(expression.quantifier, [where((*row[:width], member)) for member in members])
 
-        return run
+        if (sought := _find_sought_value(expression)) is None:
+            return run
+        members_of = self.compile(expression.source, slots)
+        value_of = self.compile(sought, slots)
+
+        def look_up(row: Row) -> Truth:
+            members = members_of(row)
+            if type(members) is not list or len(members) < MIN_INDEXED_MEMBERS:
+                return run(row)
+            try:
+                is_found = self._is_member(value_of(row), members)
+            except UndefinedResultError as error:
+                raise evaluation_error(error, expression.span) from None
+            return None if is_found is None else is_found == (expression.quantifier == "any")
+
+        return look_up
 
     def _reduce(self, expression: ir.Reduce, slots: Slots) -> CompiledExpression:
         start = self.compile(expression.start, slots)
@@ -447,6 +488,26 @@ class Evaluator:
             return total
 
         return run
+
+
+def _find_sought_value(quantifier: ir.Quantifier) -> Expression | None:
+    """Return the value if a quantifier is IN or its negation in other words: `none(x IN $ids WHERE x = f.id)`."""
+    test = quantifier.where
+    operator = {"any": "=", "none": "=", "all": "<>"}.get(quantifier.quantifier)
+    if not (isinstance(test, ir.Comparison) and test.operator == operator and _is_stored(quantifier.source)):
+        return None
+    for member, value in ((test.left, test.right), (test.right, test.left)):
+        if isinstance(member, ir.Local) and member.variable == quantifier.variable:
+            varies = member.variable in visitor.free_variables(value)
+            return None if varies or any(map(is_random, visitor.subexpressions(value))) else value
+    return None
+
+
+def _is_stored(expression: Expression) -> bool:
+    """Return whether an expression only reads a value. Any other may take long to create its result."""
+    if isinstance(expression, ir.Property):
+        return _is_stored(expression.operand)
+    return isinstance(expression, ir.Local | ir.Parameter)
 
 
 _COMPILERS: dict[type, Callable[[Evaluator, Any, Slots], CompiledExpression]] = {

@@ -113,6 +113,8 @@ class Function:
     is_random: bool = False
     """Whether each call returns another value."""
     example: str = ""
+    takes_constant_time: bool = False
+    """Whether a call takes no longer with a long list, string or map."""
 
     def infer_type(self, argument_types: ArgumentTypes) -> Type:
         """Return the type of the result for arguments of these types."""

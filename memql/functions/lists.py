@@ -118,7 +118,7 @@ def _flatten(members: Datum, depth: Datum = 1) -> list[Datum]:
     return result
 
 
-def _index_of(members: Datum, value: Datum) -> int:
+def find_member(members: Datum, value: Datum) -> int:
     return next((i for i, member in enumerate(_require_list("coll.indexOf", members)) if is_equal(member, value)), -1)
 
 
@@ -159,31 +159,32 @@ OPERATORS = (
     Function("IN", ("any", "list"), "boolean", "whether the value is a member of the list", is_member,
              accepts_null=True, accepts_range=True),
     Function("IS NULL", ("any",), "boolean", "whether the value is null", lambda value: value is None,
-             accepts_null=True),
+             accepts_null=True, takes_constant_time=True),
     Function("IS NOT NULL", ("any",), "boolean", "whether the value is not null",
-             lambda value: value is not None, accepts_null=True),
+             lambda value: value is not None, accepts_null=True, takes_constant_time=True),
     Function("||", ("string|list", "string|list"), first_type, "the concatenation of two strings or two lists",
              _concatenate),
 )  # fmt: skip
 
 FUNCTIONS = (
     Function("size", ("list|string|map",), "integer", "the number of list members, characters or map entries", size,
-             accepts_range=True),
+             accepts_range=True, takes_constant_time=True),
     Function("length", ("path",), "integer", "the number of relations in a path", length),
     Function("head", ("list",), first_member_type, "the first member",
-             lambda value: next(iter(_require_list("head", value)), None)),
+             lambda value: next(iter(_require_list("head", value)), None), takes_constant_time=True),
     Function("last", ("list",), first_member_type, "the last member",
-             lambda value: next(iter(_require_list("last", value)[::-1]), None)),
+             lambda value: next(reversed(_require_list("last", value)), None), takes_constant_time=True),
     Function("tail", ("list",), first_type, "all members except the first",
              lambda value: _require_list("tail", value)[1:]),
     Function("range", ("integer", "integer", "integer"), lambda arguments: list_of(INTEGER.as_non_null()),
              "the integers from the first to the second, both included; the third is the step", _range,
              optional_count=1),
     Function("coalesce", ("any",), _coalesce_type, "the first value that is not null", _coalesce, is_variadic=True,
-             accepts_null=True),
+             accepts_null=True, takes_constant_time=True),
     Function("keys", ("map|entity",), lambda arguments: list_of(STRING.as_non_null()), "the names of the properties",
              _keys),
-    Function("isEmpty", ("list|string|map",), "boolean", "whether the list, string or map is empty", _is_empty),
+    Function("isEmpty", ("list|string|map",), "boolean", "whether the list, string or map is empty", _is_empty,
+             takes_constant_time=True),
     Function("nullIf", ("any", "any"), lambda arguments: arguments[0].as_nullable(),
              "null if both values are equal, else the first", _null_if, accepts_null=True),
     Function("coll.distinct", ("list",), first_type, "the list without duplicates", _distinct),
@@ -191,7 +192,7 @@ FUNCTIONS = (
              "the list with the members of the lists in it; the second argument is the depth, 1 if omitted", _flatten,
              optional_count=1),
     Function("coll.indexOf", ("list", "any"), "integer", "the index of the first member that equals the value, or -1",
-             _index_of),
+             find_member),
     Function("coll.max", ("list",), first_member_type, "the last member in the order of ORDER BY, without nulls",
              _extreme("coll.max", max)),
     Function("coll.min", ("list",), first_member_type, "the first member in the order of ORDER BY, without nulls",

@@ -7,10 +7,14 @@ from typing import Any, TypeVar
 from memql.errors import Span
 from memql.ir import (
     BooleanOperation,
+    Call,
+    Constant,
     Expression,
     GroupStep,
     ListComprehension,
+    ListLiteral,
     Local,
+    Parameter,
     Pattern,
     PatternSubquery,
     Quantifier,
@@ -72,7 +76,19 @@ def subexpressions(expression: Expression) -> Iterator[Expression]:
 
 def count_steps(*expressions: Expression | None) -> int:
     """Return the steps that an evaluation of these expressions takes: one for each part, about half a microsecond."""
-    return sum(1 for expression in expressions if expression is not None for _ in subexpressions(expression))
+    steps = 0
+    pending = [expression for expression in expressions if expression is not None]
+    while pending:
+        steps += 1
+        match part := pending.pop():
+            case Call(function="IN", arguments=(value, ListLiteral(members=members))) if all(
+                isinstance(member, Constant | Parameter) for member in members
+            ):
+                steps += 1  # The list is built once for all rows.
+                pending.append(value)
+            case _:
+                pending += children(part)
+    return steps
 
 
 def free_variables(expression: Expression) -> set[Variable]:

@@ -117,7 +117,9 @@ class QueryExecution:
         # The evaluator refers to the budget alone. If it referred to this object, the masks of the view would stay in
         # memory after the query, until the next search for reference cycles.
         self._step_budget = StepBudget(self.graph, self.view.limits.query_steps)
-        self.evaluator = Evaluator(self.graph, self.parameters, self._step_budget.count, self.notices)
+        self.evaluator = Evaluator(
+            self.graph, self.parameters, self._step_budget.count, self.notices, is_read_only=self.graph.is_read_only
+        )
 
     def view_at(self, time: ReadTime | None) -> ReadView:
         """Return the read view for a read time; None is the time of the query itself."""

@@ -37,6 +37,9 @@ MAX_CACHED_ITEMS = 200_000
 class LazyGraph:
     """The `GraphAccess` of expressions for the read views of one query."""
 
+    is_read_only = True
+    """Whether its nodes and relations stay as they are during the query."""
+
     def __init__(
         self, view: ReadView, now: int, entropy: Callable[[int], bytes] | None = None, *, past: bool = False
     ) -> None:

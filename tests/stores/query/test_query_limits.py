@@ -68,7 +68,7 @@ def used_megabytes(name: str) -> float:
         ("RETURN size([x IN range(1, 900000) | [y IN range(1, 900000) | x]]) AS n", "query_steps"),
         ("RETURN any(x IN range(1, 90000) WHERE any(y IN range(1, 90000) WHERE x < 0)) AS n", "query_steps"),
         # The same long list in many rows
-        (f"{LONG_LISTS} WHERE -x IN s RETURN count(*) AS n", "query_steps"),
+        (f"{LONG_LISTS} WHERE -x IN s[x..] RETURN count(*) AS n", "query_steps"),
         (f"{LONG_LISTS} WHERE s + [x] = s RETURN count(*) AS n", "query_steps"),
         (f"{LONG_LISTS} WHERE size(s + [x]) = 0 RETURN count(*) AS n", "query_steps"),
         (f"{LONG_LISTS} ORDER BY s RETURN x", "query_characters_held"),

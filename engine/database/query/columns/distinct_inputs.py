@@ -28,10 +28,10 @@ from engine.database.query.columns.column_filters import ColumnSources
 from engine.database.query.columns.column_values import compile_value
 from engine.database.query.columns.row_comparison import group_rows
 from memql import ir
-from memql.functions import FUNCTIONS
 from memql.functions.function import measure_value
 from memql.interpreter import EvaluationError
 from memql.ir import Expression, Variable, visitor
+from memql.repeated_results import is_random
 from memql.types.graph_values import Datum
 from memql.types.temporal.components import DATE_COMPONENTS, canonical_component
 
@@ -85,12 +85,7 @@ def fold_constants(sources: ColumnSources, expression: Expression) -> Expression
 
 def _is_constant(part: Expression) -> bool:
     is_range = isinstance(part, ir.Call) and part.function == "range"
-    return isinstance(part, _CONSTANT_PARTS) and not is_range and not _is_random(part)
-
-
-def _is_random(part: Expression) -> bool:
-    function = FUNCTIONS.get(part.function.lower()) if isinstance(part, ir.Call) else None
-    return function is not None and function.is_random
+    return isinstance(part, _CONSTANT_PARTS) and not is_range and not is_random(part)
 
 
 def _is_short(value: Datum) -> bool:
@@ -126,7 +121,7 @@ def find_distinct_inputs(sources: ColumnSources, expression: Expression, batch: 
     if not all(isinstance(column, Floats | PropertyValues | Values) for column in inputs.columns.values()):
         return None
     comparable_columns = [column for column in inputs.columns.values() if isinstance(column, Floats | PropertyValues)]
-    if len(comparable_columns) < len(inputs.columns) or any(map(_is_random, visitor.subexpressions(remainder))):
+    if len(comparable_columns) < len(inputs.columns) or any(map(is_random, visitor.subexpressions(remainder))):
         return DistinctInputs(remainder, inputs, None)
     # In the order of their first rows, so that the same row fails first.
     rows, first_rows = group_rows([Nodes(_number_values(column)) for column in comparable_columns], batch.size)

@@ -21,6 +21,7 @@ from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.columns.column_filters import TRUTH_CODES, evaluate_column
 from engine.database.query.lazy_values import READ_BATCH_SIZE
 from engine.database.read.read_view import ReadView
+from memql.list_index import ListIndex
 from memql.types.comparison import Truth, compare, is_equal, or_
 from memql.types.graph_values import Datum
 
@@ -36,12 +37,16 @@ def evaluate_metadata(
 ) -> NDArray[np.int8]:
     """Return for each version whether the value at `path` in its metadata meets the condition, as `TRUTH_CODES`.
     With `by_element`, it is enough that an element of a list does, and the result is never null."""
+    index = ListIndex(operand) if operator == "IN" else None
+
+    def test(value: Datum) -> Truth:
+        return index.contains(value) if index else _apply(value, operator, operand)
 
     def predicate(value: Datum) -> Truth:
         if not by_element:
-            return _apply(value, operator, operand)
+            return test(value)
         has_elements = isinstance(value, list) and operator not in _ON_WHOLE_VALUES
-        return any(_apply(each, operator, operand) for each in (value, *(value if has_elements else ())))
+        return any(map(test, (value, *(value if has_elements else ()))))
 
     results, is_stored = np.empty(len(dense_ids), np.int8), np.zeros(len(dense_ids), np.bool_)
     if column := _find_column(view, metadata_column_name(path), len(dense_ids)):

@@ -41,6 +41,8 @@ class DraftGraph(LazyGraph):
     """`known_ids` are those of the new nodes and relations, in their order, if the statement is repeated.
     `suggest_batches` returns the hint for a statement that writes too much."""
 
+    is_read_only = False
+
     def __init__(
         self,
         view: ReadView,
