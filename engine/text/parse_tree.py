@@ -26,6 +26,8 @@ class Token:
     first: int
     last: int
     children: list["Token"] = field(default_factory=list, repr=False)
+    is_name_part: bool = False
+    """Whether it is in a person's name although it looks like a verb, as in "Ann May"."""
 
     @property
     def entity_type(self) -> str:
@@ -36,6 +38,12 @@ class Token:
     @property
     def lower(self) -> str:
         return self.text.lower()
+
+    @property
+    def cue(self) -> str:
+        """The word to compare with those of hearsay and doubt. The "Said" of "Omar Said" is none of them."""
+        is_name = self.index > 0 and self.tag == "NNP" and self.text.istitle() and self.entity_type == "PERSON"
+        return "name" if is_name else self.lower
 
     @property
     def is_verb(self) -> bool:

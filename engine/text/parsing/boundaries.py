@@ -51,7 +51,7 @@ class Boundaries:
         """Return what the words before a position add to the clause that begins there; None if that isn't known.
 
         They are read backwards, from comma to comma, until another statement or a conjunction."""
-        if scope.is_governed(self._words[:start]):
+        if scope.is_governed([token.cue for token in self._tokens[:start]]):
             return None
         circumstances: list[Token] = []
         end, link, is_hedged = start, ",", False

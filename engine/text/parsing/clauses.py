@@ -81,7 +81,7 @@ def _read_clause(sentence: Sentence, boundaries: Boundaries, verb: Token, previo
     middle, lead = [token for token in sentence.tokens[start : verb.index] if token.text != ","], None
     if subject and subject.lower == "who" and verb.dep == "relcl":
         subject = sentence.head(verb)
-        lead = None if scope.is_governed([token.lower for token in sentence.tokens[:start]]) else Lead()
+        lead = None if scope.is_governed([token.cue for token in sentence.tokens[:start]]) else Lead()
     elif subject:
         lead = boundaries.read_lead(subject.first)
     elif previous and verb.dep == "conj" and boundaries.continues(previous.end, start):
@@ -134,7 +134,7 @@ def _complete_clause(sentence: Sentence, boundaries: Boundaries, clause: Clause)
     verb, middle, end, fillers = clause.verb, [*clause.middle], boundaries.find_end(clause.verb), boundaries.fillers
     end = min(end, verb.last + 1) if verb.dep == "relcl" else end
     tail, rest = [*sentence.tokens[verb.index + 1 : end]], Lead() if verb.dep == "relcl" else boundaries.read_rest(end)
-    if rest is None or scope.has_doubt([*takewhile(lambda word: word != "because", (each.lower for each in tail))]):
+    if rest is None or scope.has_doubt([*takewhile(lambda word: word != "because", (each.cue for each in tail))]):
         return None
     is_whole = any(each.dep in (*SUBJECTS, "aux") for each in sentence.tokens[end : end + 4])
     needs_both = not tail or (clause.is_negated and verb.lemma not in TASTE_VERBS | {"be"})

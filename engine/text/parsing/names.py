@@ -89,6 +89,8 @@ def _is_all_capitalized(tokens: Sequence[Token]) -> bool:
 
 
 def _is_name_word(token: Token) -> bool:
+    if token.is_name_part:
+        return True
     if token.text == token.lower or not can_be_name(token.text) or _CODE_SHAPE.search(token.text):
         return False
     if _is_given_name(token) or (token.index and token.pos in ("NOUN", "ADJ", "X")):  # The tagger misses many names.

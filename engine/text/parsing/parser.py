@@ -18,6 +18,7 @@ from engine.text.english.names import INFLECTIONS
 from engine.text.model_inputs import find_parsed_runs
 from engine.text.parse_tree import ParsedText, Sentence, Token
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
+from engine.text.parsing.name_verbs import reparse_names
 from engine.text.parsing.paragraphs import MASK_AS_WORD, is_english, split_paragraphs
 from engine.text.parsing.repairs import repair_parse
 from engine.text.passages import Span as Characters
@@ -143,8 +144,9 @@ class Parser:
                     [word.ent_type_ for word in document] if document in with_names else [],
                     partial(self._recognize_entities, paragraph, [word.is_sent_start for word in document]),
                 )
-                spans = _join_sentences(document)
-                sentences += [(results, _convert_tokens(span, start, self._dictionary, types)) for span in spans]
+                name_parts = reparse_names(self._pipeline, document)
+                for span in _join_sentences(document):
+                    sentences.append((results, _convert_tokens(span, start, self._dictionary, types, name_parts)))
         for results, tokens in sentences:  # Without the lock, since a repair may ask for entities.
             if tokens:
                 results.append(_create_sentence(tokens))
@@ -206,7 +208,9 @@ def _join_sentences(document: "Doc") -> list["Span"]:
     return spans
 
 
-def _convert_tokens(span: "Span", offset: int, dictionary: frozenset[str], types: _EntityTypes) -> list[Token]:
+def _convert_tokens(
+    span: "Span", offset: int, dictionary: frozenset[str], types: _EntityTypes, name_parts: set[int]
+) -> list[Token]:
     """Return a sentence without its white space, as plain objects that outlive the memory zone."""
     words = [word for word in span if not word.is_space]
     indexes = {word.i: index for index, word in enumerate(words)}
@@ -229,6 +233,7 @@ def _convert_tokens(span: "Span", offset: int, dictionary: frozenset[str], types
             head=indexes.get(word.head.i, index),
             first=index,
             last=index,
+            is_name_part=word.i in name_parts,
         )
         for index, word in enumerate(words)
     ]
