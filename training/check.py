@@ -64,6 +64,11 @@ TRAININGS: Mapping[str, Training] = {
         (*_SENTENCES, "engine/embedding/*", "training/conditions.txt", "engine/memory/context/condition*/*"),
         ["engine/memory/context/condition_weights/*"],
     ),
+    "endings": Training(
+        "train endings --write",
+        (*_SENTENCES, "training/ending_verbs.txt", "training/retractions.txt", "engine/text/endings/**/*"),
+        ["engine/text/endings/weights/*"],
+    ),
     # These only have to run. The first two were fitted on data sets of others, and the reader would take an hour.
     "weights": Training("train weights", (*_SEARCH, "training/chats/*")),
     "hops": Training("test tests/client/test_second_hop.py -k weights_are_fitted", _SEARCH),

@@ -48,6 +48,16 @@ def read_corpus(is_multilingual: bool = False) -> list[LabelledSentence]:
     return read_folder("") + (read_folder("languages") if is_multilingual else [])
 
 
+def read_grouped(name: str) -> Iterator[LabelledSentence]:
+    """Yield the lines of a file beside this one, each with the labels of the last heading, such as `= vital`."""
+    labels = frozenset[str]()
+    for line in Path(__file__).with_name(name).read_text("utf-8").splitlines():
+        if line.startswith("="):
+            labels = frozenset(line[1:].split())
+        elif line and not line.startswith("#"):
+            yield LabelledSentence(line, labels, "")
+
+
 def read_estimated_sentences() -> list[LabelledSentence]:
     """Return the users' sentences with the two labels that are estimated where the reader can't read. The folder
     `languages` doesn't tell how long an instruction holds, and most of those in it last."""

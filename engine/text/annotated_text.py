@@ -14,6 +14,7 @@ from typing import Self, cast
 
 from engine.text import sincerity
 from engine.text.annotation import Annotation, SentenceAnnotation, estimate_annotation
+from engine.text.endings import is_bare_retraction
 from engine.text.english.sincerity import CORRECTION, FICTION, IRONY
 from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
 from engine.text.labels.labels import Labels
@@ -214,3 +215,8 @@ class AnnotatedSentence:
     def may_correct(self) -> bool:
         """Whether it may take back or correct something earlier, also in an earlier message."""
         return not self.is_question and bool(CORRECTION.match(self.text))
+
+    @cached_property
+    def retracts_last_turn(self) -> bool:
+        """Whether it opens its message by taking back something that it doesn't name: "Just kidding."."""
+        return self.number == 0 and not self.is_question and is_bare_retraction(self.text)

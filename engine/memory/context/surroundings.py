@@ -133,7 +133,7 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
         1,
     )
     for correction in (*after[:_MAX_CORRECTION_DISTANCE], *_find_next_turn(corpus, message)):
-        if correction.may_correct or Act.CORRECTION in correction.labels:
+        if correction.may_correct or correction.retracts_last_turn or Act.CORRECTION in correction.labels:
             yield from _complete_correction(correction)
 
 
@@ -143,6 +143,8 @@ def find_later_correction(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
     message = sentence.message
     for first in _find_next_turn(corpus, message) if message.is_by_person and message.item.stream else ():
         correction = _complete_correction(first)
+        if first.retracts_last_turn:
+            return correction
         terms = {term for each in correction for term in each.terms} - NEGATIONS
         is_about_it = not terms.isdisjoint(sentence.terms) or terms.isdisjoint(message.terms)
         if is_about_it and any(Act.CORRECTION in each.labels for each in correction):
@@ -157,7 +159,11 @@ def _find_next_turn(corpus: Corpus, message: Message) -> list[Sentence]:
         is_asked = any(each.is_question for each in following.sentences[-1:])
         following = corpus.find_neighbour(following, is_next=True)
     first = following.sentences[:1] if following and _has_same_speaker(following, message) else []
-    return [each for each in first if not is_asked or each.labels[Act.CORRECTION] >= _CLEAR_CORRECTION]
+    return [
+        sentence
+        for sentence in first
+        if not is_asked or sentence.labels[Act.CORRECTION] >= _CLEAR_CORRECTION or sentence.retracts_last_turn
+    ]
 
 
 def _complete_correction(first: Sentence) -> list[Sentence]:

@@ -48,6 +48,7 @@ from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from engine.runtime.turns import TURN_CHARACTERS, InTurns
+from engine.text.endings import is_bare_retraction
 from engine.text.event_text import clean_content, read_content, read_memory_text
 from engine.text.measures import question_share
 from engine.text.model_inputs import find_embedded_sentences
@@ -111,10 +112,13 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
 
 
 def flag_noise(context: StepContext, batch: Batch) -> None:
-    """Leave out events that are not worth a memory. A bare yes or no is worth one if it answers a question."""
+    """Leave out events that are not worth a memory. A bare yes or no is worth one if it answers a question, and so
+    are the few words with which a person takes something back."""
     previous_events: dict[int, ItemState] = {}
     for event in (pending.event for pending in batch.pending):
         flag = Noise.TRANSCRIPT_ONLY if is_transcript_only(event) else detect_noise(read_memory_text(event))
+        if flag in (Noise.PLEASANTRY, Noise.EMPTY_WORDS) and is_from_person(event):
+            flag = None if is_bare_retraction(read_content(event)) else flag
         if flag is Noise.PLEASANTRY and is_yes_or_no(read_content(event)):
             previous = previous_events.get(event.stream) or _read_last_quoted_event(context, event.stream)
             if previous and _asks_somebody_else(previous, event):

@@ -159,6 +159,15 @@ RULE = compile_lazily(
     r"(?:please |and |so )?(?:(always|remember to|make sure to|be sure to|don['’]t forget to)|(never)) ", re.IGNORECASE
 )
 """The start of a standing instruction."""
+RELATION_PREDICATES = {
+    "partner": ("partner",),
+    "job": ("works_at",),
+    "school": ("studies_at", "attends"),
+    "home": ("lives_in",),
+    "service": ("uses", "subscribes_to"),
+    "possession": ("has", "owns", "drives", "rides"),
+}
+"""The predicates that tell each kind of relation. Which verbs end one is learned from `training/ending_verbs.txt`."""
 SINGLE = "is single"
 _PARTNERED, _ALONE = ("is married", "is engaged"), (SINGLE, "is divorced", "is separated", "is widowed")
 EXCLUDED_STATES = {

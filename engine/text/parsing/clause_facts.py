@@ -18,6 +18,7 @@ from engine.text.parsing.catalog_phrases import PhraseMatch, match_phrases, spli
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import OBJECTS, find_meant_noun, find_measure, is_specific
 from engine.text.parsing.referents import Referents
+from engine.text.parsing.verb_endings import find_verb_endings
 from engine.text.parsing.vocabulary import LIGHT_VERBS, REQUEST_VERBS, SOLITARY_VERBS, TALK_VERBS, TASTE_VERBS
 from engine.text.parsing.wording import Wording, third_person
 from engine.text.parsing.worth import is_worth_knowing
@@ -55,6 +56,7 @@ class ClauseReader:
         heads = [each for dependencies in (OBJECTS, ("prep", "agent")) for each in children if each.dep in dependencies]
         self._head = next(iter(heads), None)
         """The object of the verb, or else its first preposition."""
+        self._verb_endings = find_verb_endings(clause, self._words, referents) if subject.category != "thing" else []
 
     def read(self) -> list[Fact]:
         """Return the facts of the clause: by the catalog if it has the phrase, otherwise with the verb as predicate."""
@@ -267,7 +269,8 @@ class ClauseReader:
         """Yield a fact whose predicate is the verb, with its particle and its preposition. `match` is a phrase of the
         catalog that the clause has in another tense."""
         clause, noun = self._clause, self._head
-        if not ((clause.aspect == "used to" and match and match.row.name == "is") or self._is_worth_knowing(clause)):
+        is_former_trait = clause.aspect == "used to" and match and match.row.name == "is"
+        if not (is_former_trait or self._verb_endings or self._is_worth_knowing(clause)):
             return
         is_past = clause.aspect in ("past", "used to", "perfect") and not self._lasts()
         noun = (noun.child("prep") or noun) if noun and noun.dep == "acomp" else noun
@@ -352,6 +355,7 @@ class ClauseReader:
     ) -> Fact:  # fmt: skip
         clause, tokens = self._clause, self._tokens if tokens is None else tokens
         is_negated = clause.is_negated and not (predicate.name == "dislikes" and clause.aspect == "ability")
+        endings = tuple(dict.fromkeys((*endings, *self._verb_endings)))
         fact = Fact(
             self._subject, predicate, value, is_negated=is_negated, tense=tense, time=self._time,
             confidence=_CATALOG_CONFIDENCE, ends=endings if tense == "past" and not clause.is_negated else (),

@@ -8,7 +8,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import pairwise
+from itertools import filterfalse, islice, pairwise
 
 from engine.database.projections.texts.terms import tokenize
 from engine.database.read.read_view import ReadView
@@ -17,9 +17,11 @@ from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.insights.groups import GroupKey, group_versions
 from engine.memory.lifecycle.proposals.outdated_links import link_possibly_outdated
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
+from engine.memory.lifecycle.store_reads import read_earlier_events
 from engine.model.commands import Link, Propose, SupersedeItem
 from engine.model.instruction_scope import holds_elsewhere
 from engine.model.item_names import NameQuery, fact_holders, fact_topic
+from engine.model.messages import is_transcript_only
 from engine.model.state import ItemState
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedText
@@ -66,6 +68,7 @@ class _Clause:
     terms: frozenset[str]
     span: tuple[int, int]
     facts: Sequence[ExtractedFact]
+    is_retraction: bool = False
 
 
 def link_outdated_facts(context: StepContext, batch: Batch) -> None:
@@ -85,8 +88,13 @@ def link_outdated_facts(context: StepContext, batch: Batch) -> None:
 def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact], message: AnnotatedText) -> Iterator[_Clause]:
     content = clean_content(event)
     text = content.text.replace("’", "'")
-    if len(text) > _MAX_CHARACTERS or not any(cue.search(text) for cue in _CUES):
+    if len(text) > _MAX_CHARACTERS:
         return
+    for first in (sentence for sentence in message.sentences[:1] if sentence.retracts_last_turn):
+        yield _Clause(event, first.text, frozenset(), content.locate(first.start, first.end), (), is_retraction=True)
+    if not any(cue.search(text) for cue in _CUES):
+        return
+
     text = message.sincere_words.replace("’", "'")
     for start, end in find_sentences(text):
         span = content.locate(start, end)
@@ -107,6 +115,9 @@ def _find_links(view: ReadView, key: GroupKey, clauses: Sequence[_Clause]) -> It
     facts = [each for each in newest if each.valid_to == FOREVER and each.properties.get("category") in _STATES]
     objects = [_find_terms(str(fact.properties.get("object", ""))) for fact in facts]
     for clause in clauses:
+        if clause.is_retraction:
+            yield from ((fact, clause) for fact in _find_retracted(view, clause.event) if fact in facts)
+            continue
         related = [fact for fact, terms in zip(facts, objects, strict=True) if _is_same_thing(clause, fact, terms)]
         if _is_ellipsis(clause.text):
             earlier = [fact for fact in facts if fact.valid_from <= clause.event.valid_from]
@@ -115,6 +126,13 @@ def _find_links(view: ReadView, key: GroupKey, clauses: Sequence[_Clause]) -> It
             each for each in related if _is_earlier(view, each, clause.event) and _has_subject(view, each, clause)
         )
         yield from ((fact, clause) for fact, _ in zip(linked, range(_MAX_LINKS), strict=False))
+
+
+def _find_retracted(view: ReadView, event: ItemState) -> list[ItemState]:
+    """Return the last facts of the speaker's previous message, if at most one reply stands between them."""
+    turns = islice(filterfalse(is_transcript_only, read_earlier_events(view, event, backwards=True)), 2)
+    own = [turn for turn in turns if is_from_person(turn) and find_speaker(turn) == find_speaker(event)]
+    return _read_facts(view, own[:1])[-_MAX_LINKS:]
 
 
 def _find_terms(text: str) -> frozenset[str]:
