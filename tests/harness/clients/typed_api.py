@@ -9,6 +9,8 @@ from tests.harness.repository import ROOT
 
 LIBRARY = ROOT / "examples" / "tool-library"
 TYPES = (LIBRARY / "types.graphql").read_text("utf-8")
+GRAPHS = ROOT / "tests" / "harness" / "typed_graphs"
+FERRY_TYPES = (GRAPHS / "ferries.graphql").read_text("utf-8")
 PROBLEMS = "... on Error { __typename problems { code message place hint line } }"
 _APPLY = f"""mutation ($input: ApplyTypedefsInput!) {{ applyTypedefs(input: $input) {{ {PROBLEMS}
     ... on ApplyTypedefsPayload {{ position isChanged additions breakingChanges brokenOperations }} }} }}"""
@@ -64,6 +66,15 @@ class TypedApi:
             f"mutation {{ undo(input: {{position: {position}}}) {{ {PROBLEMS} ... on Receipt {{ position }} }} }}"
         )
         return await self.ask(document, "/graphql")
+
+    async def mutate(self, field: str) -> dict[str, Any]:
+        """Run one field of Mutation, and return its position or its problems."""
+        return await self.ask(f"mutation {{ {field} {{ {PROBLEMS} ... on Receipt {{ position }} }} }}")
+
+    async def load_ferries(self, types: str = FERRY_TYPES) -> "TypedApi":
+        await self.run((GRAPHS / "ferries.cypher").read_text("utf-8"))
+        await self.apply(types)
+        return self
 
     async def load_library(self, *, has_types: bool = True) -> "TypedApi":
         for statement in (LIBRARY / "data.cypher").read_text("utf-8").split(";\n")[:-1]:

@@ -6,15 +6,13 @@ import json
 import httpx
 import pytest
 
-from tests.harness.clients.typed_api import TYPES, TypedApi
-from tests.harness.repository import ROOT
+from tests.harness.clients.typed_api import GRAPHS, TYPES, TypedApi
 from tests.harness.servers.server_process import connect_websocket
 from tests.harness.waiting import MAX_SECONDS
 
 CHANGES = """subscription ($where: ToolFilter, $after: String) { toolChanged(where: $where, after: $after) {
     ... on SubscriptionStarted { cursor } ... on Error { problems { code place } }
     ... on ToolChanged { cursor action matches reason before { condition } tool { code loans { totalCount } } } } }"""
-SHOP = ROOT.parent / "shared" / "inputs" / "round7"
 
 
 @pytest.fixture
@@ -93,15 +91,14 @@ async def test_open_connection_gets_new_types_for_new_operations(api, url):
         assert await socket.data() == {"pledge": 5}
 
 
-@pytest.mark.skipif(not SHOP.exists(), reason="the operations of the shop are not beside the repository")
 @pytest.mark.parametrize("transport", ["http", "websocket"])
 async def test_operations_of_the_shop_work_as_written(caller, url, transport):
-    api, document = TypedApi(caller.http), (SHOP / "shop-operations.graphql").read_text("utf-8")
+    api, document = TypedApi(caller.http), (GRAPHS / "shop-operations.graphql").read_text("utf-8")
     await api.run("""CREATE (:Customer {code: 'ALFKI', name: 'A', country: 'Germany'})
         -[:PLACED]->(:Order {code: '1', orderDate: date('2026-01-01'), freight: 2.5})
         -[:LINE {quantity: 40, unitPrice: 2.0}]->(:Product {code: '1', name: 'Chai', unitPrice: 18.0, stock: 39})
         -[:IN_CATEGORY]->(:Category {name: 'Tea'})""")
-    then = (await api.apply((SHOP / "shop.graphql").read_text("utf-8")))["position"]
+    then = (await api.apply((GRAPHS / "shop.graphql").read_text("utf-8")))["position"]
     async with connect_websocket(url) as socket, connect_websocket(url) as subscriber:
 
         async def run(name, **variables):
