@@ -35,6 +35,11 @@ class ValueConstraint:
     has_required_members: bool = False
     choices: tuple[str, ...] = ()
 
+    @property
+    def type_name(self) -> str:
+        """The name of the scalar or the enum."""
+        return self.text.strip("[]!")
+
     def accepts(self, value: Datum) -> bool:
         """Return whether a value has this type. As in comparisons, a string in ISO 8601 counts as the time it spells.
 
@@ -52,6 +57,8 @@ class ValueConstraint:
     def _accepts_scalar(self, value: Datum) -> bool:
         if self.choices:
             return value in self.choices
+        if type(value) is int and self.type_name == "ID":
+            return True
         if python_types := _PYTHON_TYPES.get(self.scalar):
             return type(value) in python_types and (self.scalar != "int32" or value in INT32)
         return self.scalar == "any" or (
@@ -132,6 +139,12 @@ class TypeConstraints:
             for each in node.properties
             if each.is_unique
         )
+
+    @cached_property
+    def key_scalars(self) -> Mapping[IndexDefinition, str]:
+        """The name of the scalar of each unique key."""
+        scalars = (key.value.type_name for node in self.nodes for key in node.properties if key.is_unique)
+        return dict(zip(self.unique_keys, scalars, strict=True))
 
     @cached_property
     def names(self) -> PlainNames:

@@ -24,6 +24,7 @@ from memql.catalog.indexes import IndexDefinition
 from memql.errors import Problem, Refusal, conflict
 from memql.functions.function import describe_value
 from memql.types.comparison import is_equal
+from memql.types.field_values import to_comparable
 from memql.types.graph_values import Node, entity_property
 
 Key: TypeAlias = tuple[object, ...]
@@ -156,6 +157,8 @@ def _find_duplicates(
             holders[key, space].append(item)
     for key, item in reversed(written):
         before = previous.get((key, item.root))
+        if before and not _have_equal_values(view, constraint, before, item):
+            before = None
         if before and before.valid_from <= max(item.valid_from, view.recorded_at) and item.valid_to <= before.valid_to:
             continue
         if any(
@@ -202,11 +205,20 @@ def _list_key_spaces(item: ItemState) -> tuple[str | None, ...]:
 
 
 def _conflict(view: DecisionView, constraint: IndexDefinition, one: ItemState, other: ItemState) -> bool:
-    """Return whether two nodes with one key are valid at the same time, now or later, and have equal values: two
-    spellings of a time share a key, but are different strings."""
+    """Return whether two nodes with one key are valid at the same time, now or later, and have equal values."""
     start = max(one.valid_from, other.valid_from, view.recorded_at)
     if one.root == other.root or start >= min(one.valid_to, other.valid_to):
         return False
+    return _have_equal_values(view, constraint, one, other)
+
+
+def _have_equal_values(view: DecisionView, constraint: IndexDefinition, one: ItemState, other: ItemState) -> bool:
+    """Compare two nodes with one key. Two spellings of a time are different strings, unless a type makes them times."""
+    if scalar := view.catalog.types.key_scalars.get(constraint):
+        (name,) = constraint.keys
+        return bool(
+            to_comparable(scalar, one.properties.get(name)) == to_comparable(scalar, other.properties.get(name))
+        )
     return all(is_equal(one.properties.get(name), other.properties.get(name)) is not False for name in constraint.keys)
 
 

@@ -4,6 +4,7 @@ An index is built when MERGE or MATCH first looks for these properties, and whoe
 were committed since. It has hashes of all versions of all owners, so callers check visibility and compare the values.
 """
 
+import re
 import threading
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
@@ -16,23 +17,31 @@ from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Columns, Numbers
 from engine.model.state import ItemState
 from memql.types.comparison import as_time, group_key
+from memql.types.field_values import measure_time
 from memql.types.graph_values import Datum, Node, entity_property
+from memql.types.temporal import TEMPORAL_TYPES
 
 MAX_INDEXES = 64
 """Indexes of a tenant; the least recently used one is dropped. Each takes 16 bytes per version with its properties."""
 _MAX_RECENT_ENTRIES = 4_096
 """New entries that are kept apart, so that adding one doesn't copy all the others."""
 _ROWS_PER_READ = 2_000
+_INTEGER = re.compile(r"0|-?[1-9][0-9]{0,18}")
 _EMPTY = np.empty(0, np.int64)
 
 
 def create_key(values: Iterable[Datum]) -> tuple[object, ...]:
-    """Return a key that is equal for equal values, and for all texts of one time. A missing value is None in it."""
+    """Return a key that is equal for equal values, and for all forms of a time or an ID. A missing value is None."""
     return tuple([value if type(value) is int else _create_part(value) for value in values])
 
 
 def _create_part(value: Datum) -> object:
-    return create_key(value) if type(value) is list else group_key(as_time(value))
+    if type(value) is list:
+        return create_key(value)
+    if type(value) is str and _INTEGER.fullmatch(value):
+        return int(value)
+    value = as_time(value)
+    return ("time", measure_time(value)) if type(value) in TEMPORAL_TYPES else group_key(value)
 
 
 def read_key(item: ItemState, names: Sequence[str]) -> tuple[object, ...]:

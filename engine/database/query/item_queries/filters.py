@@ -109,8 +109,8 @@ class OtherEndFilter:
 
 @dataclass(frozen=True, slots=True)
 class ComputedFilter:
-    """A condition on what a query computes for each item. `evaluate` returns its values for these versions. It is
-    costly, so it is tested after all other conditions."""
+    """A condition on what is computed for each item or relation. `evaluate` returns its values for these versions.
+    It is costly, so it is tested after all other conditions."""
 
     evaluate: Callable[[ReadView, Numbers], Sequence[bool | None]]
 
@@ -327,6 +327,11 @@ class _StepFilterEvaluator(_FilterEvaluator):
         return matches
 
     def _where_other(self, predicate: Filter, expected_value: bool, candidates: Mask) -> Mask:
+        if isinstance(predicate, ComputedFilter):
+            results = predicate.evaluate(self._view, self._steps.rows[candidates])
+            is_match = candidates.copy()
+            is_match[candidates] = [result is expected_value for result in results]
+            return is_match
         assert isinstance(predicate, OtherEndFilter), f"{predicate} is of an item"
         # Provenance also leads to retired items, which are then tested in their last version.
         scope, ends = self._view.scope, self._steps.ends

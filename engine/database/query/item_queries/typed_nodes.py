@@ -7,6 +7,7 @@ from functools import cached_property
 
 import numpy as np
 
+from engine.database.projections.columns.properties import MAX_EXACT_INTEGER
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Batch, Column, Nodes, Relations
 from engine.database.query.execution import QueryExecution
@@ -20,6 +21,7 @@ from memql.binder.binder import ItemExpressions, bind_item_expressions, bind_rel
 from memql.catalog.catalog import Catalog
 from memql.syntax import ast
 from memql.types.comparison import is_equal
+from memql.types.field_values import to_comparable
 from memql.types.graph_values import Datum, entity_property
 from memql.types.plain_nodes import PLAIN_KIND
 
@@ -67,12 +69,17 @@ class TypedNodes:
     def _label_test(self) -> ItemExpressions:
         return unwrap(bind_item_expressions([label_condition(self._label)], ITEM, (), self._view.catalog))
 
-    def find_by_key(self, name: str, value: Datum) -> list[ItemState]:
-        """Return the visible ones that have this value in a property."""
+    def find_by_key(self, name: str, scalar: str, value: Datum) -> list[ItemState]:
+        """Return the visible ones that have this value of a scalar in a property, in any form."""
         view = self._view
         (versions,) = find_by_values(view, frozenset(self.kinds), (name,), [[value]], view.check_deadline)
+        if type(value) is float and abs(value) >= MAX_EXACT_INTEGER:  # The index has the integers before rounding.
+            versions = np.flatnonzero(self.find_all()).tolist()
         states = (state for state in view.items(versions) if self._label in (state.kind, *state.labels))
-        return [state for state in states if is_equal(entity_property(as_node(state), name), value)]
+        key = to_comparable(scalar, value)
+        return [
+            state for state in states if is_equal(to_comparable(scalar, entity_property(as_node(state), name)), key)
+        ]
 
     def read_property(self, name: str, versions: Numbers) -> Column:
         """Return the values of a property. That of the version 0 is null."""
