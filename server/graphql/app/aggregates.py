@@ -4,28 +4,34 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
+import numpy as np
 import orjson
 
-from engine.database.query.batch import Floats
+from engine.database.query.batch import Column, Floats
 from engine.database.query.execution import QueryExecution
 from engine.database.query.item_queries.aggregation import FUNCTIONS, GroupAggregates, aggregate_columns, sort_groups
+from engine.database.query.parameters import to_microseconds
 from engine.runtime.refusals import unwrap
-from memql.types.values import to_plain_json
-from server.graphql.app.inputs import list_single_values
+from memql.errors import invalid
+from memql.types.comparison import as_time
+from memql.types.field_values import to_comparable
+from memql.types.values import iso, to_plain_json
 from server.graphql.app.objects import (
     AGGREGATES,
     DEFAULT_GROUPS,
+    BigIntAggregate,
     FieldPath,
     GroupKey,
+    find_measures,
+    name_exact_measure,
     name_own_field,
 )
 from server.graphql.app.rows import ListType, RowReader, Rows
 from server.graphql.app.scalars import to_output
 from server.graphql.connections.aggregates import check_grouping
 from server.graphql.execution.selection import Path, RequestedField, nested_fields
-from server.typedefs.definitions import NUMBERS, FieldType, PropertiesType
-
-_RANGE = ("min", "max")
+from server.graphql.types.errors import RefusalError
+from server.typedefs.definitions import NUMBERS, TIMES, FieldType, PropertiesType
 
 
 class _Measure(NamedTuple):
@@ -34,10 +40,46 @@ class _Measure(NamedTuple):
     response_path: Path
     path: FieldPath
     type: FieldType
+    exact_name: str | None
+    """For the floats of a `BigInt`, the field that has its exact aggregates."""
 
     @property
     def functions(self) -> Sequence[str]:
-        return FUNCTIONS if self.type.name in NUMBERS else _RANGE
+        """MemQL's functions. It would sum a `BigInt` in 64 bits, and compare the texts and zones of times."""
+        return FUNCTIONS if self.type.name in ("Int", "Float") else ("collect",)
+
+    def create_object(self, results: Sequence[Any]) -> Any:
+        """Return the value of the field for the results of its `functions`."""
+        scalar = self.type.name
+        if scalar == "BigInt":
+            return self._aggregate_integers([value for value in results[0] or () if type(value) is int])
+        if scalar in NUMBERS:
+            return AGGREGATES[scalar](**dict(zip(FUNCTIONS, to_comparable("Float", list(results)), strict=True)))
+
+        times = {key: time for time in results[0] or () if type(key := to_comparable(scalar, time)) is int}
+        if not times:
+            return AGGREGATES[scalar](min=None, max=None)
+        return AGGREGATES[scalar](
+            min=to_output(self.type, times[min(times)]), max=to_output(self.type, times[max(times)])
+        )
+
+    def _aggregate_integers(self, numbers: Sequence[int]) -> Any:
+        results: dict[str, Any] = {
+            "min": min(numbers, default=None),
+            "max": max(numbers, default=None),
+            "sum": sum(numbers),
+        }
+        mean = results["sum"] / len(numbers) if numbers else None
+        if self.exact_name is None:
+            return BigIntAggregate(avg=mean, **results)
+
+        for name, number in results.items():
+            if number is not None and float(number) != number:
+                # It is reported only if the operation selects this result.
+                message = f"a Float can't hold {number} exactly"
+                hint = f"select `{self.exact_name} {{ {name} }}`, which is a BigInt"
+                results[name] = RefusalError(invalid("INVALID_TYPE", message, name, hint))
+        return AGGREGATES["BigInt"](avg=mean, **results)
 
 
 class AggregateLoader:
@@ -69,10 +111,10 @@ class AggregateLoader:
         measures = self._find_measures(fields)
         groups_by_list = self._compute([paths[each.value] for each in by], measures)
         for index in range(self._list_count):
-            groups = sort_groups(groups_by_list.get(index, ()))
+            groups = groups_by_list.get(index, [])
             objects = [
                 self._api.group(*self._type)(
-                    count=group.count, keys=[GroupKey(value=_format_key(key)) for key in group.keys[1:]],
+                    count=group.count, keys=[GroupKey(value=key) for key in group.keys],
                     loaded_fields=self._load_measures(fields, measures, group),
                 )
                 for group in groups[:first]
@@ -80,16 +122,32 @@ class AggregateLoader:
             yield self._api.groups(*self._type)(nodes=objects, total_count=len(groups))
 
     def _compute(self, keys: Sequence[FieldPath], measures: Sequence[_Measure]) -> dict[int, list[GroupAggregates]]:
-        """Return the groups of each list that has rows. Their first key is the index of the list."""
-        reader, rows, node = self._reader, self._rows, self._type.node
-        groups: defaultdict[int, list[GroupAggregates]] = defaultdict(list)
-        if len(rows.lists):
-            key_columns = [Floats.of(rows.lists), *(reader.read_column(node, rows, each) for each in keys)]
-            columns = [(reader.read_column(node, rows, each.path), each.functions) for each in measures]
-            execution = QueryExecution(reader.view, reader.graph, {})
-            for group in aggregate_columns(execution, len(rows.lists), key_columns, columns):
-                groups[int(group.keys[0])].append(group)
-        return groups
+        """Return the groups of each list that has rows, largest first, with their keys as text."""
+        reader = self._reader
+        rows = self._rows
+        node = self._type.node
+        if not len(rows.lists):
+            return {}
+
+        key_columns = [Floats.of(rows.lists), *(reader.read_keys(node, rows, path) for path in keys)]
+        columns = [(self._read_measure(measure), measure.functions) for measure in measures]
+        # A group shows the keys of its first row.
+        columns.append((Floats.of(np.arange(len(rows.lists))), ("min",)))
+        execution = QueryExecution(reader.view, reader.graph, {})
+        groups = sort_groups(aggregate_columns(execution, len(rows.lists), key_columns, columns))
+        first_rows = rows.take(np.array([group.measures[-1][0] for group in groups], np.int64))
+        values = [reader.read_column(node, first_rows, path).datums(reader.graph) for path in keys]
+
+        groups_by_list: defaultdict[int, list[GroupAggregates]] = defaultdict(list)
+        for index, group in enumerate(groups):
+            texts = tuple(_format_key(path.scalar, column[index]) for path, column in zip(keys, values, strict=True))
+            groups_by_list[int(group.keys[0])].append(GroupAggregates(texts, group.count, group.measures[:-1]))
+        return groups_by_list
+
+    def _read_measure(self, measure: _Measure) -> Column:
+        # The integers of a `Float` are converted first, since their sum could overflow.
+        read = self._reader.read_keys if measure.type.name == "Float" else self._reader.read_column
+        return read(self._type.node, self._rows, measure.path)
 
     def _find_measures(self, fields: Sequence[RequestedField]) -> list[_Measure]:
         node, properties = self._type
@@ -105,10 +163,7 @@ class AggregateLoader:
         """Return the objects of a group's aggregates, by their paths in the response."""
         loaded: dict[Path, Any] = {}
         for measure, results in zip(measures, group.measures, strict=True):
-            values = (to_output(measure.type, each) for each in results)
-            loaded[measure.response_path] = AGGREGATES[measure.type.name](
-                **dict(zip(measure.functions, values, strict=True))
-            )
+            loaded[measure.response_path] = measure.create_object(results)
         node, properties = self._type
         for field in (each for each in fields if properties and each.name == name_own_field(node, "properties")):
             loaded[field.path] = self._api.relation_measures(properties)(count=group.count, loaded_fields=loaded)
@@ -118,12 +173,16 @@ class AggregateLoader:
 def _match_measures(
     type_: PropertiesType, fields: Sequence[RequestedField], *, is_of_relation: bool
 ) -> Iterator[_Measure]:
-    by_name = {each.name: each for each in list_single_values(type_) if each.type.name in AGGREGATES}
+    by_name = find_measures(type_)
     for requested in (each for each in fields if each.name in by_name):
         field = by_name[requested.name]
-        yield _Measure(requested.path, FieldPath(field, is_of_relation=is_of_relation), field.type)
+        has_floats = field.type.name == "BigInt" and requested.name == field.name
+        exact_name = name_exact_measure(type_, field) if has_floats else None
+        yield _Measure(requested.path, FieldPath(field, is_of_relation=is_of_relation), field.type, exact_name)
 
 
-def _format_key(key: Any) -> str | None:
-    value = to_plain_json(key)
+def _format_key(scalar: str, key: Any) -> str | None:
+    if scalar == "DateTime" and (microseconds := to_microseconds(as_time(key))) is not None:
+        return iso(microseconds)
+    value = to_plain_json(as_time(key) if scalar in TIMES else key)
     return value if value is None or isinstance(value, str) else orjson.dumps(value).decode()

@@ -1,11 +1,14 @@
 """Compile the filters of the typed API, with the compiler and the operators of all other filters."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from strawberry import UNSET
+
 from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.batch import MAX_BATCH_ROWS
 from engine.database.query.item_queries.conditions import ITEM
 from engine.database.query.item_queries.filters import (
     RELATION,
@@ -19,15 +22,24 @@ from engine.database.query.item_queries.filters import (
     RelationQuantifier,
     combine_conditions,
 )
-from engine.database.query.item_queries.typed_nodes import find_kinds, label_condition
+from engine.database.query.item_queries.typed_nodes import (
+    TypedNodes,
+    find_kinds,
+    label_condition,
+    read_relation_property,
+)
+from engine.database.query.lazy_values import LazyGraph
 from engine.database.read.read_view import ReadView
 from engine.runtime.refusals import unwrap
 from memql.binder.binder import bind_item_condition
 from memql.catalog.catalog import LASTING, Catalog
 from memql.syntax import ast
+from memql.types.comparison import and_
+from memql.types.field_values import to_comparable
 from server.graphql.app.classes import read_input
+from server.graphql.app.comparisons import create_test, differs_from_memql
 from server.graphql.app.inputs import ID
-from server.graphql.app.scalars import to_stored
+from server.graphql.app.scalars import to_operand, to_stored
 from server.graphql.connections.filter_compiler import FilterCompiler, to_literal
 from server.typedefs.computed import VALUE, compute_values, evaluate_condition
 from server.typedefs.definitions import (
@@ -43,6 +55,17 @@ _BUILT_IN_OPERANDS: Mapping[str, ast.Expression] = {
     ID: ast.Call("id", (ast.Name(ITEM),)),
     "_owner": ast.Property(ast.Name(ITEM), "owner"),
 }
+
+
+def _list_operands(where: Any) -> list[Any]:
+    return [operand for operand in vars(where).values() if operand is not UNSET]
+
+
+def _read_property(type_: PropertiesType, name: str, view: ReadView, versions: Numbers) -> Sequence[Any]:
+    graph = LazyGraph(view, view.scope.valid_at or 0)
+    if isinstance(type_, NodeType):
+        return TypedNodes(graph, type_.label).read_property(name, versions).datums(graph)
+    return read_relation_property(graph, name, versions).datums(graph)
 
 
 class TypedFilterCompiler(FilterCompiler):
@@ -63,6 +86,10 @@ class TypedFilterCompiler(FilterCompiler):
         """Compile a filter for the relations of a field."""
         return unwrap(self.finish(self._compile_step(field, where, "where", 0), self._max_conditions))
 
+    def compile_properties(self, type_: PropertiesType, where: Any, place: str) -> Filter:
+        """Compile a filter for the properties of relations."""
+        return unwrap(self.finish(self._compile_type(type_, where, place, 0), self._max_conditions))
+
     def _compile_type(self, type_: PropertiesType, where: Any, place: str, depth: int) -> Filter:
         return self._compile_all(where, place, depth, partial(self._compile_field, type_, where))
 
@@ -78,6 +105,9 @@ class TypedFilterCompiler(FilterCompiler):
             return
         subject, variable = (self._items, ITEM) if is_node else (self._relations, RELATION)
         field = next((each for each in type_.properties if each.name == name), None)
+        if field and differs_from_memql(field.type.name, _list_operands(value)):
+            yield self._compile_comparisons(field.type, value, path, partial(_read_property, type_, field.property))
+            return
         operand = ast.Property(ast.Name(variable), field.property) if field else _BUILT_IN_OPERANDS[name]
         scalar = FieldType(field.type.name if field else "String")
         conditions = self._compile_operators(
@@ -86,16 +116,39 @@ class TypedFilterCompiler(FilterCompiler):
         yield from map(ExpressionFilter, conditions)
 
     def _compile_computed(self, node: NodeType, field: ComputedField, where: Any, place: str) -> Filter:
+        def compute(view: ReadView, versions: Numbers) -> list[Any]:
+            states = view.items(versions)
+            defaults = {argument.name: argument.default for argument in field.arguments}
+            values = compute_values(view, self._types, node, field, states, defaults)
+            return [values[state.id] for state in states]
+
+        if differs_from_memql(field.type.name, _list_operands(where)):
+            return self._compile_comparisons(field.type, where, place, compute)
+
         subject = replace(self._items, bind=lambda condition: None)  # The schema has checked the types of the operands.
         conditions = self._compile_operators(
             subject, ast.Name(VALUE), where, place, lambda it: to_literal(to_stored(field.type, it))
         )
         condition = combine_conditions(list(conditions), "AND")
+        return ComputedFilter(lambda view, versions: evaluate_condition(view, condition, compute(view, versions)))
+
+    def _compile_comparisons(
+        self, type_: FieldType, where: Any, place: str, read: Callable[[ReadView, Numbers], Sequence[Any]]
+    ) -> Filter:
+        """Compile conditions that MemQL can't evaluate. `read` returns the values of the field for some versions."""
+        tests = []
+        for name, value, _ in self._given_fields(where, place):
+            self.conditions += len(value) if isinstance(value, list) else 1
+            tests.append(create_test(name, value if isinstance(value, bool) else to_operand(type_, value)))
 
         def evaluate(view: ReadView, versions: Numbers) -> list[bool | None]:
-            states, defaults = view.items(versions), {each.name: each.default for each in field.arguments}
-            values = compute_values(view, self._types, node, field, states, defaults)
-            return evaluate_condition(view, condition, [values[state.id] for state in states])
+            results: list[bool | None] = []
+            for start in range(0, len(versions), MAX_BATCH_ROWS):
+                view.check_deadline()
+                for stored in read(view, versions[start : start + MAX_BATCH_ROWS]):
+                    value = to_comparable(type_.name, stored)
+                    results.append(and_([test(value) for test in tests]))
+            return results
 
         return ComputedFilter(evaluate)
 

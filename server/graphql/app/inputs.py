@@ -102,7 +102,7 @@ class InputClasses:
             fields: list[PropertyField | ComputedField] = [
                 each for each in type_.properties if each.type.name != "JSON"
             ]
-            fields += computed
+            fields += (field for field in computed if field.type.name not in self.types.nodes)
             members = [optional_input(it.name, self._value_filter(it.type), it.description) for it in fields]
         if isinstance(type_, NodeType) and not properties:
             members += [optional_input(it.name, self._relation_filter(it), it.description) for it in type_.relations]
@@ -201,7 +201,10 @@ class InputClasses:
         members["disconnect"] = optional_input("disconnect", self._key(node), "Deletes the relations to this node.")
         if properties:
             members["update"] = optional_input("update", self._key(node), "Changes the relations to this node.")
-            members["properties"] = optional_input("properties", self.update(properties), "Those of the relation.")
+            values = "The values to write. With `disconnect`: only the relations that have these values."
+            members["properties"] = optional_input("properties", self.update(properties), values)
+            where = "With `disconnect` or `update`: only the relations that match. At least one must."
+            members["where"] = optional_input("where", self.filter(properties), where)
         description = "One change of a relation. For a single node, a new relation replaces the old one."
         define_input(class_, description, members)
 

@@ -17,6 +17,7 @@ from server.graphql.app.classes import (
     FREE,
     argument,
     attribute,
+    declare_class,
     define_enum,
     define_input,
     define_object,
@@ -27,7 +28,7 @@ from server.graphql.app.classes import (
 )
 from server.graphql.app.inputs import ID, InputClasses, describe_with_default, generated, is_needed, list_single_values
 from server.graphql.app.memories import MEMORIES, MemoryConnection
-from server.graphql.app.scalars import PYTHON_TYPES, to_output
+from server.graphql.app.scalars import PYTHON_TYPES, BigInt, to_output
 from server.graphql.execution.field_access import read_as
 from server.graphql.policy.cost import ASSUMED_LIST_SIZE, ASSUMED_PAGE_SIZE, Cost
 from server.graphql.types.connection import FirstGroups, NumberAggregate, TimeAggregate
@@ -51,6 +52,7 @@ from server.typedefs.naming import find_free_name, to_constant
 
 PAGE_COST = Cost(weight=2, multipliers=["first", "last"], assumed_size=ASSUMED_PAGE_SIZE)
 DEFAULT_GROUPS = 50
+CACHE_KEY = "_cacheKey"
 _PAGE_ARGUMENTS = [
     parameter(*each) for each in (("first", First), ("last", Last), ("after", After), ("before", Before))
 ]
@@ -69,9 +71,28 @@ class GroupKey:
     value: str | None = static_field("The value of the field as text; null for the nodes without one.")
 
 
+@strawberry.type(description="The aggregates of a `BigInt`, with all digits.")
+class BigIntAggregate:
+    avg: float | None = static_field("The mean; null if no node has a value.")
+    min: BigInt | None = static_field("The smallest value; null if no node has one.")
+    max: BigInt | None = static_field("The largest value; null if no node has one.")
+    sum: BigInt = static_field("The sum, which can have more than 64 bits; 0 if no node has a value.")
+
+
+def _define_range(scalar: str) -> Any:
+    members = {
+        "min": attribute("min", PYTHON_TYPES[scalar] | None, "The smallest value; null if no node has one."),
+        "max": attribute("max", PYTHON_TYPES[scalar] | None, "The largest value; null if no node has one."),
+    }
+    return define_object(declare_class(f"{scalar}Range"), f"The range of a `{scalar}`.", members)
+
+
 AGGREGATES: Mapping[str, type] = {
-    **dict.fromkeys(NUMBERS, NumberAggregate), "Date": DateAggregate, "DateTime": TimeAggregate,
-}  # fmt: skip
+    **dict.fromkeys(NUMBERS, NumberAggregate),
+    "Date": DateAggregate,
+    "DateTime": TimeAggregate,
+    **{scalar: _define_range(scalar) for scalar in ("LocalDateTime", "Time", "LocalTime", "Duration")},
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,11 +104,27 @@ class FieldPath:
     through: RelationField | None = None
     is_of_relation: bool = False
 
+    @property
+    def scalar(self) -> str:
+        return self.field.type.name if self.field else "Int"
+
 
 def name_own_field(type_: PropertiesType, name: str) -> str:
     """Return the name of one of our fields beside those of a type."""
     fields = type_.fields if isinstance(type_, NodeType) else type_.properties
     return find_free_name(name, {each.name for each in fields})
+
+
+def find_measures(type_: PropertiesType) -> dict[str, PropertyField | ComputedField]:
+    """Return the fields that have aggregates, by the names of these. A `BigInt` has two: floats under its own name, as
+    released, and exact numbers."""
+    fields = [field for field in list_single_values(type_) if field.type.name in AGGREGATES]
+    exact = {name_exact_measure(type_, field): field for field in fields if field.type.name == "BigInt"}
+    return {field.name: field for field in fields} | exact
+
+
+def name_exact_measure(type_: PropertiesType, field: Field) -> str:
+    return name_own_field(type_, f"{field.name}Exact")
 
 
 class ApiClasses(InputClasses):
@@ -108,6 +145,7 @@ class ApiClasses(InputClasses):
             define_object(class_, type_.description, number_members(members), "state")
             return
         history = "The versions of the node, oldest first, with who made each and why."
+        cache_key = "Identifies the object in a client's cache: the `_id` at present, and another text at other times."
         members = [
             *(self._node_field(type_, each) for each in type_.fields),
             loaded_field(name_own_field(type_, "history"), self.history(type_), history, PAGE_COST, _PAGE_ARGUMENTS),
@@ -115,6 +153,7 @@ class ApiClasses(InputClasses):
             _state_field("_version", int, "The number of this version, from 1.", "version"),
             _state_field("_owner", str, "The principal to whom the node belongs.", "owner"),
             _state_field("_domain", Domain, "Who the node is for.", "domain"),
+            loaded_field(CACHE_KEY, str, cache_key, FREE),
         ]
         if type_.names:
             memories = "The messages, notes and sections that name the node, as far as you may see them; newest first."
@@ -273,8 +312,13 @@ class ApiClasses(InputClasses):
         define_object(class_, "Aggregates of the properties of relations.", self._measures(properties), "loaded_fields")
 
     def _measures(self, type_: PropertiesType, properties: PropertiesType | None = None) -> dict[str, Any]:
-        fields = (each for each in list_single_values(type_) if each.type.name in AGGREGATES)
-        members = [loaded_field(each.name, AGGREGATES[each.type.name], None, Cost(weight=1)) for each in fields]
+        members = []
+        for name, field in find_measures(type_).items():
+            class_ = AGGREGATES[field.type.name] if name == field.name else BigIntAggregate
+            deprecation = None
+            if field.type.name == "BigInt" and name == field.name:
+                deprecation = f"Use `{name_exact_measure(type_, field)}`: a Float can't hold every BigInt."
+            members.append(loaded_field(name, class_, None, Cost(weight=1), deprecation=deprecation))
         if properties:
             name, description = name_own_field(type_, "properties"), "Aggregates of the properties of the relations."
             members.append(loaded_field(name, self.relation_measures(properties), description, FREE))

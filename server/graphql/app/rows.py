@@ -1,6 +1,6 @@
 """The rows of the lists of one level, as arrays: find them, follow their relations, sort them and read their values."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 from typing import Any, NamedTuple
@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers
-from engine.database.query.batch import Column, Values
+from engine.database.query.batch import Column, Floats, Values
 from engine.database.query.columns.row_comparison import sort_rows
 from engine.database.query.item_queries.filters import Filter, filter_steps
 from engine.database.query.item_queries.typed_nodes import TypedNodes, read_relation_property
@@ -18,6 +18,8 @@ from engine.database.search.search import SearchSession, question_signals
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.errors import conflict, invalid
+from memql.types.comparison import is_equal
+from memql.types.field_values import to_comparable
 from server.config.request_limits import RequestLimits
 from server.graphql.app.filters import TypedFilterCompiler
 from server.graphql.app.inputs import ID
@@ -26,7 +28,7 @@ from server.graphql.app.scalars import to_stored
 from server.graphql.connections.filter_compiler import request_limit_refusal
 from server.graphql.types.order_inputs import Nulls, SortDirection
 from server.typedefs.computed import compute_values
-from server.typedefs.definitions import ComputedField, NodeType, PropertiesType, RelationField
+from server.typedefs.definitions import TIMES, ComputedField, NodeType, PropertiesType, RelationField
 
 _SHARE_OF_BEST, _MIN_RELEVANCE_WITHOUT_WORDS = 0.6, 0.35
 """What a hit needs by default: a share of the best one's relevance, and a minimum if it has no word of the text. Short
@@ -105,13 +107,23 @@ class RowReader:
             state = self.view.item(value) if value.isascii() else None
             return state if state and self.nodes_of(node).contains(np.array([state.dense]))[0] else None
         field = next(each for each in node.keys if each.name == name)
-        states = self.nodes_of(node).find_by_key(field.property, to_stored(field.type, value))
+        stored = to_stored(field.type, value)
+        states = self.nodes_of(node).find_by_key(field.property, field.type.name, stored)
         own = [each for each in states if each.owner == self.view.scope.principal.id]
         states = own or [each for each in states if each.domain == "organization"] or states
+        if len({state.owner for state in states}) == 1:
+            # Up to 0.6.0, one owner could store a key twice, in different forms.
+            states = [state for state in states if is_equal(state.properties.get(field.property), stored)] or states
         if len(states) > 1:
             message = f"several owners have a `{node.name}` with this `{name}`"
             raise RefusedError(conflict("AMBIGUOUS", message, place, f"name it by `{ID}`, or act for its owner"))
         return states[0] if states else None
+
+    def find_versions(self, node: NodeType, roots: Iterable[int]) -> dict[int, int]:
+        """Return the versions of those of these nodes that are visible and of the type, by root."""
+        versions = self.view.scope.visible_versions(np.fromiter(roots, np.int64))
+        versions = versions[self.nodes_of(node).contains(versions)] if len(versions) else versions
+        return dict(zip(self._roots[versions].tolist(), versions.tolist(), strict=True))
 
     def follow(self, field: RelationField, versions: Numbers, where: Any = None) -> Rows:
         """Return a list for each of these distinct nodes, with its relations in the order of their creation."""
@@ -126,6 +138,23 @@ class RowReader:
         rows = Rows(by_root[np.searchsorted(roots[by_root], steps.origins)], ends, steps.rows).take(is_match)
         return rows.take(np.lexsort((view.adjacency.column("root")[rows.relations], rows.lists)))
 
+    def follow_back(self, node: NodeType, field: RelationField, roots: Sequence[int]) -> Numbers:
+        """Return the distinct versions of the nodes whose relations in a field lead to one of these."""
+        steps = self.view.expand(roots, "in" if field.direction == "out" else "out", [field.relation_type])
+        versions = np.unique(self.view.scope.visible_versions(steps.ends))
+        matches: Numbers = versions[self.nodes_of(node).contains(versions)]
+        return matches
+
+    def match_relations(self, field: RelationField, state: ItemState, where: Any, place: str) -> set[str]:
+        """Return the IDs of a node's relations in a field whose properties match a filter."""
+        properties = self.api.types.find_properties(field)
+        assert properties
+        condition = self._create_compiler().compile_properties(properties, where, place)
+        steps = self.view.expand([state.root], field.direction, [field.relation_type])
+        target = self.nodes_of(self.api.types.nodes[field.type.name])
+        steps = steps.take(target.contains(self.view.scope.visible_versions(steps.ends)))
+        return {relation.id for relation in self.view.relations(steps.rows[filter_steps(self.view, condition, steps)])}
+
     def sort(self, type_: ListType, rows: Rows, orders: Sequence[Any]) -> Rows:
         """Return the rows with each list sorted."""
         if len(orders) > self.limits.orders:
@@ -134,11 +163,25 @@ class RowReader:
             return rows
         paths = self.api.find_paths(*type_)
         order = sort_rows(
-            [self.read_column(type_.node, rows, paths[each.field.value]) for each in orders],
+            [self.read_keys(type_.node, rows, paths[each.field.value]) for each in orders],
             [each.direction is SortDirection.DESC for each in orders], self.graph, None,
             [each.nulls is Nulls.LAST for each in orders],
         )  # fmt: skip
         return rows.take(order[np.argsort(rows.lists[order], kind="stable")])
+
+    def read_keys(self, node: NodeType, rows: Rows, path: FieldPath) -> Column:
+        """Return what each row is sorted and grouped by."""
+        column = self.read_column(node, rows, path)
+        scalar = path.scalar
+        if scalar not in (*TIMES, "ID", "Float") or (scalar == "Float" and isinstance(column, Floats)):
+            return column
+
+        keys = [to_comparable(scalar, value) for value in column.datums(self.graph)]
+        if scalar not in TIMES:
+            return Values(keys)
+        # Nanoseconds need more than 64 bits, and their ranks don't.
+        ranks = {key: rank for rank, key in enumerate(sorted({key for key in keys if type(key) is int}))}
+        return Values([ranks[key] if type(key) is int else None for key in keys])
 
     def read_column(self, node: NodeType, rows: Rows, path: FieldPath) -> Column:
         """Return a value for each row."""
@@ -164,9 +207,12 @@ class RowReader:
         self, node: NodeType, field: ComputedField, states: Sequence[ItemState], arguments: Mapping[str, Any]
     ) -> list[Any]:
         """Return the value of a computed field for each node, with the `arguments` of the operation."""
-        given = (to_stored(each.type, arguments.get(f"argument{n}")) for n, each in enumerate(field.arguments))
-        parameters = {
-            it.name: it.default if value is None else value for it, value in zip(field.arguments, given, strict=True)
-        }
+        parameters = {}
+        for number, argument in enumerate(field.arguments):
+            name = f"argument{number}"
+            value = to_stored(argument.type, arguments.get(name))
+            # The schema lets a required argument with a default be null, which stands for that default.
+            is_omitted = name not in arguments or (value is None and argument.type.is_required)
+            parameters[argument.name] = argument.default if is_omitted else value
         values = compute_values(self.view, self.api.types, node, field, states, parameters)
         return [values[state.id] for state in states]

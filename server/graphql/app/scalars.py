@@ -12,6 +12,7 @@ from strawberry.types.scalar import ScalarDefinition
 
 from engine.database.query.parameters import to_microseconds
 from memql.types.comparison import as_time
+from memql.types.field_values import to_comparable
 from memql.types.temporal import InvalidTimeError, parse_temporal, to_python
 from memql.types.values import INT64, Value, instant, to_plain_json
 from server.graphql.app.classes import declare_class, define_input, list_of, optional_input
@@ -79,12 +80,19 @@ def to_stored(type_: FieldType, value: Any) -> Value:
     return stored
 
 
+def to_operand(type_: FieldType, value: Any) -> Any:
+    """Return what one or several values of an input are compared by."""
+    return to_comparable(type_.name, to_stored(FieldType(type_.name, is_list=True), value))
+
+
 def to_output(type_: FieldType, value: Any) -> Any:
     """Return what the field's scalar serializes for a stored value."""
     if type_.is_list and isinstance(value, list):
         return [to_output(FieldType(type_.name), each) for each in value]
     if type_.name == "DateTime":
         return to_microseconds(as_time(value))
+    if type_.name in ("Float", "ID"):
+        return to_comparable(type_.name, value)
     return as_time(value) if type_.name in TIMES else to_plain_json(value) if type_.name == "JSON" else value
 
 
@@ -93,7 +101,7 @@ def to_output(type_: FieldType, value: Any) -> Any:
 BUILT_IN_FILTERS: Mapping[str, type] = {
     "String": StringFilter, "ID": IdFilter, "Float": FloatFilter, "Boolean": BooleanFilter, "DateTime": DateTimeFilter,
 }  # fmt: skip
-_ORDERED = ("Int", "BigInt", "Date", "LocalDateTime", "Time", "LocalTime")
+_ORDERED = ("Int", "BigInt", *TIMES)
 _COMPARISONS = {"gt": "Greater than", "gte": "At least", "lt": "Less than", "lte": "At most"}
 
 
