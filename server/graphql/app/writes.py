@@ -1,9 +1,9 @@
 """Turn the input of a typed mutation into the steps of one statement, and write them as one record, or not at all."""
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -28,16 +28,27 @@ from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Refusal, invalid, not_found, over_limit
 from memql.functions.function import describe_value
+from memql.types.comparison import group_key
+from memql.types.field_values import to_comparable
+from memql.types.graph_values import entity_property
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import Value, to_plain_json
 from server.graphql.app.classes import read_input
 from server.graphql.app.objects import ApiClasses
+from server.graphql.app.required_relations import RequiredRelations
 from server.graphql.app.rows import RowReader
-from server.graphql.app.scalars import to_stored
+from server.graphql.app.scalars import to_operand, to_stored
 from server.graphql.context import Context
 from server.typedefs.definitions import NodeType, PropertiesType, RelationField
 
 _STEP = re.compile(r"steps\[(\d+)\]")
+
+
+class _End(NamedTuple):
+    """How steps refer to a node, and its root; 0 for a new one."""
+
+    id: str
+    root: int = 0
 
 
 class WriteDraft:
@@ -51,28 +62,48 @@ class WriteDraft:
         self.read_ids: set[str] = set()
         self.absences = Absences()
         self._links: set[tuple[str, str, str]] = set()
+        self._new_ids: dict[str, str] = {}
+        """How steps refer to the new nodes, by their places."""
+        self._written_keys: dict[tuple[NodeType, str, object], _End] = {}
+        """The nodes to which this mutation gives a key, by their type, the name of the field, and its value."""
+        self._required = RequiredRelations(reader)
 
     def create(self, node: NodeType, inputs: Mapping[str, Any]) -> None:
-        """Create a node for each input, by its place."""
-        ids = [self._add_node(node, input_, place) for place, input_ in inputs.items()]
-        for id_, (place, input_) in zip(ids, inputs.items(), strict=True):
-            self._link_new_node(node, id_, input_, place)
+        """Create a node for each input, by its place. All nodes come first, so that any `connect` finds them."""
+        for place, input_ in inputs.items():
+            self._add_node(node, input_, place)
+        for place, input_ in inputs.items():
+            self._add_nested_nodes(node, input_, place)
+        for place, input_ in inputs.items():
+            self._link_new_node(node, input_, place)
+        self._required.check()
 
     def update(self, node: NodeType, keys: Mapping[str, Any], input_: Any, if_version: int | None) -> None:
-        state, values = self._require(node, keys, ""), read_input(input_)
-        changes, is_plain = _read_properties(node, values), state.kind == PLAIN_KIND
+        state = self._require(node, keys, "")
+        values = read_input(input_)
+        changes = _read_changes(node, values, state)
         command = ReviseItem(
-            id=state.id, set=changes, if_version=if_version, keep_derived=is_plain, reason=self._reason
+            id=state.id, set=changes, if_version=if_version, keep_derived=state.kind == PLAIN_KIND, reason=self._reason
         )
         self._add(command, "input")
-        for field in (each for each in node.relations if each.name in values):
-            self._change_relations(node, field, state, values[field.name], f"input.{field.name}")
+        self._remember_keys(node, changes, _End(state.id, state.root))
+
+        self._add_nested_nodes(node, input_, "input")
+        for field in node.relations:
+            if field.name in values:
+                self._change_relations(node, field, state, values[field.name], f"input.{field.name}")
+        self._required.check()
 
     def delete(self, node: NodeType, keys: Mapping[str, Any], if_version: int | None) -> None:
         """Its relations stay in the journal, where no read finds them, and return with it if this is undone."""
         state = self._require(node, keys, "")
         is_plain = state.kind == PLAIN_KIND
         self._add(RetireItem(id=state.id, if_version=if_version, keep_derived=is_plain, reason=self._reason), "")
+
+        for _, field in self._required.list_fields_to(state):
+            # Another writer's new node may need this one.
+            self.absences.relations.add((field.relation_type, frozenset({state.root})))
+        self._required.check_deletion(state, next(iter(keys)))
 
     def _add(self, step: Command, place: str) -> str:
         """Add a step, and return how later ones refer to its result."""
@@ -93,9 +124,23 @@ class WriteDraft:
         problem = replace(refusal.problems[0], message=f"no `{node.name}` has the `{name}` {text}")
         raise RefusedError(replace(refusal, problems=(problem,)))
 
+    def _find_end(self, node: NodeType, key: Any, place: str) -> _End:
+        """Return the node with a key, which this mutation may have written."""
+        keys = read_input(key)
+        for field in node.keys:
+            if end := self._written_keys.get((node, field.name, to_operand(field.type, keys.get(field.name)))):
+                return end
+        state = self._require(node, keys, place)
+        return _End(state.id, state.root)
+
+    def _remember_keys(self, node: NodeType, properties: Mapping[str, Value], end: _End) -> None:
+        for field in node.keys:
+            if (value := properties.get(field.property)) is not None:
+                self._written_keys[node, field.name, to_comparable(field.type.name, value)] = end
+
     # Nodes
 
-    def _add_node(self, node: NodeType, input_: Any, place: str) -> str:
+    def _add_node(self, node: NodeType, input_: Any, place: str) -> None:
         properties = _read_new_properties(node, read_input(input_))
         is_kind = node.label in self._view.catalog.kinds
         for field in node.properties:
@@ -105,41 +150,85 @@ class WriteDraft:
             kind=node.label if is_kind else PLAIN_KIND, labels=() if is_kind else (node.label,), domain=node.domain,
             properties=properties, reason=self._reason,
         )  # fmt: skip
-        return self._add(command, place)
+        id_ = self._add(command, place)
+        self._new_ids[place] = id_
+        self._remember_keys(node, properties, _End(id_))
+        self._required.add_node(node, id_, place)
 
-    def _link_new_node(
-        self, node: NodeType, id_: str, input_: Any, place: str, parent: tuple[NodeType, RelationField] | None = None
-    ) -> None:
-        """Add the relations of a new node. One that is created within the input of a `parent` has that relation."""
-        values = read_input(input_)
-        for field in node.relations:
-            for path, link in _list_links(field, values.get(field.name), f"{place}.{field.name}"):
-                self._link(node, field, id_, link, path, ())
-            if _is_required(field) and not values.get(field.name) and not (parent and _is_inverse(field, *parent)):
-                raise _missing_relation(node, field, f"{place}.{field.name}")
+    def _add_nested_nodes(self, node: NodeType, input_: Any, place: str) -> None:
+        for field, path, link in _list_all_links(node, input_, place):
+            if _choose_action(link, path) == "create":
+                self._add_node(self._target(field), link["create"], f"{path}.create")
+                self._add_nested_nodes(self._target(field), link["create"], f"{path}.create")
+
+    def _link_new_node(self, node: NodeType, input_: Any, place: str) -> None:
+        for field, path, link in _list_all_links(node, input_, place):
+            self._link(node, field, self._new_ids[place], link, path, ())
 
     # Relations
 
     def _change_relations(self, node: NodeType, field: RelationField, state: ItemState, value: Any, place: str) -> None:
+        if value is None and field.type.is_list:
+            hint = "leave the field out to keep its relations, or `disconnect` each node"
+            raise RefusedError(invalid("INVALID_VALUE", "null is no change of a list of relations", place, hint))
+
         rows = self._reader.follow(field, np.array([state.dense])).relations
         assert rows is not None
-        existing = self._view.relations(rows)
+        stored = self._view.relations(rows)
         # Another writer's relation would have been replaced, or would make this one needless.
         self.absences.relations.add((field.relation_type, frozenset({state.root})))
-        if value is None and not field.type.is_list:
-            self._unlink(node, field, existing, place)
+        if value is None:
+            self._retire(stored, place)
+
         for path, link in _list_links(field, value, place):
-            if link.get("disconnect") or link.get("update"):
-                action = _choose_action(link, path)
-                other = self._require(self._target(field), read_input(link[action]), f"{path}.{action}")
-                matches = [each for each in existing if _other_end(field, each) == other.root]
-                if action == "update":
-                    self._revise(field, matches, link, path)
-                else:
-                    self._unlink(node, field, matches, path)
-                    existing = [each for each in existing if each not in matches]
-            else:
-                self._link(node, field, state.id, link, path, existing)
+            existing = [relation for relation in stored if relation.id not in self._required.removed_ids]
+            match _choose_action(link, path):
+                case "update":
+                    self._revise(node, field, self._select(field, state, existing, link, path), link, path)
+                case "disconnect":
+                    self._retire(self._select(field, state, existing, link, path), path)
+                case _:
+                    self._link(node, field, state.id, link, path, existing)
+
+    def _select(
+        self,
+        field: RelationField,
+        state: ItemState,
+        existing: Sequence[RelationState],
+        link: Mapping[str, Any],
+        place: str,
+    ) -> list[RelationState]:
+        """Return those of the `existing` relations that an `update` or a `disconnect` means."""
+        action = _choose_action(link, place)
+        target, properties = self._reader.api.find_ends(field)
+        other = self._find_end(target, link[action], f"{place}.{action}")
+        matches = [relation for relation in existing if _other_end(field, relation) == other.root]
+        self.read_ids.update(relation.id for relation in matches)
+
+        where = link.get("where")
+        values = link.get("properties") if action == "disconnect" else None
+        if where:
+            ids = self._reader.match_relations(field, state, where, f"{place}.where")
+            matches = [relation for relation in matches if relation.id in ids]
+        if values and properties:
+            matches = [relation for relation in matches if self._has_values(relation, properties, read_input(values))]
+
+        is_new = _orient(field, state.id, other.id) in self._links
+        # Two nodes that aren't connected are what a plain `disconnect` asks for.
+        if matches or not (action == "update" or where or values or is_new):
+            return matches
+        hint = "check its properties" if where or values else "add one with `connect`, in an earlier mutation"
+        refusal = not_found("relation", field.relation_type, f"{place}.{action}", hint)
+        problem = replace(refusal.problems[0], message=f"`{field.name}` has no such relation to this `{target.name}`")
+        raise RefusedError(replace(refusal, problems=(problem,)))
+
+    def _has_values(self, relation: RelationState, type_: PropertiesType, values: Mapping[str, Any]) -> bool:
+        (entity,) = self._reader.graph.relations(np.array([relation.row]))
+        for field in type_.properties:
+            stored = to_comparable(field.type.name, entity_property(entity, field.property))
+            if field.name in values and group_key(stored) != group_key(to_operand(field.type, values[field.name])):
+                return False
+        return True
 
     def _link(
         self, node: NodeType, field: RelationField, id_: str, link: Mapping[str, Any], place: str,
@@ -147,24 +236,26 @@ class WriteDraft:
     ) -> None:  # fmt: skip
         """Add a relation. One without properties isn't added twice, and a single one replaces the `existing`."""
         target, properties = self._reader.api.find_ends(field)
-        action, root = _choose_action(link, place), 0
-        if action == "create":
-            other_id = self._add_node(target, link[action], f"{place}.create")
-            self._link_new_node(target, other_id, link[action], f"{place}.create", (node, field))
+        if link.get("create"):
+            other = _End(self._new_ids[f"{place}.create"])
+            self._link_new_node(target, link["create"], f"{place}.create")
         else:
-            other = self._require(target, read_input(link[action]), f"{place}.connect")
-            other_id, root = other.id, other.root
-        kept = [] if properties else [each for each in existing if _other_end(field, each) == root]
-        self.read_ids.update(each.id for each in kept)
-        for replaced in (each for each in existing if not field.type.is_list and each not in kept):
-            self._retire(replaced, place)
-        source_id, target_id = (id_, other_id) if field.direction == "out" else (other_id, id_)
-        if kept or (not properties and (source_id, field.relation_type, target_id) in self._links):
+            other = self._find_end(target, link["connect"], f"{place}.connect")
+
+        kept = [] if properties else [relation for relation in existing if _other_end(field, relation) == other.root]
+        self.read_ids.update(relation.id for relation in kept)
+        if not field.type.is_list:
+            self._retire([relation for relation in existing if relation not in kept], place)
+        triple = _orient(field, id_, other.id)
+        if kept or (not properties and triple in self._links):
             return
-        self._links.add((source_id, field.relation_type, target_id))
+        self._links.add(triple)
+        self._required.add_relation(*triple)
+
+        source_id, _, target_id = triple
         given = read_input(link["properties"]) if link.get("properties") else {}
         values = _read_new_properties(properties, given) if properties else {}
-        weight, values = self._split_weight(field, values, (node, target))
+        weight, values = self._split_weight(values, (node, target))
         self._add(
             Relate(
                 source=source_id, kind=field.relation_type, target=target_id, properties=values,
@@ -174,38 +265,40 @@ class WriteDraft:
         )  # fmt: skip
 
     def _revise(
-        self, field: RelationField, relations: Sequence[RelationState], link: Mapping[str, Any], place: str
+        self,
+        node: NodeType,
+        field: RelationField,
+        relations: Sequence[RelationState],
+        link: Mapping[str, Any],
+        place: str,
     ) -> None:
         target, properties = self._reader.api.find_ends(field)
-        if not relations:
-            refusal = not_found("relation", field.relation_type, f"{place}.update", "add one with `connect`")
-            problem = replace(refusal.problems[0], message=f"`{field.name}` has no relation to this `{target.name}`")
-            raise RefusedError(replace(refusal, problems=(problem,)))
         assert properties, "only such a field has the action `update`"
-        values = _read_properties(properties, read_input(link["properties"]) if link.get("properties") else {})
-        weight, values = self._split_weight(field, values, (target,))
-        for each in relations:
-            self.read_ids.add(each.id)
-            self._add(ReviseRelation(id=each.id, set=values, weight=weight, reason=self._reason), place)
+        given = read_input(link["properties"]) if link.get("properties") else {}
+        for relation in relations:
+            changes = _read_changes(properties, given, relation)
+            weight, values = self._split_weight(changes, (node, target))
+            if "weight" in relation.properties:  # It has a plain node, which a kind may have adopted.
+                values = changes
+            self._add(ReviseRelation(id=relation.id, set=values, weight=weight, reason=self._reason), place)
 
     def _split_weight(
-        self, field: RelationField, values: dict[str, Value], ends: Sequence[NodeType]
+        self, values: dict[str, Value], ends: Sequence[NodeType]
     ) -> tuple[float | None, dict[str, Value]]:
         """Return the weight of a relation, and its properties. Only those of plain nodes have `weight` as one too."""
         weight = values.get("weight")
+        if weight is None and "weight" in values:  # Without the property, reads would show the old weight.
+            weight = 1.0
         if all(each.label in self._view.catalog.kinds for each in ends):
             values = {name: value for name, value in values.items() if name != "weight"}
         return float(weight) if isinstance(weight, int | float) else None, values
 
-    def _unlink(self, node: NodeType, field: RelationField, relations: Sequence[RelationState], place: str) -> None:
-        if _is_required(field) and relations:
-            raise _missing_relation(node, field, place)
-        for each in relations:
-            self._retire(each, place)
-
-    def _retire(self, relation: RelationState, place: str) -> None:
-        self.read_ids.add(relation.id)
-        self._add(RetireRelation(id=relation.id, reason=self._reason), place)
+    def _retire(self, relations: Sequence[RelationState], place: str) -> None:
+        for relation in relations:
+            if relation.id not in self._required.removed_ids:  # Two fields can have the same relation.
+                self.read_ids.add(relation.id)
+                self._add(RetireRelation(id=relation.id, reason=self._reason), place)
+                self._required.remove_relation(relation, place)
 
     def _target(self, field: RelationField) -> NodeType:
         return self._reader.api.types.nodes[field.type.name]
@@ -213,6 +306,22 @@ class WriteDraft:
 
 def _read_properties(type_: PropertiesType, values: Mapping[str, Any]) -> dict[str, Value]:
     return {each.property: to_stored(each.type, values[each.name]) for each in type_.properties if each.name in values}
+
+
+def _read_changes(
+    type_: PropertiesType, values: Mapping[str, Any], state: ItemState | RelationState
+) -> dict[str, Value]:
+    """Return the properties to set. An integer ID that a client sends back stays an integer, for Cypher to find it."""
+    changes = _read_properties(type_, values)
+    for field in type_.properties:
+        stored = state.properties.get(field.property)
+        if (
+            field.type.name == "ID"
+            and stored is not None
+            and changes.get(field.property) == to_comparable("ID", stored)
+        ):
+            changes[field.property] = stored
+    return changes
 
 
 def _read_new_properties(type_: PropertiesType, values: Mapping[str, Any]) -> dict[str, Value]:
@@ -226,11 +335,21 @@ def _list_links(field: RelationField, value: Any, place: str) -> list[tuple[str,
     return [(f"{place}[{index}]", read_input(each)) for index, each in enumerate(value)]
 
 
+def _list_all_links(node: NodeType, input_: Any, place: str) -> Iterator[tuple[RelationField, str, dict[str, Any]]]:
+    values = read_input(input_)
+    for field in node.relations:
+        for path, link in _list_links(field, values.get(field.name), f"{place}.{field.name}"):
+            yield field, path, link
+
+
 def _choose_action(link: Mapping[str, Any], place: str) -> str:
-    actions = [name for name, value in link.items() if name != "properties" and value is not None]
+    actions = [name for name, value in link.items() if name not in ("properties", "where") and value is not None]
     if len(actions) != 1:
         hint = "give one of `connect` and `create`, or in an update `disconnect` or `update`"
         raise RefusedError(invalid("INVALID_VALUE", "a relation needs exactly one action", place, hint))
+    if link.get("where") and actions[0] in ("connect", "create"):
+        message = "`where` chooses among existing relations"
+        raise RefusedError(invalid("INVALID_VALUE", message, f"{place}.where", "use it with `disconnect` or `update`"))
     return actions[0]
 
 
@@ -238,19 +357,11 @@ def _other_end(field: RelationField, relation: RelationState) -> int:
     return relation.target if field.direction == "out" else relation.source
 
 
-def _is_required(field: RelationField) -> bool:
-    return field.type.is_required and not field.type.is_list
-
-
-def _is_inverse(field: RelationField, parent: NodeType, other: RelationField) -> bool:
-    is_opposite = field.relation_type == other.relation_type and field.direction != other.direction
-    return is_opposite and field.type.name == parent.name
-
-
-def _missing_relation(node: NodeType, field: RelationField, place: str) -> RefusedError:
-    return RefusedError(
-        invalid("MISSING", f"a `{node.name}` needs its `{field.name}`", place, "`connect` or `create` one")
-    )
+def _orient(field: RelationField, own_id: str, other_id: str) -> tuple[str, str, str]:
+    """Return the source, the type and the target of a relation in a field."""
+    if field.direction == "out":
+        return own_id, field.relation_type, other_id
+    return other_id, field.relation_type, own_id
 
 
 def write_draft(
@@ -261,7 +372,9 @@ def write_draft(
     on, they are drafted again. Raise `RefusedError` if they are refused. Blocks the calling thread."""
     principal, key = replace(context.principal, receives_grants=False), arguments.get("idempotency_key")
     given = sorted((argument, value) for argument, value in arguments.items() if value is not None)
-    request = Curate(statement=name, parameters=ascii(given), read_at=0, read=(), steps=())
+    # A request that 0.6.0 has written must be recognized when it is repeated, and its inputs had no `where`.
+    parameters = ascii(given).replace(", where=UNSET)", ")")
+    request = Curate(statement=name, parameters=parameters, read_at=0, read=(), steps=())
     if key is not None and (record := unwrap(tenant.find_previous(request, principal, key))):
         return create_receipt(record, repeated=True)
 
