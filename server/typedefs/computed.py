@@ -14,6 +14,8 @@ from memql.catalog.catalog import ADDED_KINDS, RESERVED, Catalog
 from memql.compiler import CompiledQuery, Store, compile_query
 from memql.errors import Problem, Reason, Refusal
 from memql.functions.function import describe_value
+from memql.invalidation.footprint import compute_footprint
+from memql.invalidation.matching import Footprint
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 from memql.syntax.printer import print_tree
@@ -42,6 +44,12 @@ def find_required_stores(node: NodeType, field: ComputedField) -> tuple[Store, .
     """Return the stores that a read of the field has to wait for, in any tenant."""
     compiled = compile_query(_build_query(node, field), Catalog(open=True))
     return ("texts", "vectors") if isinstance(compiled, Refusal) else compiled.required_stores
+
+
+def find_footprint(node: NodeType, field: ComputedField, catalog: Catalog) -> Footprint:
+    """Return what the field reads. The first of its items is `this`."""
+    compiled = compile_cached(_build_query(node, field), catalog)
+    return Footprint(reads_everything=True) if isinstance(compiled, Refusal) else compute_footprint(compiled.query)
 
 
 def compute_values(
@@ -155,7 +163,7 @@ class ComputedFieldChecker:
         scalar = SCALARS.get(field.type.name, "string").replace("int32", "integer")
         if scalar == "any":
             return type_.name not in ("node", "relation", "path")
-        return type_.name in ("any", "null", scalar) or (scalar, type_.name) == ("float", "integer")
+        return type_.name in ("any", "null", scalar) or (type_.name == "integer" and field.type.name in ("Float", "ID"))
 
 
 def _column_type(compiled: CompiledQuery, field: ComputedField) -> Type:

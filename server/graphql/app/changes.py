@@ -1,26 +1,30 @@
-"""Messages for the changes of the nodes of one type, and of the relations that its fields have.
+"""Messages for the changes of the nodes of one type, of their relations, and of what a subscription reads of others.
 
 As for all items, a filter is applied before and after the change, and an erasure is sent whatever the filter is. An
 erased node has lost its labels, so the subscribers to every type that it may have had get it.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.adjacency import Adjacency
+from engine.database.projections.columns.visibility import Columns
 from engine.database.query.item_queries.typed_nodes import find_kinds
 from engine.database.query.plan_runner import run_or_refuse
+from engine.database.read.private_changes import are_private, remove_copied_changes
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.model.events import RelationRecorded, RelationRetired
+from engine.model.events import ItemErased, RelationRecorded, RelationRetired, RelationsErased
 from engine.model.record_format import Record
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.compiler import Store
 from memql.errors import Refusal
+from server.graphql.app.affected_nodes import AffectedNodes, ChangedRelation
+from server.graphql.app.dependencies import Dependencies
 from server.graphql.app.filters import TypedFilterCompiler
 from server.graphql.app.loader import NodeLoader
 from server.graphql.app.objects import ApiClasses
@@ -40,7 +44,8 @@ from server.typedefs.definitions import NodeType
 
 @dataclass(frozen=True, slots=True)
 class NodeFeed:
-    """The changes of the nodes that match `where`. `field_name` is the field of `message` that has the node."""
+    """The changes of the nodes that match `where`. `field_name` is the field of `message` that has the node.
+    `filtered` is what the filter reads, and `selected` what a message has of the node."""
 
     api: ApiClasses
     node: NodeType
@@ -49,6 +54,8 @@ class NodeFeed:
     field_name: str
     fields: Sequence[RequestedField]
     stores: Sequence[Store]
+    filtered: Dependencies
+    selected: Dependencies
 
     def check_access(self, stream: StreamContext, tenant: Tenant) -> Refusal | None:
         # The names of the types suffice. Those of all nodes would have to be read.
@@ -58,14 +65,28 @@ class NodeFeed:
         return result if isinstance(result, Refusal) else None
 
     def messages(self, stream: StreamContext, tenant: Tenant, record: Record) -> Sequence[tuple[int, Any]] | Refusal:
-        changes = self._find_changes(tenant, record)
+        # The home of a partitioned tenant reports its own nodes, but private ones can depend on their copies.
+        own = remove_copied_changes(tenant.columns, tenant.adjacency, record) if stream.caller.is_part else record
+        changes = self._find_changes(tenant, own)
         options = ReadOptions(as_of=record.position, valid_at=record.recorded_at, stores=self.stores)
 
         def read() -> Sequence[tuple[int, Any]]:
             with tenant.read_view(stream.principal, options) as view:
                 return self._build_messages(stream, view, record, changes)
 
-        return run_or_refuse(read) if changes else ()
+        return run_or_refuse(read) if changes or self._may_depend_on(tenant, record) else ()
+
+    def _may_depend_on(self, tenant: Tenant, record: Record) -> bool:
+        """Return whether a record has changes of other nodes that may be read, by the columns alone."""
+        reads = [*self.filtered.walk(), *self.selected.walk()]
+        roots = np.array([change.root for change in item_changes(record)], np.int64)
+        changed_types = {relation.type for relation in _list_relations(tenant.columns, tenant.adjacency, record)}
+        if any(read.computed for read in reads):
+            return bool(len(roots) or changed_types)
+
+        kinds = {kind for read in reads for kind in find_kinds(tenant.catalog, read.node.label)}
+        types = {field.relation_type for read in reads for field in read.relations}
+        return bool(types & changed_types or tenant.columns.are_of_kinds(roots, kinds).any())
 
     def _find_changes(self, tenant: Tenant, record: Record) -> list[tuple[RecordedChange, int]]:
         """Return the changes that may concern the type, each with the root of a node without which it is hidden. This
@@ -91,17 +112,24 @@ class NodeFeed:
     def _build_messages(
         self, stream: StreamContext, view: ReadView, record: Record, candidates: Sequence[tuple[RecordedChange, int]]
     ) -> list[tuple[int, Any]]:
-        roots, others = np.array([(change.root, other) for change, other in candidates]).T
+        roots, others = np.array([(change.root, other) for change, other in candidates], np.int64).reshape(-1, 2).T
         is_visible = (view.scope.last_known_versions(roots) > 0) & (view.scope.last_known_versions(others) > 0)
         by_root: dict[int, RecordedChange] = {}
         for (change, _), is_shown in zip(candidates, is_visible.tolist(), strict=True):
             if is_shown:
                 by_root.setdefault(change.root, change)
-        changes = renumber_changes(list(by_root.values()))
+
         earlier = replace(view, scope=replace(view.scope, position=record.position - 1))
-        versions_before, matches_before = self._select(stream, earlier, np.array(list(by_root), np.int64))
-        versions, matches = self._select(stream, view, np.array(list(by_root), np.int64))
-        changes = [it for it in changes if it.action is ChangeAction.ERASED or it.root in matches | matches_before]
+        readers = RowReader(self.api, earlier, stream.limits), RowReader(self.api, view, stream.limits)
+        affected = self._find_affected(stream, record, *readers)
+        for root in sorted(affected):
+            by_root.setdefault(root, RecordedChange(0, ChangeAction.CORRECTED, root, False, ""))
+
+        changes = renumber_changes(list(by_root.values()))
+        versions_before, matches_before = self._select(readers[0], by_root)
+        versions, matches = self._select(readers[1], by_root)
+        relevant = matches | matches_before | affected
+        changes = [change for change in changes if change.action is ChangeAction.ERASED or change.root in relevant]
         sent = [each.root for each in changes]
         before = self._load(stream, earlier, versions_before, sent, "before")
         after = self._load(stream, view, versions, sent, self.field_name)
@@ -114,16 +142,44 @@ class NodeFeed:
             for each in changes
         ]  # fmt: skip
 
-    def _select(self, stream: StreamContext, view: ReadView, roots: Numbers) -> tuple[dict[int, int], set[int]]:
+    def _find_affected(self, stream: StreamContext, record: Record, before: RowReader, after: RowReader) -> set[int]:
+        """Return the nodes that enter the list, leave it or change in it because of other nodes."""
+        scope = after.view.scope
+        items = {change.root for change in item_changes(record)}
+        relations = _list_relations(scope.columns, after.view.adjacency, record)
+        ends = {end for relation in relations for end in (relation.source, relation.target)}
+        roots = np.fromiter(items | ends, np.int64)
+        visible = set(roots[scope.last_known_versions(roots) > 0].tolist())
+        items &= visible
+        relations = [relation for relation in relations if {relation.source, relation.target} <= visible]
+        if not items and not relations:
+            return set()
+
+        def match(roots: set[int]) -> set[int]:
+            return self._select(after, roots)[1]
+
+        is_erasure = any(isinstance(event, ItemErased | RelationsErased) for event in record.events)
+        finder = AffectedNodes(before, after, items, relations, is_erasure=is_erasure)
+        candidates = finder.find(self.filtered)
+        if is_erasure:  # What matched before it is no longer known.
+            affected = set(after.find_versions(self.node, candidates))
+        else:
+            affected = match(candidates) ^ self._select(before, candidates)[1]
+        affected |= match(finder.find(self.selected, match))
+
+        if stream.caller.is_part and record.is_copy:
+            roots = np.fromiter(affected, np.int64)
+            return set(roots[are_private(scope.columns, roots)].tolist())
+        return affected
+
+    def _select(self, reader: RowReader, roots: Iterable[int]) -> tuple[dict[int, int], set[int]]:
         """Return the versions of those of these nodes that are of the type in a view, and the roots of the matches."""
-        reader, versions = RowReader(self.api, view, stream.limits), view.scope.visible_versions(roots)
-        nodes = reader.nodes_of(self.node)
-        is_of_type = nodes.contains(versions)
-        roots, versions = roots[is_of_type], versions[is_of_type]
-        matches = roots
-        if self.where and len(roots):
-            matches = roots[nodes.select(versions, reader.compile_filter(self.node, self.where))[versions]]
-        return dict(zip(roots.tolist(), versions.tolist(), strict=True)), set(matches.tolist())
+        versions = reader.find_versions(self.node, roots)
+        if not (self.where and versions):
+            return versions, set(versions)
+        condition = reader.compile_filter(self.node, self.where)
+        mask = reader.nodes_of(self.node).select(np.fromiter(versions.values(), np.int64), condition)
+        return versions, {root for root, version in versions.items() if mask[version]}
 
     def _load(
         self, stream: StreamContext, view: ReadView, versions: Mapping[int, int], roots: Sequence[int], name: str
@@ -135,7 +191,7 @@ class NodeFeed:
         )
 
         def load(start: int, count: int) -> list[Any]:
-            loader = NodeLoader(self.api, stream.response_builder(view))
+            loader = NodeLoader(self.api, stream.response_builder(view), is_past=name == "before")
             return loader.load_nodes(self.node, states[start : start + count], fields)
 
         nodes: list[Any] = []
@@ -145,3 +201,14 @@ class NodeFeed:
             except RefusedError:
                 nodes += (node for index in range(start, start + BATCH_ITEMS) for node in load(index, 1))
         return {node.state.root: node for node in nodes}
+
+
+def _list_relations(columns: Columns, adjacency: Adjacency, record: Record) -> list[ChangedRelation]:
+    rows = []
+    for event in record.events:
+        if isinstance(event, RelationRecorded | RelationRetired):
+            rows.append(event.row)
+        elif isinstance(event, RelationsErased):
+            rows += event.roots
+    values = (adjacency.column(name)[rows].tolist() for name in ("kind", "source", "target"))
+    return [ChangedRelation(columns.names[kind], source, target) for kind, source, target in zip(*values, strict=True)]

@@ -14,7 +14,7 @@ from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
 from server.graphql.app.aggregates import AggregateLoader
 from server.graphql.app.memories import MEMORIES, MemoryConnection, MemoryEdge, build_memory
-from server.graphql.app.objects import ApiClasses, name_own_field
+from server.graphql.app.objects import CACHE_KEY, ApiClasses, name_own_field
 from server.graphql.app.rows import ListType, RowReader, Rows
 from server.graphql.app.scalars import to_output
 from server.graphql.connections import pages
@@ -27,13 +27,21 @@ from server.typedefs.definitions import ComputedField, NodeType, RelationField
 
 class NodeLoader(RowReader):
     """A response, within the rows that the builder has left. `view` replaces the builder's, for an earlier time.
-    `notices` are those of the lists of memories."""
+    `notices` are those of the lists of memories. `is_past`: the caller has asked for another time than the present."""
 
     def __init__(
-        self, api: ApiClasses, builder: ResponseBuilder, view: ReadView | None = None, notices: Sequence[str] = ()
+        self,
+        api: ApiClasses,
+        builder: ResponseBuilder,
+        view: ReadView | None = None,
+        notices: Sequence[str] = (),
+        *,
+        is_past: bool = False,
     ) -> None:
         super().__init__(api, view or builder.view, builder.limits)
-        self._builder, self._notices = builder, notices
+        self._builder = builder
+        self._notices = notices
+        self._is_past = is_past
 
     def load_nodes(self, node: NodeType, states: Sequence[ItemState], fields: Sequence[RequestedField]) -> list[Any]:
         """Return the objects of these distinct nodes, in their order, with the requested fields."""
@@ -51,11 +59,18 @@ class NodeLoader(RowReader):
                     values = self._load_history(node, states, field)
                 case _ if field.name == name_own_field(node, MEMORIES):
                     values = self._load_memories(states, field)
+                case _ if field.name == CACHE_KEY:
+                    values = list(map(self._format_cache_key, states))
                 case _:
                     continue
             for each, value in zip(objects, values, strict=True):
                 each.loaded_fields[field.path] = value
         return objects
+
+    def _format_cache_key(self, state: ItemState) -> str:
+        # The version alone would not do: relations and computed fields change without it.
+        scope = self.view.scope
+        return f"{state.id}@{scope.position}:{scope.valid_at}" if self._is_past else state.id
 
     def load_page(self, node: NodeType, arguments: Mapping[str, Any], fields: Sequence[RequestedField]) -> Any:
         """Return the connection of a field of Query."""
@@ -215,7 +230,7 @@ class NodeLoader(RowReader):
             loader = self
             if moment:
                 scope = replace(self.view.scope, position=moment[0], valid_at=moment[1])
-                loader = NodeLoader(self.api, self._builder, replace(self.view, scope=scope))
+                loader = NodeLoader(self.api, self._builder, replace(self.view, scope=scope), is_past=True)
             nodes |= loader._load_versions(node, (each.dense for each in versions), fields)
         return nodes
 

@@ -31,6 +31,7 @@ from server.graphql.app.classes import (
     parameter,
     with_arguments,
 )
+from server.graphql.app.dependencies import Dependencies, list_field_names
 from server.graphql.app.inputs import read_key_arguments
 from server.graphql.app.loader import NodeLoader
 from server.graphql.app.memories import MEMORIES
@@ -111,6 +112,17 @@ def _selects(fields: Sequence[RequestedField], names: Set[str]) -> bool:
     return bool(names) and any(each.name in names or _selects(each.inner, names) for each in fields)
 
 
+def _check_min_relevance(info: ResolverInfo, minimum: float | None) -> None:
+    if minimum is None:
+        return
+    if not 0 <= minimum <= 1:
+        raise RefusalError(invalid("INVALID_VALUE", "a relevance is from 0 to 1", "minRelevance", "such as 0.5"))
+    # The document decides, since a variable without a value is an empty search box.
+    if all(node.name.value != "search" for node in info._raw_info.field_nodes[0].arguments or ()):
+        hint = "give `search` too, which may be empty or null"
+        raise RefusalError(invalid("INVALID_VALUE", "only a search has a relevance", "minRelevance", hint))
+
+
 async def _wait_for_mentions(context: Context, options: ReadOptions) -> tuple[ReadOptions, list[str]]:
     """Wait for a moment for the memories that the caller may see, and for their links. Return the options for reading
     them, and a notice if some are missing."""
@@ -153,6 +165,7 @@ class _RootFields:
         api, node = self._api, self._node
 
         async def read_page(info: ResolverInfo, **arguments: Any) -> Any:
+            _check_min_relevance(info, arguments.get("min_relevance"))
             cursor = parse_paging(*(arguments.get(name) for name in ("first", "last", "after", "before"))).cursor
             return await self._read(info, arguments, cursor, lambda loader, it: loader.load_page(node, arguments, it))
 
@@ -190,7 +203,8 @@ class _RootFields:
             options, notices = await _wait_for_mentions(context, options)
 
         def read(builder: ResponseBuilder) -> Any:
-            return unwrap(run_or_refuse(lambda: load(NodeLoader(self._api, builder, notices=notices), fields)))
+            loader = NodeLoader(self._api, builder, notices=notices, is_past=as_of is not None or valid_at is not None)
+            return unwrap(run_or_refuse(lambda: load(loader, fields)))
 
         return await context.read(read, options, stores)
 
@@ -277,7 +291,9 @@ class _RootFields:
         options = ReadOptions(as_of=receipt.position - (input_ is None), valid_at=receipt.recorded_at)
         try:
             return await info.context.read(
-                lambda builder: unwrap(run_or_refuse(lambda: load(NodeLoader(self._api, builder)))),
+                lambda builder: unwrap(
+                    run_or_refuse(lambda: load(NodeLoader(self._api, builder, is_past=input_ is None)))
+                ),
                 options,
                 self._find_stores(fields, {}),
             )
@@ -298,8 +314,16 @@ class _RootFields:
         def subscribe(info: StreamInfo, **arguments: Any) -> AsyncGenerator[Any, None]:
             fields = requested_fields(info._raw_info)
             stores = tuple(self._find_stores(fields, arguments))
-            feed = NodeFeed(api, node, arguments.get("where"), message, name, fields, stores)
-            return select_messages(info, RecordSubscription(feed, info._raw_info), arguments.get("after"))
+            filtered = Dependencies(api, node)
+            filtered.add_filter(arguments.get("where"))
+            selected = Dependencies(api, node)
+            selected.add_selection(nested_fields(fields, name), list_field_names(info._raw_info))
+            for field in node.relations:  # A relation also goes, and returns, with the node at its other end.
+                selected.follow(field)
+
+            feed = NodeFeed(api, node, arguments.get("where"), message, name, fields, stores, filtered, selected)
+            subscription = RecordSubscription(feed, info._raw_info, needs_copies=True)
+            return select_messages(info, subscription, arguments.get("after"))
 
         where = argument("where", "where", api.filter(node), "Only nodes that match before or after the change.")
         events = "A change, the start or the early end of the subscription, or an error."
@@ -307,6 +331,6 @@ class _RootFields:
             resolver=with_arguments(subscribe, [where, parameter("after", After)]),
             name=f"{lower_first(node.name)}Changed", directives=[_READ, SUBSCRIPTION_COST],
             graphql_type=define_result(f"{node.name}Event", events, message, SubscriptionStarted, ResumeAfter),
-            description=f"Sends a message for each change of a `{node.name}` or of the relations in its fields.",
+            description=f"Reports each change of a `{node.name}`, of its relations, or of what you read through it.",
             metadata=self._describe("changes"),
         )  # fmt: skip
