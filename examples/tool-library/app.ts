@@ -1,10 +1,11 @@
 // Keeps a list of the usable tools up to date, while it lends one tool and reports another as broken.
-import { ApolloClient, ApolloLink, HttpLink, InMemoryCache } from "@apollo/client";
+import { ApolloClient, ApolloLink, HttpLink } from "@apollo/client";
 import { GraphQLWsLink } from "@apollo/client/link/subscriptions";
 import { OperationTypeNode } from "graphql";
 import { createClient } from "graphql-ws";
 import WebSocket from "ws";
 
+import { cache } from "./cache.js";
 import {
   InspectDocument,
   LendDocument,
@@ -21,10 +22,7 @@ const client = new ApolloClient({
     new GraphQLWsLink(socket),
     new HttpLink({ uri: url }),
   ),
-  // Without this list, Apollo drops the fields in `... on Error`.
-  cache: new InMemoryCache({
-    possibleTypes: { Error: ["Conflict", "Forbidden", "InvalidInput", "LimitExceeded", "NotFound", "Unavailable"] },
-  }),
+  cache,
 });
 
 const { data } = await client.query({ query: UsableToolsDocument });

@@ -40,6 +40,45 @@ with SyncClient(sys.argv[1]) as client:
     assert isinstance(result, LendLoanPayload) and result.loan and result.loan.member
     print(names[0], result.loan.due.month, result.loan.member.deposits + 1)
 """
+CACHE_PROGRAM = """
+import { ApolloClient, gql } from "@apollo/client";
+import { GraphQLWsLink } from "@apollo/client/link/subscriptions";
+import { createClient } from "graphql-ws";
+import { firstValueFrom } from "rxjs";
+import WebSocket from "ws";
+import { cache } from "./cache.mjs";
+
+const socket = createClient({ url: `${process.argv[2].replace("http", "ws")}/graphql/app`, webSocketImpl: WebSocket });
+const client = new ApolloClient({ link: new GraphQLWsLink(socket), cache });
+const row = "_id _cacheKey deposit shelf { _id _cacheKey name }";
+const ask = async (text) => (await client.query({ query: gql(text) })).data;
+const show = (tool) => console.log(tool.deposit, tool.shelf.name);
+const present = `{ tool(code: "T1") { ${row} } }`;
+const showCached = () => show(client.readQuery({ query: gql(present) }).tool);
+
+async function update(input, selection = "") {
+  const text = `mutation { updateTool(code: "T1", input: ${input}) { ... on ToolPayload { position ${selection} } } }`;
+  return (await client.mutate({ mutation: gql(text) })).data.updateTool.position;
+}
+
+await update("{deposit: 24}");
+await ask(present);
+const beforeMove = await update("{deposit: 19}", `tool { ${row} }`);
+const afterMove = await update('{shelf: {connect: {name: "Garden"}}}', `tool { ${row} }`);
+showCached();
+
+const { tool } = await ask(`{ tool(code: "T1") { _cacheKey history(last: 2) { nodes { node { ${row} } } } } }`);
+for (const version of tool.history.nodes) show(version.node);
+show((await ask(`{ tool(code: "T1", asOf: {position: ${beforeMove}}) { ${row} } }`)).tool);
+showCached();
+
+await update("{deposit: 7}");
+const change = `... on ToolChanged { id tool { ${row} } before { ${row} } }`;
+const query = gql(`subscription { toolChanged(after: "${afterMove}") { ${change} } }`);
+await firstValueFrom(client.subscribe({ query }));
+showCached();
+await socket.dispose();
+"""
 
 
 @pytest.fixture
@@ -76,6 +115,16 @@ def test_example_keeps_its_list_current_and_has_exact_types(server, tmp_path):
     errors = run_command([node, "node_modules/typescript/bin/tsc", "--noEmit", "--pretty", "false"], folder).stdout
     numbers = [int(line) - len(lines) for line in re.findall(r"^app\.ts\((\d+),", errors, re.MULTILINE)]
     assert numbers == list(range(1, len(INVALID_LINES) + 1)), errors
+
+
+def test_cache_of_the_example_keeps_past_and_present_apart(server, tmp_path):
+    node = find_node(LIBRARY, "Apollo's cache is not tested")
+    (tmp_path / "node_modules").symlink_to(LIBRARY / "node_modules")
+    shutil.copy(LIBRARY / "cache.ts", tmp_path / "cache.mjs")
+    (tmp_path / "program.mjs").write_text(CACHE_PROGRAM, "utf-8")
+    result = run_command([node, "program.mjs", server], tmp_path)
+    expected = ["19 Garden", "24 Workshop", "19 Workshop", "19 Workshop", "19 Garden", "7 Garden"]
+    assert result.stdout.splitlines() == expected, result.stderr
 
 
 def test_generated_python_client_has_exact_types(server, tmp_path):
