@@ -28,6 +28,9 @@ class RequestLimits(BaseModel):
     """Maximum number of fields and fragments in a selection. Validation compares each with every other."""
     document_characters: int = Field(100_000, ge=100)
     """Maximum length of a document. The number of tokens does not bound long texts and comments."""
+    generated_fields: int = Field(20_000, ge=1)
+    """Maximum number of fields, as estimated, in the API for new type definitions: building it takes seconds. That is
+    about 90 types with 20 fields each. Definitions that a tenant has already are served whatever their size."""
     kept_characters: int = Field(2_000_000, ge=0)
     """Total length of documents that are cached parsed and validated. Each character takes some hundred bytes."""
     variable_depth: int = Field(60, ge=1)

@@ -4,13 +4,13 @@ import inspect
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from dataclasses import fields, replace
 from enum import Enum
-from typing import Annotated, Any, TypeAlias, Union
+from typing import Annotated, Any, ClassVar, TypeAlias, Union
 
 import strawberry
 from strawberry import UNSET, Private
 from strawberry.schema.name_converter import NameConverter
 from strawberry.types.base import StrawberryObjectDefinition
-from strawberry.types.enum import StrawberryEnumDefinition
+from strawberry.types.enum import EnumValue, StrawberryEnumDefinition
 from strawberry.types.scalar import ScalarDefinition
 from strawberry.types.union import StrawberryUnion
 
@@ -84,14 +84,30 @@ def number_members(members: Iterable[Any]) -> dict[str, Any]:
     return {f"field{number}": member for number, member in enumerate(members)}
 
 
+class _LazyEnum(Enum):
+    """An enum whose members are created at their first use, as those of a `Flag` are. Python can take quadratic time to
+    create all of them."""
+
+    numbers: ClassVar[Mapping[object, int]]
+
+    @classmethod
+    def _missing_(cls, value: object) -> Enum | None:
+        if value not in cls.numbers:
+            return None
+        member = object.__new__(cls)
+        member._name_ = f"member{cls.numbers[value]}"
+        member._value_ = value
+        return cls._value2member_map_.setdefault(value, member)
+
+
 def define_enum(name: str, description: str | None, values: Iterable[tuple[str, str | None, str | None]]) -> Any:
     """Return an enum with these names, descriptions and deprecations. The value of each member is its name."""
-    members = {
-        f"member{number}": strawberry.enum_value(value, value, deprecation, description=text)
-        for number, (value, text, deprecation) in enumerate(values)
-    }
-    create_enum: Any = Enum
-    return strawberry.enum(create_enum(name, members), description=description)
+    definitions = [EnumValue(value, value, deprecation, description=text) for value, text, deprecation in values]
+    create_enum: Any = _LazyEnum
+    class_: Any = strawberry.enum(create_enum(name, {"member0": definitions[0].value}), description=description)
+    class_.numbers = {definition.value: number for number, definition in enumerate(definitions)}
+    class_.__strawberry_definition__.values = definitions
+    return class_
 
 
 def define_result(name: str, description: str, *members: Any) -> Any:

@@ -109,6 +109,24 @@ class FieldPath:
         return self.field.type.name if self.field else "Int"
 
 
+def list_paths(
+    types: TypeDefinitions, node: NodeType, properties: PropertiesType | None
+) -> Iterator[tuple[str, FieldPath]]:
+    """Yield what a list can be sorted and grouped by, with the names of the enum values. These may repeat."""
+    name_of = cache(to_constant)
+    for field in list_single_values(node):
+        yield name_of(field.name), FieldPath(field)
+    if properties:
+        for field in list_single_values(properties):
+            yield to_constant(properties.name, field.name), FieldPath(field, is_of_relation=True)
+    for relation in node.relations:
+        if relation.type.is_list:
+            yield to_constant(relation.name, "count"), FieldPath(None, relation)
+            continue
+        for field in list_single_values(types.nodes[relation.type.name]):
+            yield f"{name_of(relation.name)}_{name_of(field.name)}", FieldPath(field, relation)
+
+
 def name_own_field(type_: PropertiesType, name: str) -> str:
     """Return the name of one of our fields beside those of a type."""
     fields = type_.fields if isinstance(type_, NodeType) else type_.properties
@@ -260,21 +278,10 @@ class ApiClasses(InputClasses):
     def _find_paths(self, node: NodeType, properties: PropertiesType | None) -> Mapping[str, FieldPath]:
         """Return the values of an enum of fields."""
         paths: dict[str, FieldPath] = {}
-        for names, path in self._list_paths(node, properties):
-            if path.field is None or path.field.type.name not in self.types.nodes:
-                paths[find_free_name(to_constant(*names), paths)] = path
+        for name, path in list_paths(self.types, node, properties):
+            if path.scalar not in self.types.nodes:
+                paths[find_free_name(name, paths)] = path
         return paths
-
-    def _list_paths(self, node: NodeType, properties: PropertiesType | None) -> Iterator[tuple[list[str], FieldPath]]:
-        yield from (([each.name], FieldPath(each)) for each in list_single_values(node))
-        for each in list_single_values(properties) if properties else ():
-            yield [properties.name if properties else "", each.name], FieldPath(each, is_of_relation=True)
-        for relation in node.relations:
-            if relation.type.is_list:
-                yield [relation.name, "count"], FieldPath(None, relation)
-                continue
-            for each in list_single_values(self.types.nodes[relation.type.name]):
-                yield [relation.name, each.name], FieldPath(each, relation)
 
     # Aggregates
 

@@ -3,9 +3,9 @@
 import asyncio
 import threading
 from collections.abc import Sequence
-from functools import lru_cache
+from weakref import WeakValueDictionary
 
-from cachetools import LRUCache
+from cachetools import LRUCache, cached
 from graphql import DocumentNode
 
 from engine.tenant.tenant import Tenant
@@ -23,7 +23,6 @@ _MAX_CACHED_CHARACTERS = 200_000
 """Characters of the documents that are cached for one tenant."""
 _MAX_KEPT_DOCUMENTS = 100
 """Cached documents that are validated again for new types, while the first request waits."""
-_BUILD_LOCK = threading.Lock()
 _NO_TYPEDEFS_HINT = "name another tenant in X-MemQL-Tenant, or apply some with `memql typedefs apply FILE`"
 NO_TYPES = Refusal(
     Reason.NOT_FOUND,
@@ -31,14 +30,9 @@ NO_TYPES = Refusal(
 )
 
 
+@cached(LRUCache(_MAX_FILES), condition=threading.Condition())
 def find_types(text: str) -> Schema | Refusal:
-    """Return the types of the API for a file. Blocks the calling thread while they are built."""
-    with _BUILD_LOCK:
-        return _build_types(text)
-
-
-@lru_cache(maxsize=_MAX_FILES)
-def _build_types(text: str) -> Schema | Refusal:
+    """Return the types of the API for a file. Blocks the calling thread while they are built, but not for others."""
     types = parse_typedefs(text)
     return types if isinstance(types, Refusal) else build_types(types)
 
@@ -60,11 +54,19 @@ class AppSchemas:
         documents = read_trusted_documents(limits)
         self._trusted_documents = {} if isinstance(documents, Refusal) else documents  # A server doesn't start then.
         self._schemas: LRUCache[bytes, tuple[str, Schema]] = LRUCache(_MAX_TENANTS)
+        self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
 
     async def find(self, tenant: Tenant) -> Schema | Refusal:
         """Return the schema for the present types of a tenant."""
         if not (text := tenant.catalog.typedefs):
             return NO_TYPES
+        if (entry := self._schemas.get(tenant.journal.uid)) and entry[0] == text:
+            return entry[1]
+        # Requests for one file wait here, so that they don't take the threads that other tenants need.
+        async with self._locks.setdefault(text, asyncio.Lock()):
+            return await self._update(tenant, text)
+
+    async def _update(self, tenant: Tenant, text: str) -> Schema | Refusal:
         if (entry := self._schemas.get(tenant.journal.uid)) is None or entry[0] != text:
             # Clients go on sending their documents, and the next change of the types is compared with them.
             documents = entry[1].documents.list_cached_texts() if entry else []

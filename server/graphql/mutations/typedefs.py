@@ -16,6 +16,7 @@ from memql.catalog.type_constraints import NO_TYPES
 from memql.errors import Problem, Reason, Refusal
 from server.graphql.app.access import TypeAccess, describe_access
 from server.graphql.app.administration import ApiChange, compare_typedefs
+from server.graphql.app.size import check_size
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.fields import field
@@ -67,6 +68,9 @@ def _apply(
     context: Context, input_: ApplyTypedefsInput, documents: Sequence[DocumentNode], tenant: Tenant
 ) -> ApplyTypedefsPayload:
     types = None if input_.text is None else unwrap(read_typedefs(input_.text, tenant.limits, context.limits))
+    if types and types.text != tenant.catalog.typedefs:
+        unwrap(check_size(types, context.limits.generated_fields))
+
     access: list[TypeAccess] = []
     if types:
         options = ReadOptions(at_least=tenant.position)
