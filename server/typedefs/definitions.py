@@ -119,6 +119,8 @@ class NodeType(PropertiesType):
     relations: tuple[RelationField, ...]
     computed: tuple[ComputedField, ...]
     is_screened: bool = True
+    former_plural: str | None = None
+    """The name that 0.6.0 gave to the list, if that was another."""
 
     @property
     def fields(self) -> list[Field]:

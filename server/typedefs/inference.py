@@ -16,7 +16,7 @@ from memql.catalog.type_constraints import ValueConstraint
 from memql.types.plain_nodes import list_labels
 from memql.types.values import Value
 from server.typedefs.definitions import SCALARS, TIMES, FieldType
-from server.typedefs.naming import find_free_name, lower_first, pluralize, split_words, upper_first
+from server.typedefs.naming import correct_plural, find_free_name, lower_first, pluralize, split_words, upper_first
 
 _ROWS_PER_READ = 2_000
 _CANDIDATES = {
@@ -198,7 +198,7 @@ class _FileWriter:
     ) -> None:
         """Add a field that is named after the type to which it leads, and if that isn't enough after its relation."""
         fields, target = self._fields[label], self._names[other]
-        name = lower_first(target if is_single else pluralize(target))
+        name = lower_first(target if is_single else correct_plural(target))
         if is_ambiguous or name in fields:
             relation = upper_first(_to_name(type_))
             name = lower_first(relation + upper_first(name)) if options.startswith("OUT") else name + relation

@@ -33,7 +33,7 @@ from graphql import (
 )
 
 from engine.database.write.decide.validation import MAX_PROBLEMS
-from memql.errors import Problem, Reason, Refusal, Span, suggest_name
+from memql.errors import Problem, Reason, Refusal, Span, is_typo, suggest_name
 from memql.types.comparison import as_time
 from memql.types.plain_nodes import ACCESS_PROPERTIES
 from memql.types.values import ValueMismatch, convert_value
@@ -53,7 +53,7 @@ from server.typedefs.definitions import (
     RelationField,
     TypeDefinitions,
 )
-from server.typedefs.naming import lower_first, pluralize
+from server.typedefs.naming import lower_first, name_list, pluralize
 
 D = TypeVar("D", bound=Definition)
 INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE = "INVALID_TYPEDEFS", "UNSUPPORTED_DIRECTIVE"
@@ -84,6 +84,11 @@ _ACCESS_DIRECTIVES = frozenset({
     "selectable", "settable", "readonly", "writeonly", "query", "mutation", "subscription",
 })  # fmt: skip
 _PROPERTY_DIRECTIVES = ("alias", "default", "id", "unique", "name")
+_ALTERNATIVES = {
+    **dict.fromkeys(("Point", "CartesianPoint"), "there are no spatial types: use a `Float` for each coordinate"),
+    "queryDirection": "remove it: a field follows one direction, and one with `@cypher` can follow both",
+}
+"""Hints for features of `@neo4j/graphql` that are missing here."""
 _MAX_MESSAGE_CHARACTERS = 300
 
 
@@ -139,7 +144,7 @@ class _Parser:
             if each.name in SCALARS:
                 self._add_problem(f"`{each.name}` is a built-in scalar", each.span, "choose another name")
         self._check_nodes(list(types.nodes.values()))
-        return types
+        return _correct_plurals(types, [node.name.value for node in nodes if not _has_directive(node, "plural")])
 
     def _parse_document(self) -> DocumentNode | None:
         try:
@@ -161,7 +166,7 @@ class _Parser:
 
         visit(document, Collector())
         for node in (each for each in directives if each.name.value not in _DIRECTIVES):
-            hint = suggest_name(node.name.value, _DIRECTIVES) or f"remove it; there are @{', @'.join(_DIRECTIVES)}"
+            hint = _suggest_spelling(node.name.value, _DIRECTIVES) or f"remove it; there are @{', @'.join(_DIRECTIVES)}"
             if node.name.value in _ACCESS_DIRECTIVES:
                 hint = "it would protect nothing: the domain of a node and the role of a key decide who has access"
             message = f"the directive `@{node.name.value[:80]}` is not supported"
@@ -356,7 +361,8 @@ class _Parser:
             hint = 'add `@relationship(type: "…", direction: OUT)` or `@cypher` to a field of a node'
             self._add_problem(f"`{name}` is a type of nodes, which no property can hold", self._span(node), hint)
         elif name not in names:
-            hint = suggest_name(name, names) or f"use one of {', '.join(sorted(names)[:MAX_PROBLEMS])}"
+            hint = _suggest_spelling(name, names) or f"use one of {', '.join(sorted(names)[:MAX_PROBLEMS])}"
+            hint = _ALTERNATIVES.get(name, hint)
             self._add_problem(f"`{name[:80]}` is not a type that this field can have", self._span(node), hint)
         return FieldType(name, flags[0], len(flags) > 1, len(flags) > 1 and flags[1])
 
@@ -375,7 +381,8 @@ class _Parser:
                 argument for argument in each.arguments or () if argument.name.value not in definition.args
             ):
                 message = f"the argument `{argument.name.value[:80]}` of `@{name}` is not supported"
-                hint = suggest_name(argument.name.value, definition.args) or "remove it"
+                hint = _suggest_spelling(argument.name.value, definition.args) or "remove it"
+                hint = _ALTERNATIVES.get(argument.name.value, hint)
                 self._add_problem(message, self._span(argument), hint, UNSUPPORTED_DIRECTIVE)
             if name not in allowed or name in directives:
                 self._add_problem(f"`@{name}` can't stand here", self._span(each), "remove it")
@@ -415,6 +422,25 @@ class _Parser:
         self.problems.append(Problem(code, message, "", hint, span))
         if len(self.problems) >= MAX_PROBLEMS:
             raise _TooManyProblemsError
+
+
+def _correct_plurals(types: TypeDefinitions, names: Sequence[str]) -> TypeDefinitions:
+    """Give the lists of these types their English plurals, unless a released field has that name."""
+    nodes = dict(types.nodes)
+    # Mutations and payloads have the same names with capitals.
+    taken = {name.lower() for node in nodes.values() for name in (node.name, node.plural)}
+    for name in names:
+        plural = name_list(name)
+        if plural.lower() not in taken:
+            taken.add(plural.lower())
+            nodes[name] = replace(nodes[name], plural=plural, former_plural=nodes[name].plural)
+    return replace(types, nodes=nodes)
+
+
+def _suggest_spelling(name: str, known_names: Iterable[str]) -> str:
+    """Return a hint for a typing error. A name that is merely similar is likely a feature of another library."""
+    names = list(known_names)
+    return suggest_name(name, names) if is_typo(name, names) else ""
 
 
 def _has_directive(node: ObjectTypeDefinitionNode | FieldDefinitionNode, name: str) -> bool:

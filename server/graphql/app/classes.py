@@ -94,7 +94,7 @@ class _LazyEnum(Enum):
     def _missing_(cls, value: object) -> Enum | None:
         if value not in cls.numbers:
             return None
-        member = object.__new__(cls)
+        member: Any = object.__new__(cls)
         member._name_ = f"member{cls.numbers[value]}"
         member._value_ = value
         return cls._value2member_map_.setdefault(value, member)

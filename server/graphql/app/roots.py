@@ -177,11 +177,17 @@ class _RootFields:
             return await self._read(info, arguments, None, load)
 
         arguments = [*api.list_arguments(node), *_SEARCH_ARGUMENTS, *_READ_ARGUMENTS]
-        yield strawberry.field(
-            resolver=with_arguments(read_page, arguments), name=node.plural, graphql_type=api.connection(node),
-            description=f"A page of the `{node.name}` nodes that you may see.", directives=[_READ, PAGE_COST],
-            metadata=self._describe("page"),
-        )  # fmt: skip
+        resolver = with_arguments(read_page, arguments)
+        for plural in filter(None, (node.plural, node.former_plural)):
+            yield strawberry.field(
+                resolver=resolver,
+                name=plural,
+                graphql_type=api.connection(node),
+                description=f"A page of the `{node.name}` nodes that you may see.",
+                directives=[_READ, PAGE_COST],
+                deprecation_reason=None if plural == node.plural else f"Use `{node.plural}`.",
+                metadata=self._describe("page"),
+            )
         yield strawberry.field(
             resolver=with_arguments(read_node, [*api.key_arguments(node), *_READ_ARGUMENTS]),
             name=lower_first(node.name), graphql_type=api.object(node) | None, directives=[_READ, Cost(weight=1)],
@@ -212,10 +218,9 @@ class _RootFields:
 
     def mutations(self) -> Iterator[Any]:
         api, node, name = self._api, self._node, upper_first(self._node.name)
-        keys, plural = api.key_arguments(node), upper_first(node.plural)
+        keys = api.key_arguments(node)
         written = "The node after the change, or before its deletion."
         one = self._define_payload(node.name, lower_first(node.name), api.object(node) | None, written)
-        many = self._define_payload(plural, node.plural, list_of(api.object(node)) | None, "The new nodes.")
 
         def input_of(type_: Any) -> Any:
             return argument("input_", "input", type_, "The values.", is_required=True)
@@ -233,14 +238,25 @@ class _RootFields:
             draft.create(node, {"input": arguments["input_"]})
 
         new, changes = api.creation(node), [*keys, input_of(api.update(node)), _IF_VERSION]
+        plural_name = f"create{upper_first(node.plural)}"
+        plural_fields = []
+        for plural in filter(None, (node.plural, node.former_plural)):
+            prefix = upper_first(plural)
+            many = self._define_payload(prefix, plural, list_of(api.object(node)) | None, "The new nodes.")
+            plural_fields.append(
+                (f"create{prefix}", "Creates several nodes.", [input_of(list_of(new))], create_many, many)
+            )
+
         for field_name, description, arguments, fill, (payload, result) in (
             (f"create{name}", "Creates a node, with its relations.", [input_of(new)], create, one),
-            (f"create{plural}", "Creates several nodes.", [input_of(list_of(new))], create_many, many),
+            *plural_fields,
             (f"update{name}", "Changes a node and its relations.", changes, update, one),
             (f"delete{name}", "Deletes a node with its relations.", [*keys, _IF_VERSION], delete, one),
         ):  # fmt: skip
             resolver = with_arguments(self._create_resolver(field_name, fill, payload), [*arguments, *_WRITE_ARGUMENTS])
+            is_deprecated = fill is create_many and field_name != plural_name
             yield strawberry.field(
+                deprecation_reason=f"Use `{plural_name}`." if is_deprecated else None,
                 resolver=resolver, name=field_name, description=description, graphql_type=result | None,
                 directives=[_WRITE, Cost(weight=10, multipliers=["input"] if fill is create_many else None)],
                 metadata=self._describe("write"),

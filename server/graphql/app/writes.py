@@ -224,6 +224,7 @@ class WriteDraft:
 
     def _has_values(self, relation: RelationState, type_: PropertiesType, values: Mapping[str, Any]) -> bool:
         (entity,) = self._reader.graph.relations(np.array([relation.row]))
+        assert entity
         for field in type_.properties:
             stored = to_comparable(field.type.name, entity_property(entity, field.property))
             if field.name in values and group_key(stored) != group_key(to_operand(field.type, values[field.name])):

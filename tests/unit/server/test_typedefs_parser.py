@@ -24,6 +24,9 @@ RELATED = "type A {{ a: Int }}\ntype B {{ a: [A!]! @relationship({}) }}"
         ('type A {\na: Int @unique(constraintName: "c") }', "`constraintName` of `@unique` is not supported"),
         ("type A {\na: Int @node }", "`@node` can't stand here"),
         ("type A {\na: Strng }", "did you mean `String`?"),
+        ("type A {\na: Point }", "no spatial types"),
+        ("type A {\na: PositiveInt }", "use one of"),
+        (RELATED.format('type: "X", direction: OUT, queryDirection: DIRECTED'), "follows one direction"),
         ("type A {\na: A }", "add `@relationship"),
         ("type A {\na: [[Int]] }", "lists of lists"),
         ("type A { a: Int\na: Int }", "`a` is defined in line 1 too"),
@@ -77,6 +80,23 @@ def test_file_as_windows_saves_it_is_read():
         parse_typedefs("\ufeff" + TYPES.replace("\n", "\r\n")).build_constraints()
         == parse_typedefs(TYPES).build_constraints()
     )
+
+
+@pytest.mark.parametrize(
+    ("head", "plural", "former_plural"),
+    [
+        ("Users", "allUsers", "userses"),
+        ("Series", "allSeries", "serieses"),
+        ("Shelf", "shelves", "shelfs"),
+        ("Address", "addresses", None),
+        ("Human", "humans", None),
+        ('Shelf @plural(value: "shelfs")', "shelfs", None),
+        ("Shelf { a: Int } type Shelves", "shelfs", None),
+    ],
+)
+def test_list_has_the_english_plural_unless_another_name_is_needed(head, plural, former_plural):
+    node = next(iter(parse_typedefs(f"type {head} {{ a: Int }}").nodes.values()))
+    assert (node.plural, node.former_plural) == (plural, former_plural)
 
 
 WORDS = TYPES.replace("(", " ( ").replace(")", " ) ").replace(":", " : ").split(" ")
