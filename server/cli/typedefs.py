@@ -131,6 +131,8 @@ def _apply(connection: ConnectionOptions, file: str, text: str | None, *, previe
     _print_access(result["access"])
     if preview:
         print_note("The data fits. Nothing was changed.")
+        if result["breakingChanges"] and not force:
+            print_note("Without --force, this change will be refused, since it can break clients.")
     else:
         undo = " ".join(["memql undo", str(result["position"]), *replace(connection, partition=partition).arguments])
         print_note(f"{'Applied: the API is at /graphql/app' if text else 'Removed'}. To take it back: {undo}")

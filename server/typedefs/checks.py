@@ -18,7 +18,7 @@ from memql.types.plain_nodes import PlainNames
 from server.config.request_limits import RequestLimits
 from server.typedefs.computed import ComputedFieldChecker, compute_values, to_property_type
 from server.typedefs.definitions import NodeType, TypeDefinitions
-from server.typedefs.parser import INVALID_TYPEDEFS, find_span, parse_typedefs
+from server.typedefs.parser import INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE, find_span, parse_typedefs
 
 _SAMPLE_NODES = 100
 """Nodes for which each computed field is tried: the types of some values are known only when a query runs."""
@@ -45,6 +45,18 @@ def read_typedefs(text: str, limits: Limits, requests: RequestLimits) -> TypeDef
             problem = replace(refusal.problems[0], span=definitions[maximum].span)  # type: ignore[index]
             return replace(refusal, problems=(problem,))
     return types
+
+
+def check_labels(types: TypeDefinitions) -> Refusal | None:
+    """Return a refusal for the labels that `@neo4j/graphql` takes from a token or a request. The parser accepts them,
+    since it also reads what 0.6.0 has stored."""
+    hint = "it would separate nothing: give a fixed label, and keep customers apart by tenants or by the domain USER"
+    problems = [
+        Problem(UNSUPPORTED_DIRECTIVE, f"the dynamic label `{node.label[:80]}` is not supported", "", hint, node.span)
+        for node in types.nodes.values()
+        if node.label.startswith("$")
+    ]
+    return Refusal(Reason.INVALID, tuple(problems[:MAX_PROBLEMS])) if problems else None
 
 
 def check_in_tenant(view: ReadView, types: TypeDefinitions) -> Refusal | None:

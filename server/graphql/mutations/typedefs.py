@@ -21,7 +21,7 @@ from server.graphql.context import Context, ResolverInfo
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Position
-from server.typedefs.checks import check_in_tenant, read_typedefs
+from server.typedefs.checks import check_in_tenant, check_labels, read_typedefs
 from server.typedefs.definitions import TypeDefinitions
 from server.typedefs.parser import parse_typedefs
 
@@ -69,6 +69,7 @@ def _apply(
 ) -> ApplyTypedefsPayload:
     types = None if input_.text is None else unwrap(read_typedefs(input_.text, tenant.limits, context.limits))
     if types and types.text != tenant.catalog.typedefs:
+        unwrap(check_labels(types))
         unwrap(check_size(types, context.limits.generated_fields))
 
     access: list[TypeAccess] = []

@@ -34,7 +34,9 @@ def test_types_are_inferred_previewed_changed_and_undone(memql):
     inferred = memql.write_file("inferred.graphql", run(memql, "typedefs", "infer").stdout)
     assert "  Shelf\n" in run(memql, "typedefs", "apply", inferred).stdout
     assert "--force" in refuse(memql, "typedefs", "apply", FILE)
-    assert "Tool.deposit_eur was removed" in run(memql, "typedefs", "apply", FILE, "--preview").stdout
+    preview = run(memql, "typedefs", "apply", FILE, "--preview")
+    assert "Tool.deposit_eur was removed" in preview.stdout
+    assert "will be refused" in preview.stderr
     undo = run(memql, "typedefs", "apply", FILE, "--force").stderr.partition("To take it back: memql ")[2]
     assert "already" in run(memql, "typedefs", "apply", FILE).stdout
     assert CliRunner().invoke(app, shlex.split(undo)).exit_code == ExitCode.OK
