@@ -163,3 +163,19 @@ async def test_constraint_of_cypher_tells_a_number_from_its_text(api):
     await api.run("UNWIND [7, '7', 7] AS no MERGE (:Buoy {no: no})")
     assert await api.run("MATCH (b:Buoy) RETURN count(b), COUNT { (:Buoy {no: 7}) }") == [[2, 1]]
     assert codes(await api.try_statement("MATCH (b:Buoy {no: 7}) SET b.no = '7'")) == ["NOT_UNIQUE"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("is_id", "remaining"), [(True, []), (False, [[7]])])
+async def test_erasure_takes_a_number_for_its_text_only_in_an_id(caller, is_id, remaining):
+    api = TypedApi(caller.http)
+    if is_id:
+        await api.apply("type Buoy { no: ID! @unique }")
+    else:
+        await api.run("CREATE CONSTRAINT FOR (b:Buoy) REQUIRE b.no IS UNIQUE")
+    await api.run("CREATE (:Buoy {no: 7})")
+    ((time,),) = await api.run("MATCH (b:Buoy) RETURN recorded_at(b)")
+    await api.run("MATCH (b:Buoy) DELETE b")
+    (ids,) = await api.run("CREATE (b:Buoy {no: '7'}) RETURN id(b)")
+    await caller.do("erase", selection={"ids": ids})
+    assert await api.run(f"AS OF datetime'{time}' MATCH (b:Buoy) RETURN b.no") == remaining

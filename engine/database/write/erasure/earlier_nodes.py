@@ -13,6 +13,8 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState
+from memql.types.comparison import as_time, group_key
+from memql.types.field_values import to_comparable
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER
 
@@ -69,4 +71,8 @@ def _list_keys(data: StoredItems, node: ItemState) -> Iterator[object]:
     owner = None if node.domain == "organization" else node.owner
     for constraint in data.catalog.constraints:
         if constraint.label in (node.kind, *node.labels) and None not in (key := read_key(node, constraint.keys)):
-            yield constraint, node.domain, owner, key
+            # 7 and "7" have the same key, but are the same value only in an `ID`.
+            scalar = data.catalog.types.key_scalars.get(constraint)
+            values = [node.properties.get(name) for name in constraint.keys]
+            values = to_comparable(scalar, values) if scalar else list(map(as_time, values))
+            yield constraint, node.domain, owner, key, group_key(values)
