@@ -215,7 +215,8 @@ class Evaluator:
             place = _SEARCHED_ARGUMENTS[function.name]
             members = expression.arguments[place]
             arguments[place] = reuse_result(arguments[place], members, slots, is_read_only=self._is_read_only)
-            implementation = self._is_member if function.name == "IN" else self._find_member
+            search: Callable[..., Datum] = self._is_member if function.name == "IN" else self._find_member
+            implementation = search
         else:
             arguments = [
                 compute if function.takes_constant_time and _is_stored(argument) else self._charged(argument, compute)

@@ -34,9 +34,9 @@ def validate(examples: Sequence[LabelledSentence], labels: Sequence[str], minimu
     truth = np.array([[label in example.labels for label in labels] for example in examples])
     is_found = np.zeros_like(truth)
     for fold in range(_FOLDS):
-        fitted = [examples[row] for row in np.flatnonzero(folds != fold)]
+        fitted = [examples[row] for row in np.flatnonzero(folds != fold).tolist()]
         classifier = Classifier(fit(fitted, labels), labels)
-        for row in np.flatnonzero(folds == fold):
+        for row in np.flatnonzero(folds == fold).tolist():
             is_found[row] = classifier.predict(examples[row].text) >= minimum
 
     is_positive = truth.any(axis=1)

@@ -94,14 +94,15 @@ def test_type_with_public_nodes_becomes_private_only_by_force(shop, preview):
 
 
 def test_guide_moves_public_nodes_to_their_owners(shop, ann):
-    position = shop.apply_typedefs(PRIVATE_CUSTOMERS, force=True).position
+    shop.apply_typedefs(PRIVATE_CUSTOMERS, force=True)
+    before = shop.query("RETURN toString(datetime()) AS now")[0]["now"]
     page = (ROOT / "docs/guides/named-nodes.md").read_text("utf-8")
     statement = page.partition("```cypher\n")[2].partition("```")[0]
     erase(shop, [row["id"] for row in shop.execute(statement)])
     query = "MATCH (c:Customer)-[r:BOUGHT]->(p) RETURN [c.email, r.times, p.name] AS values"
     assert [row["values"] for row in shop.user("bob").query(query)] == [["bob@example.org", 3, "Chai"]]
     assert not ann.query(query)
-    assert not ann.query(f"AS OF {position} {query}")
+    assert not ann.query(f"AS OF datetime($before) {query}", before=before)
 
 
 def test_catalog_can_be_exempt_from_withholding(shop, ann):

@@ -158,7 +158,7 @@ class AnalysisFile:
         """Make sure that the disk has no analysis of an erased version."""
         self.discard_erased()
         with self._use():
-            if not (self._db and self._has_deleted_rows):
+            if not (self._has_deleted_rows and self._path.exists()):
                 return
             self._has_deleted_rows = False
             self._is_purging = True
@@ -169,7 +169,7 @@ class AnalysisFile:
             pages = None
         with self._use():
             self._is_purging = False
-            if self._db and pages is not None:
+            if pages is not None and self._db:
                 self._scrubber.clear_pages(self._db, pages)
             else:
                 self._remove()

@@ -27,7 +27,7 @@ def reparse_names(pipeline: "Language", document: "Doc") -> set[int]:
     if any(parsed[name.end - 1].dep_ not in _NOUN_ROLES for name in names):
         return set()
 
-    document.from_array(_ANNOTATIONS, parsed.to_array(_ANNOTATIONS))
+    document.from_array(_ANNOTATIONS, parsed.to_array(_ANNOTATIONS))  # type: ignore[arg-type]
     for position in positions:
         document[position].lemma = document[position].orth
     return positions

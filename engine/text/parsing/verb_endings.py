@@ -27,7 +27,7 @@ def find_verb_endings(clause: Clause, words: Sequence[Token], referents: Referen
     auxiliaries = [word for word in clause.middle if word.dep == "auxpass"]
     verb = " ".join(word.lower for word in (*auxiliaries, clause.verb, *particles))
     determiner = noun.child("det", "poss")
-    endings = []
+    endings: list[str] = []
     if name and (determiner is None or determiner.lower == "the"):
         endings += (f"{predicate} {name.text}" for predicate in find_ended_predicates(verb, is_named=True))
     if determiner and determiner.lower in ("the", *_list_own_words(clause)):
