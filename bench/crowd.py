@@ -33,6 +33,8 @@ _COMPARED_USERS = 15
 _CONCURRENT_USERS = 4
 """Users who chat without pause, to find the capacity."""
 _PROMPT_SECONDS = 2.0
+_IMPORTED_PER_SECOND = 15
+"""Conversations that an importer sends without waiting, for each second of its phase."""
 
 
 @dataclass(frozen=True)
@@ -70,6 +72,7 @@ class Crowd:
     def __init__(self, db: AsyncDatabase, client: AsyncDatabase, user_count: int, turns: Iterator[Turn]) -> None:
         self.users = [client.user(f"user{number}") for number in range(user_count)]
         self._db, self._turns, self._random = db, turns, random.Random(1)
+        self._client = client
         self._conversations = count()
         self._waits: list[float] = []
         self._finished_count = 0
@@ -126,15 +129,21 @@ class Crowd:
 
         await asyncio.gather(*(chat(self.users[first::_CONCURRENT_USERS]) for first in range(_CONCURRENT_USERS)))
 
-    async def offer_turns_during_import(self, rate: float, seconds: float) -> None:
-        importer = self._db.user("importer")
+    async def offer_turns_during_import(self, rate: float, seconds: float, *, waits: bool) -> None:
+        """If the importer `waits`, it does so for its memories after every ten conversations. Otherwise it sends a
+        short one after the other, and leaves a backlog."""
+        importer = self._db.user("importer") if waits else self._client.user("hasty importer")
 
         async def import_without_end() -> None:
             while True:
                 await self.import_turns(importer, 10 * _TURNS_PER_CONVERSATION)
                 await importer.memories(limit=1)
 
-        importing = asyncio.create_task(import_without_end())
+        async def import_at_once() -> None:
+            for _ in range(int(_IMPORTED_PER_SECOND * seconds)):
+                await self.import_turns(importer, 2)
+
+        importing = asyncio.create_task(import_without_end() if waits else import_at_once())
         await self.offer_turns(rate, seconds)
         if not importing.cancel():
             importing.result()  # It has failed.
@@ -171,8 +180,10 @@ async def measure_crowd(crowd: Crowd, seconds: float) -> None:
     overload.report_cost()
     print_line(f"  turns done, against the capacity: {overload.rate / full.rate:.2f}x")
     print_line(f"  contexts answered or refused within {_PROMPT_SECONDS:.0f} s: {prompt_share:.0%}")
-    beside = await crowd.measure("2 turns a second beside an import", crowd.offer_turns_during_import(2, seconds))
-    print_line(f"  median of a context, against that without the import: {beside.median_ms / calm.median_ms:.2f}x")
+    for waits, name in ((True, "waits for its memories"), (False, "doesn't wait")):
+        work = crowd.offer_turns_during_import(2, seconds, waits=waits)
+        beside = await crowd.measure(f"2 turns a second beside an import that {name}", work)
+        print_line(f"  median of a context, against that without the import: {beside.median_ms / calm.median_ms:.2f}x")
 
 
 async def run(options: argparse.Namespace, scratch: Path) -> None:

@@ -18,6 +18,7 @@ import threading
 import zlib
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from importlib import metadata
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
@@ -32,6 +33,7 @@ from engine.embedding.calibration_texts import CALIBRATION_TEXTS
 from engine.embedding.contract import trace_embedding
 from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY, WEIGHTS, PublishedModel
 from engine.runtime.cache_files import read_cache_file, write_cache_file
+from engine.runtime.priorities import Turn, current_turn
 from engine.text.passages import PASSAGE_TOKENS, estimate_tokens
 from memql.errors import Problem, Reason, Refusal, unavailable
 
@@ -162,12 +164,13 @@ class _LoadedModel:
         batches = list(_batches(tokens, 1 if self.is_quantized else MAX_BATCH_TEXTS))
         inputs = [np.array([tokens[index] for index in batch], np.int64) for batch in batches]
         threads = min(self._threads, len(batches), sum(map(len, tokens)) // TOKENS_PER_THREAD)
+        embed_batch = partial(self._embed_batch, turn=current_turn())
         try:
             if threads > 1:
                 with ThreadPoolExecutor(threads, "embed") as pool:
-                    results = list(pool.map(self._embed_batch, inputs))
+                    results = list(pool.map(embed_batch, inputs))
             else:
-                results = [self._embed_batch(ids) for ids in inputs]
+                results = list(map(embed_batch, inputs))
         except Exception:  # ONNX Runtime's exceptions have no class of their own
             return unavailable("EMBEDDER_FAILED", "the model could not embed a text", "check the free memory")
         vectors = np.empty((len(tokens), minilm_onnx.WIDTH), np.float32)
@@ -175,7 +178,8 @@ class _LoadedModel:
             vectors[batch] = rows
         return vectors
 
-    def _embed_batch(self, ids: NDArray[np.int64]) -> Vectors:
+    def _embed_batch(self, ids: NDArray[np.int64], turn: Turn) -> Vectors:
+        turn.give_way()
         (rows,) = self._session.run(None, {"ids": ids})
         # The mean isn't part of the graph; `minilm_onnx` says why.
         means = rows.reshape(*ids.shape, minilm_onnx.WIDTH).mean(axis=1)

@@ -1,11 +1,12 @@
 """Which work of a process goes first. Its threads share one interpreter, so each slows down all others.
 
-No thread can be interrupted. Workers therefore give way before each turn, and before its reads and writes, but only for
-a while, so that none starves.
+No thread can be interrupted. Workers therefore give way before each turn, and before its steps, reads, writes and runs
+of a model, but only for a while, so that none starves.
 """
 
 import threading
 from collections.abc import Iterable
+from dataclasses import dataclass
 from enum import IntEnum
 
 from engine.runtime.clock import Clock
@@ -30,9 +31,35 @@ _MAX_WAIT_SECONDS = {Priority.CHAT: 0.1, Priority.IMPORT: 0.5, Priority.INSIGHTS
 """Longest time that work gives way in one turn."""
 
 
-class _Turn(threading.local):
-    priority = Priority.CONTEXT
-    wait_seconds = 0.0
+@dataclass(slots=True)
+class Turn:
+    """A turn of a worker, with the time for which it may still give way. Threads that help with it share it."""
+
+    priorities: "Priorities | None" = None
+    priority: Priority = Priority.CONTEXT
+    wait_seconds: float = 0.0
+
+    def give_way(self) -> bool:
+        """Wait while other work is more urgent, if time is left for that. Return whether it has waited."""
+        remaining = self.wait_seconds
+        if self.priorities is None or remaining <= 0:
+            return False
+        waited = self.priorities.wait_until_first(self.priority, remaining)
+        if waited is not None:
+            self.wait_seconds = remaining - waited
+        return waited is not None
+
+
+class _ThreadState(threading.local):
+    turn = Turn()
+
+
+_thread = _ThreadState()
+
+
+def current_turn() -> Turn:
+    """Return the turn of this thread. That of a request never gives way."""
+    return _thread.turn
 
 
 class Priorities:
@@ -41,7 +68,6 @@ class Priorities:
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._condition = threading.Condition()
-        self._turn = _Turn()
         self._work: dict[object, tuple[Priority, int]] = {}
         self._chats: dict[tuple[str, str], float] = {}
         """When each tenant's users last asked for a context, the earliest first."""
@@ -67,26 +93,21 @@ class Priorities:
 
     def begin_turn(self, priority: Priority) -> bool:
         """Begin a turn of this thread's work, and give way. Return whether any work was more urgent."""
-        self._turn.priority, self._turn.wait_seconds = priority, _MAX_WAIT_SECONDS.get(priority, 0.0)
-        return self.give_way()
+        _thread.turn = Turn(self, priority, _MAX_WAIT_SECONDS.get(priority, 0.0))
+        return _thread.turn.give_way()
 
-    def give_way(self) -> bool:
-        """Wait while other work is more urgent than this thread's turn, if it is in one and may still wait. Return
-        whether it has waited."""
-        turn = self._turn
-        if turn.wait_seconds <= 0:
-            return False
+    def wait_until_first(self, priority: Priority, max_seconds: float) -> float | None:
+        """Wait while other work is more urgent. Return for how many seconds, or None if there was none."""
 
         def is_first() -> bool:
-            return all(each >= turn.priority for each, _ in self._work.values())
+            return all(other >= priority for other, _ in self._work.values())
 
         with self._condition:
             if is_first():
-                return False
+                return None
             started_at = self._clock.monotonic()
-            is_over = not self._condition.wait_for(is_first, turn.wait_seconds)
-            turn.wait_seconds -= turn.wait_seconds if is_over else self._clock.monotonic() - started_at
-            return True
+            is_in_time = self._condition.wait_for(is_first, max_seconds)
+            return self._clock.monotonic() - started_at if is_in_time else max_seconds
 
     def note_chat(self, tenant: str, owners: Iterable[str]) -> None:
         """Note that these users ask for a context."""

@@ -34,6 +34,7 @@ from memql.errors import Refusal, unavailable
 
 MAX_WRITERS = 10_000
 """Principals whose last writes are remembered one by one."""
+_MAX_COMPARED_RECORDS = 1_000
 _MIN_POLL_SECONDS, _MAX_POLL_SECONDS = 0.1, 0.25
 """Time between two looks at the progress of consolidation, unless it reports some. It grows with the time that the
 read has waited."""
@@ -116,12 +117,17 @@ class Readiness:
         self.min_position = 0
         """Position that all reads of the current data show. A follower sets it so that its stores keep up, and a
         partition for the acknowledged changes of its home."""
+        self._committed_position = self._erasure_position = columns.position
+        """The last position of which `on_commit` has told, and the last one that may have an erasure."""
         self._waited_in_vain: LRUCache[str, None] = LRUCache(MAX_WRITERS)
         """The principals whose recent memories a search has waited for in vain. Used by the event loop's thread."""
 
     def on_commit(self, records: Sequence[Record]) -> None:
         """Wake the reads that wait for one of these positions."""
         self.last_writes.add([record for record in records if not record.is_copy])
+        if any(record.erases_content for record in records):
+            self._erasure_position = records[-1].position
+        self._committed_position = records[-1].position
         with self._commit_condition:
             self._commit_condition.notify_all()
 
@@ -141,11 +147,30 @@ class Readiness:
             position = max(position, progress.memory_position)
         deadline = self._clock.monotonic() + max_seconds
         owners = None if self._grants.concerns(principal) else visible_owners(principal)
+        if as_of is None and any(self._lacks_first_item(store, owners) for store in options.stores):
+            position = self._columns.position
+
         for store in options.stores:
-            self.wait_for_store(store, position, max(deadline - self._clock.monotonic(), 0), owners)
+            needed = self._find_needed_position(position, owners) if store == "texts" else position
+            self.wait_for_store(store, needed, max(deadline - self._clock.monotonic(), 0), owners)
             if as_of is None:
                 self._workers[store].wait_for_overdue(owners)
-        return [self._workers[store].projection.position_for(owners) for store in options.stores]
+        return [max(position, self._workers[store].projection.position_for(owners)) for store in options.stores]
+
+    def _lacks_first_item(self, store: Store, owners: Set[str] | None) -> bool:
+        """A read may miss what others have just written, but a new tenant would then seem to be empty."""
+        born = self._columns.column("born")
+        return len(born) > 1 and self._workers[store].projection.position_for(owners) < int(born[1])
+
+    def _find_needed_position(self, position: int, owners: Set[str] | None) -> int:
+        """Return how far the text index must be for a read at `position`. While it commits the texts of an import, it
+        applies no records, and most of those that wait have nothing that these owners see."""
+        shown = self._workers["texts"].projection.position_for(owners)
+        is_comparable = shown < position <= self._committed_position and self._erasure_position <= shown
+        if owners is None or not is_comparable or position - shown > _MAX_COMPARED_RECORDS:
+            return position
+        audience = AwaitedEvents(frozenset(owners), includes_organization=True)
+        return position if len(audience.select(self._columns, self._columns.list_recorded(shown, position))) else shown
 
     def wait_for_store(self, store: Store, position: int, seconds: float, owners: Set[str] | None) -> None:
         if not self._workers[store].wait(position, seconds, owners):

@@ -4,6 +4,7 @@ import asyncio
 import threading
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 from typing import Self, TypeVar
@@ -65,6 +66,7 @@ from engine.runtime.cancellation import current_cancellation, run_in_thread
 from engine.runtime.clock import Clock
 from engine.runtime.durable_files import create_directory, sync_directories, sync_directory
 from engine.runtime.key_locks import KeyLocks
+from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import WorkerStatus
 from engine.tenant.readiness import Readiness
@@ -373,7 +375,7 @@ class Tenant:
     ) -> list[Receipt | Refusal]:
         """Write several commands with their idempotency keys, decided in this order and committed together. Embeddings
         are not added. Blocks the calling thread."""
-        self.priorities.give_way()
+        current_turn().give_way()
         requests = self._add_removals([CommandRequest(self._mask(it), principal, key, budget) for it, key in commands])
         try:
             return [requests] * len(commands) if isinstance(requests, Refusal) else self.committer.write_batch(requests)
@@ -433,7 +435,7 @@ class Tenant:
     def read_view(self, principal: Principal, options: ReadOptions = LATEST) -> Iterator[ReadView]:
         """Provide a read view for the block. Raise `RefusedError` if the wait for its position or stores times out, if
         the journal is damaged, or if another process may have written meanwhile."""
-        self.priorities.give_way()
+        current_turn().give_way()
         try:
             as_of = options.as_of if options.as_of_time is None else self.position_at(options.as_of_time)
             with tracing.trace("wait for stores") if options.stores else nullcontext():
@@ -445,6 +447,8 @@ class Tenant:
                 index = ItemIndex(db, self._names)
                 shared = self.grants.find_access(principal, self.clock.now(), index)  # Never by the time of the read.
                 view = self._create_view(self.columns.scope(position, principal, valid_at, shared), index)
+                if as_of is not None:
+                    view = replace(view, is_as_of=True)
                 if principal.reads_for_model:
                     view = withhold_labels(withhold_hidden(view), keeps_rest=False)
                 yield view

@@ -65,6 +65,23 @@ def test_a_read_waits_only_for_the_awaited_owners(world):
     assert is_ready == {ADA.id: False, BO.id: True}
 
 
+@pytest.mark.parametrize(("writer", "is_ready"), [(ADA, True), (BO, False)])
+def test_a_read_does_not_wait_for_the_turn_of_an_import(world, writer, is_ready):
+    """The worker is in a step, so its backlog lacks the last event."""
+    results = []
+
+    def check():
+        world.record("The next conversation.", principal=writer)
+        awaited = AwaitedEvents(frozenset({BO.id}))
+        progress = world.tenant.readiness.memory_progress(world.tenant.position, None, awaited)
+        results.append(next(progress, None) is None)
+
+    world.embedder.actions = [check]
+    world.record("The first conversation.")
+    world.memory_texts()
+    assert results == [is_ready]
+
+
 def test_text_that_is_erased_meanwhile_is_embedded_no_further(world):
     world.embedder.actions = [lambda: world.write(EraseItem(owner=ADA.id))]
     world.record(LONG_TEXT)

@@ -57,6 +57,12 @@ def view_at(view: ReadView, read_time: ResolvedReadTime) -> ReadView:
     return replace(view, scope=replace(scope, history=read_time.history))
 
 
+def list_time_notices(view: ReadView) -> list[str]:
+    """Return why a search may find nothing at its times."""
+    notices = early_read_notice(view) if view.is_as_of else None, future_events_notice(view)
+    return [notice for notice in notices if notice]
+
+
 def early_read_notice(view: ReadView) -> str | None:
     """Return a notice for a view AS OF a time when nothing was recorded yet, or None. Data that is imported later is
     often about that time, which VALID AT finds."""

@@ -81,6 +81,8 @@ class ReadView:
     now: int = 0
     """When the read began, in microseconds, whatever times it asks for."""
     prompt_rules: PromptRules = NO_PROMPT_RULES
+    is_as_of: bool = False
+    """Whether the request has named the position, or its time."""
     redact: Callable[[ItemState], ItemState] | None = None
     """In a view for a prompt, what takes the withheld words out of each item: see engine/memory/withholding."""
     redact_relation: Callable[[RelationState], RelationState] | None = None

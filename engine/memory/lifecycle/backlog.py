@@ -55,6 +55,18 @@ class Backlog:
                 return int(columns.column("born")[pending[0]]) - 1
         return self.position
 
+    def find_own_position(self, columns: Columns, awaited: AwaitedEvents, last_position: int) -> int:
+        """Return the position up to which the awaited events are processed, also beyond that of the backlog and up to
+        `last_position`. The worker extends it only between its turns, for which a read would have to wait whenever
+        anybody else has written."""
+        position = self.find_processed_position(columns, awaited)
+        if not 0 < self.position == position < last_position:
+            return position
+
+        versions = awaited.select(columns, columns.list_recorded(position, last_position))
+        pending = versions[columns.are_of_kinds(versions, ["Event"])]
+        return int(columns.column("born")[pending[0]]) - 1 if len(pending) else last_position
+
     def select(self, columns: Columns, count: int, *, only: Set[str] | None, excluded: Set[str]) -> Numbers:
         """Return the first events of the owners in `only`, or else of all, except for those of the `excluded`."""
         codes, selected = _to_codes(columns, excluded if only is None else only - excluded), self.events[:0]

@@ -46,6 +46,7 @@ from engine.model.commands import StateInput
 from engine.model.messages import is_transcript_only
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import RefusedError, describe_for_log, unwrap
 from engine.runtime.turns import TURN_CHARACTERS, InTurns
 from engine.text.endings import is_bare_retraction
@@ -103,6 +104,7 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
     for step in CONSOLIDATION_STEPS:
         if is_long and step in _SLOW_STEPS:
             yield
+        current_turn().give_way()
         step(context, batch)
     yield from link_documents(context, batch)
     yield from honour_pleas(context, reader.model, batch)

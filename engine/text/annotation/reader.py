@@ -18,6 +18,7 @@ import numpy as np
 import structlog
 from numpy.typing import NDArray
 
+from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import unwrap
 from engine.runtime.turns import InTurns, finish
 from engine.text.analyzer import STOP_WORDS
@@ -108,6 +109,7 @@ class Reader:
         for number, window in enumerate(split_windows(text, spans, surroundings, model.encoder.tokenize), 1):
             if number % _WINDOWS_PER_TURN == 0:
                 yield
+            current_turn().give_way()
             labels, classes = self.predict(window)
             for row, words in zip(labels, window.words, strict=True):
                 start, end = spans[len(results)]

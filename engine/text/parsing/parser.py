@@ -10,6 +10,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import unwrap
 from engine.runtime.turns import TURN_CHARACTERS, InTurns, finish
 from engine.text.annotated_text import AnnotatedText
@@ -127,6 +128,7 @@ class Parser:
         for number, call in enumerate(calls):
             if number:
                 yield
+            current_turn().give_way()
             self._parse_paragraphs(call)
         return results
 

@@ -1,5 +1,7 @@
 """The text index commits when a read could see a pending document, and not for the writes of others."""
 
+import threading
+
 import pytest
 
 from engine.database.projections.texts import projection
@@ -55,8 +57,10 @@ def test_documents_of_others_are_committed_for_those_who_see_them(open_tenant, r
 def test_read_without_a_position_gets_overdue_documents(open_tenant, monkeypatch):
     monkeypatch.setattr(projection, "UNREAD_DELAY_FACTOR", HOUR)
     tenant = open_tenant(20)
+    tenant.write_sync(Remember(text="coffee"), BOB)
+    search(tenant, ADMIN, 1)
     tenant.write_sync(Remember(text="black tea"), BOB)
-    wait_until(lambda: search(tenant, ADMIN) == (1, ["black tea"]))
+    wait_until(lambda: search(tenant, ADMIN) == (2, ["black tea"]))
 
 
 def test_many_pending_documents_are_committed_without_a_read(open_tenant, monkeypatch):
@@ -64,3 +68,24 @@ def test_many_pending_documents_are_committed_without_a_read(open_tenant, monkey
     tenant = open_tenant(20)
     tenant.write_batch([(Remember(text="tea"), None)] * (projection.MAX_UNREAD_DOCUMENTS + 1), BOB)
     wait_until(lambda: tenant.stores.texts.position > projection.MAX_UNREAD_DOCUMENTS)
+
+
+def test_new_tenant_does_not_seem_empty_to_another_client(open_tenant):
+    tenant = open_tenant(HOUR)
+    tenant.write_sync(Remember(text="black tea", domain="organization"), ADMIN)
+    assert search(tenant, ANN) == (1, ["black tea"])
+
+
+def test_read_does_not_wait_while_the_index_is_busy_with_the_texts_of_others(open_tenant, monkeypatch):
+    tenant = open_tenant(HOUR)
+    tenant.write_sync(Remember(text="green tea"), ANN)
+    search(tenant, ANN, 1)
+    may_continue = threading.Event()
+    apply = projection.TextIndex.apply
+    monkeypatch.setattr(projection.TextIndex, "apply", lambda *arguments: may_continue.wait() and apply(*arguments))
+    try:
+        tenant.write_sync(Remember(text="black tea"), BOB)
+        assert search(tenant, ANN, 2) == (2, ["green tea"])
+    finally:
+        may_continue.set()
+    assert search(tenant, BOB, 2) == (2, ["black tea"])

@@ -5,6 +5,7 @@ all rows, or over those that the principal may access if these are few.
 """
 
 import sqlite3
+from bisect import bisect_right
 from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from copy import copy
 from dataclasses import dataclass, replace
@@ -194,6 +195,11 @@ class Columns:
     def column(self, name: str, count: int = 0) -> NDArray[Any]:
         """Return the column `name`, one value per dense id; with `count`, only so many."""
         return self._columns[name][: count or self.count]
+
+    def list_recorded(self, after: int, last: int) -> Numbers:
+        """Return the versions that were recorded after one position, up to and including another."""
+        born = self.column("born")
+        return np.arange(bisect_right(born, after, 1), bisect_right(born, last, 1))
 
     def find_codes(self, names: Iterable[str]) -> list[int]:
         """Return the codes of those names that have one."""

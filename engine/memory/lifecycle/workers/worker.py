@@ -163,7 +163,8 @@ class ConsolidationWorker(Worker):
         """Return the position at which the memories of the awaited events, or else of all, up to `position` are
         recorded. Return None if they do not exist yet; the worker then processes them without waiting for others."""
         state = self._context.state
-        processed = state.backlog.find_processed_position(self._context.tenant.columns, awaited) if awaited else 0
+        columns = self._context.tenant.columns
+        processed = state.backlog.find_own_position(columns, awaited, self._last_position) if awaited else 0
         with self._condition:
             processed = self._skip_other_records(max(processed, self._processed_position))
             if self._changes.limit_position(processed, awaited.owners if awaited else None) >= position:

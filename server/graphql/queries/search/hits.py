@@ -17,7 +17,7 @@ from strawberry import Private
 
 from engine.database.projections.columns.visibility import Mask
 from engine.database.query.item_queries.adopted_nodes import list_stored_kinds, select_kinds
-from engine.database.query.read_times import early_read_notice, future_events_notice
+from engine.database.query.read_times import list_time_notices
 from engine.database.read import lookup
 from engine.database.read.grants import find_facts_without_memory
 from engine.database.read.read_options import ReadOptions
@@ -400,7 +400,7 @@ def _build_connection(
         embedder=ranking.embedder,
         notices=[
             *ranking.notices,
-            *filter(None, [early_read_notice(builder.view), future_events_notice(builder.view)]),
+            *list_time_notices(builder.view),
         ],
     )
 

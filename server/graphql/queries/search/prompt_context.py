@@ -8,7 +8,7 @@ from typing import Annotated, Any
 import numpy as np
 import strawberry
 
-from engine.database.query.read_times import early_read_notice, future_events_notice
+from engine.database.query.read_times import list_time_notices
 from engine.database.read.lookup import find_visible_item
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Ranking
@@ -251,8 +251,7 @@ def _build_context(
     is_irrelevant = not (quoted or written.state_lines) and set(written.omissions.values()) == {Omission.IRRELEVANT}
     pins = written.omitted_pins
     notices = (
-        early_read_notice(builder.view),
-        future_events_notice(builder.view),
+        *list_time_notices(builder.view),
         UNSCREENED_NOTICE if builder.view.has_unscreened else "",
         _UNREAD_NAMES_NOTICE if written.lacks_nodes else "",
         IRRELEVANT_NOTICE if is_irrelevant else "",
