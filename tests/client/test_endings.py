@@ -21,6 +21,8 @@ def list_facts(user):
     [
         (MARRIED, ["I almost divorced Piet.", "I divorced Jan in 2005.", "Tom divorced Piet."], "I divorced Piet."),
         (MARRIED, ["I left Piet at the station.", "I dropped Piet off.", "I left Piet alone."], "I left Piet."),
+        (MARRIED, ["I divorced my first husband.", "Piet left me a note."], "I divorced my husband."),
+        ("I work at Acme.", ["Acme promoted me.", "Globex fired me."], "Acme fired me."),
         ("I am dating Sam.", ["I argued with Sam.", "I never dumped Sam."], "I dumped Sam."),
         ("I own a Vespa.", ["I sold a Vespa.", "I sold his Vespa.", "I left the Vespa."], "I scrapped my Vespa."),
         ("I work at Acme.", ["I got promoted at Acme.", "I left Acme at 5pm."], "I retired from Acme."),

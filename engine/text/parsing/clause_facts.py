@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import takewhile
 
+from engine.text.endings import find_ended_predicates
 from engine.text.english import read_table, read_words
 from engine.text.facts.changes import find_endings
 from engine.text.facts.clauses import Tense
@@ -18,7 +19,7 @@ from engine.text.parsing.catalog_phrases import PhraseMatch, match_phrases, spli
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import OBJECTS, find_meant_noun, find_measure, is_specific
 from engine.text.parsing.referents import Referents
-from engine.text.parsing.verb_endings import find_verb_endings
+from engine.text.parsing.verb_endings import find_passive, find_verb_endings
 from engine.text.parsing.vocabulary import LIGHT_VERBS, REQUEST_VERBS, SOLITARY_VERBS, TALK_VERBS, TASTE_VERBS
 from engine.text.parsing.wording import Wording, third_person
 from engine.text.parsing.worth import is_worth_knowing
@@ -68,6 +69,8 @@ class ClauseReader:
             return []
         if clause.aspect == "future" or self._is_arranged():
             return list(self._read_plan())
+        if ending := self._read_ending_by_other():
+            return [ending]
         words = self._tokens if clause.verb.lower == "born" else self._words
         matches = match_phrases(self._wording.sentence, clause, words, self._referents)
         is_unknown = self._subject.category == "thing" and self._referents.is_named(self._subject)
@@ -81,6 +84,18 @@ class ClauseReader:
         if not tenses:
             return list(self._read_open(matches[0]))
         return [fact for each in tenses for fact in self._read_match(*each)]
+
+    def _read_ending_by_other(self) -> Fact | None:
+        """Return the fact of "Acme fired me". Its subject is the speaker, since it ends a fact about them."""
+        verb = find_passive(self._clause, self._words)
+        if verb is None or not (self._referents.is_named(self._subject) and re.fullmatch("[a-z ]+", verb)):
+            return None
+        speaker = next(filter(None, map(self._referents.resolve, self._words)), None)
+        endings = tuple(f"{name} {self._subject.text}" for name in find_ended_predicates(verb, is_named=True))
+        if not (speaker and endings):
+            return None
+        fact = self._create(Predicate(verb.replace(" ", "_"), "event"), self._subject, "past", endings)
+        return replace(fact, subject=speaker, object_entity=self._subject, confidence=_OPEN_CONFIDENCE)
 
     def _dates_verb(self, token: Token) -> bool:
         """Return whether a time is that of the clause, and not of another one in it."""
