@@ -8,7 +8,7 @@ from typing import Annotated, Any, Self
 from pydantic import GetPydanticSchema, SkipValidation
 from pydantic_core.core_schema import is_instance_schema
 
-from engine.model.commands import Command, Principal
+from engine.model.commands import Command, Principal, Undo
 from engine.model.events import RecordUndone, VectorRecorded
 from engine.model.record_format import Record, RecordDamage, StoredRecord, decode_record
 
@@ -43,6 +43,12 @@ class CopyRecord(Command):
             raise ValueError(f"the record at position {record.position} of the home is damaged: {record.problem}")
         versions, rows = ({number: (id_, it) for number, id_, it in data[name]} for name in ("versions", "rows"))
         return cls(record=record, after=data["after"], versions=versions, rows=rows)
+
+
+class CheckHomeUndo(Undo):
+    """Find whether the private items of a partition let its home undo these records. It is only previewed."""
+
+    home_positions: tuple[int, ...]
 
 
 def encode_copy(

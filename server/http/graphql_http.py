@@ -54,9 +54,11 @@ from server.graphql.journals.calls import list_relation_names_here
 from server.graphql.journals.change_cursors import find_end, find_split
 from server.graphql.mutations.divided_proposals import write_proposed
 from server.graphql.partitions.dispatch import prepare_dispatch
+from server.graphql.partitions.home_checks import check_statement_here, check_undo_here, list_undone_here
 from server.graphql.partitions.merges import count_events
 from server.graphql.partitions.parts import answer_call
-from server.graphql.partitions.places import locate_here
+from server.graphql.partitions.places import has_request_here, locate_here
+from server.graphql.partitions.typed_fields import check_reads_here, find_keys_here
 from server.graphql.policy.cost_rates import WINDOW_SECONDS
 from server.graphql.schema import make_schema
 from server.graphql.subscriptions.cluster import watches_cluster
@@ -128,6 +130,12 @@ class Endpoint(GraphQL[Context, None]):
         tenants.prepare_dispatch = prepare_dispatch
         tenants.peers.handlers |= {
             "field": partial(answer_call, self._create_part_context, self._execute_part),
+            "find_keys": partial(answer_call, self._create_part_context, self._execute_part, inspect=find_keys_here),
+            "check_reads": check_reads_here,
+            "check_statement": check_statement_here,
+            "check_undo": check_undo_here,
+            "list_undone": list_undone_here,
+            "has_request": has_request_here,
             "locate": locate_here,
             "list_relation_names": list_relation_names_here,
             "find_end": find_end,

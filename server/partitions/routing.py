@@ -17,7 +17,7 @@ PARTITION_REQUIRED = "PARTITION_REQUIRED"
 EACH = "each"
 """The value of that header with which `memql` returns the rows of every journal. It names none for other fields."""
 TYPED_FIELD = "partitions"
-"""The key in the metadata of a root field of the typed API, whose value is its kind in `TYPED_RULES`."""
+"""The key in the metadata of a root field of the typed API, whose value has its kind, its API and its type."""
 _USER_PREFIX = "user:"
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from tests.harness.partitions import name_users, post, read
 from tests.harness.servers.server_process import connect_websocket
+from tests.harness.typed_shop import TYPES
 
 pytestmark = pytest.mark.slow
 
@@ -192,6 +193,26 @@ async def test_typed_subscriptions(memql_db):
     memql_db.execute("CREATE (:Product {name: 'tea', domain: 'organization'})")
     async with subscribe(memql_db, products, path="/graphql/app") as socket:
         assert await receive(socket, 1) == [{"product": {"name": "tea"}}]
+
+
+async def test_shared_node_changes_with_the_relations_of_all_partitions(memql_db):
+    memql_db.apply_typedefs(TYPES)
+    memql_db.execute("CREATE (:Product {sku: 1, domain: 'organization'})")
+    for user in USERS:
+        memql_db.user(user).execute("MATCH (p:Product) CREATE (:Order {number: 1})-[:CONTAINS]->(p)")
+
+    def follow(name, fields):
+        selection = f"... on {name.title()}Changed {{ {name} {{ {fields} }} }} ... on Error {{ problems {{ code }} }}"
+        query = f'subscription {{ {name}Changed(after: "0") {{ {selection} }} }}'
+        return subscribe(memql_db, query, path="/graphql/app")
+
+    for name, fields in (("product", "sold"), ("product", "memories { totalCount }"), ("order", "rank")):
+        async with follow(name, fields) as socket:
+            assert await socket.data() == {"problems": [{"code": "PARTITION_REQUIRED"}]}
+    async with follow("product", "sku supplier { range }") as socket:
+        assert await receive(socket, 4) == [{"product": {"sku": 1, "supplier": None}}] * 4
+    async with follow("order", "size") as socket:
+        assert await receive(socket, 3) == [{"order": {"size": 1}}] * 3
 
 
 async def test_search_needs_a_filter_and_a_live_query_a_name(memql_db):

@@ -1,4 +1,5 @@
-"""The number of partitions changes nothing for a user: the same steps give each the same items and contexts.
+"""The number of partitions changes nothing for a user: the same steps give each the same items and contexts. For
+services and administrators, an answer or a write equals that without partitions, or is refused.
 
 The sentences are model-labelled.
 """
@@ -7,11 +8,13 @@ import re
 from contextlib import ExitStack
 
 import pytest
-from hypothesis import Phase, example, given, settings
+from hypothesis import Phase, example, given, note, settings
 from hypothesis import strategies as st
 
 from tests.harness.example_counts import count_examples
 from tests.harness.partitions import list_differing_copies, name_users, open_tenant, read
+from tests.harness.typed_shop import ADMIN, ANN, BEN, CALLERS, CLEO, RELAXED_TYPES, SERVICE, open_shop
+from tests.harness.typed_shop import TYPES as SHOP_TYPES
 
 pytestmark = pytest.mark.slow
 
@@ -164,3 +167,133 @@ def test_users_see_the_same_with_any_number_of_partitions(memql_server, history)
             assert four == one
             assert four == plain
         assert list_differing_copies(memql_server.path, tenants[2].db.tenant_name) == []
+
+
+# Typed data. In each text, `#` and `%` stand for two small numbers.
+
+QUERIES = (
+    "products { nodes { sku n supplier { name range } } }",
+    "products(where: {orders: {none: {}}}) { nodes { sku } }",
+    "products(where: {sold: {gt: #}}) { totalCount }",
+    "products(orderBy: [{field: ORDERS_COUNT}]) { nodes { sku } }",
+    "products { aggregate { sold { sum } n { max } } }",
+    "product(sku: #) { n orders { nodes { number _owner } } }",
+    "suppliers { nodes { products { nodes { sold } } } }",
+    "orders { nodes { number size } }",
+    "order(number: #) { _owner size repeats { number } products { nodes { sku } } }",
+    "order(number: #) { products { nodes { orders { totalCount } } } }",
+    "order(number: #) { rank }",
+)
+MUTATIONS = (
+    ("createProduct(input: {sku: #})", ""),
+    ("createProduct(input: {sku: #, orders: {connect: {number: %}}})", ""),
+    ("updateProduct(sku: #, input: {n: %})", ""),
+    ("updateProduct(sku: #, input: {n: %})", "... on ProductPayload { product { sold } }"),
+    ("updateProduct(sku: #, input: {orders: {disconnect: {number: %}}})", ""),
+    ('updateProduct(sku: #, input: {supplier: {connect: {name: "Leaf"}}})', ""),
+    ("deleteProduct(sku: #)", ""),
+    ("updateOrder(number: #, input: {n: %})", "... on OrderPayload { order { _owner size } }"),
+    ("updateOrder(number: #, input: {products: {connect: {sku: %}}})", ""),
+    ("updateOrder(number: #, input: {repeats: {connect: {number: %}}})", ""),
+    ("deleteOrder(number: #)", ""),
+)
+SHARED_STATEMENTS = (
+    "MATCH (p:Product) WHERE p.sku > # AND NOT EXISTS { (p)<-[:CONTAINS]-() } DETACH DELETE p RETURN count(*)",
+    "MATCH (p:Product {sku: #}) DELETE p",
+    "MATCH (p:Product {sku: #}) DETACH DELETE p RETURN count(*)",
+    "MATCH (p:Product {sku: #}) SET p.n = COUNT { (p)<-[:CONTAINS]-() }",
+    "MATCH (p:Product)<--(:Order {number: #}) SET p.n = %",
+    "MATCH (o:Order {number: #}) WITH count(o) AS n MATCH (p:Product {sku: %}) SET p.n = n",
+    "MATCH (:Product {sku: #})-[r]-() DELETE r",
+    "MERGE (p:Product {sku: #, domain: 'organization'}) SET p.n = %",
+)
+PRIVATE_STATEMENTS = (
+    "CREATE (:Order {number: #})",
+    "MATCH (o:Order {number: #}) DETACH DELETE o",
+    "MATCH (o:Order)-->(p:Product {sku: #}) SET o.n = COUNT { (p)<--(:Order) }",
+)
+REFUSALS = "PARTITION_REQUIRED", "SPANS_PARTITIONS"
+
+
+def fill(text, first, second):
+    return text.replace("#", str(first)).replace("%", str(second))
+
+
+class ShopPair:
+    """Takes each step with partitions, and unless it is refused for them, without."""
+
+    def __init__(self, plain, divided):
+        self.plain = plain
+        self.divided = divided
+        self._writes = []
+
+    def compare(self, caller, step):
+        divided = step(self.divided)
+        if divided.code in REFUSALS and caller in (ADMIN, SERVICE):
+            return None
+        plain = step(self.plain)
+        assert (divided.value, divided.code) == (plain.value, plain.code)
+        return {self.plain: plain, self.divided: divided}
+
+    def write(self, caller, step):
+        before = self.plain.observe()
+        outcomes = self.compare(caller, step)
+        after = self.plain.observe()
+        assert self.divided.observe() == after
+        # A write without an effect returns the position of some earlier record.
+        if after != before:
+            self._writes.append((caller, outcomes))
+
+    def take(self, caller, kind, text, first, second):
+        match kind:
+            case "order":
+                self.write(caller, lambda shop: shop.order(caller, first, second))
+            case "query":
+                self.compare(caller, lambda shop: shop.typed(caller, f"{{ {fill(text, first, second)} }}"))
+            case "mutate":
+                self.write(caller, lambda shop: shop.mutate(caller, fill(text[0], first, second), text[1]))
+            case "execute":
+                journal = "home" if caller == ADMIN and text in SHARED_STATEMENTS else None
+                self.write(caller, lambda shop: shop.execute(caller, fill(text, first, second), journal))
+            case "apply":
+                self.write(ADMIN, lambda shop: shop.apply(text, "home" if first == 1 else None))
+            case "undo" if self._writes:
+                author, outcomes = self._writes[-first % len(self._writes)]
+                self.write(author, lambda shop: shop.undo(author, outcomes[shop]))
+
+
+def draw_steps(kind, texts=("",)):
+    callers = st.sampled_from((ADMIN, SERVICE)) | st.sampled_from(CALLERS)
+    numbers = st.integers(1, 3)
+    return st.tuples(callers, st.just(kind), st.sampled_from(texts), numbers, numbers)
+
+
+shop_steps = st.one_of(
+    draw_steps("order"),
+    draw_steps("query", QUERIES),
+    draw_steps("mutate", MUTATIONS),
+    draw_steps("execute", SHARED_STATEMENTS + PRIVATE_STATEMENTS),
+    draw_steps("undo"),
+)
+
+
+@settings(max_examples=count_examples(5), phases=[Phase.explicit, Phase.generate], derandomize=True)
+@given(st.lists(shop_steps, min_size=25, max_size=40, unique=True))
+@example([(caller, "query", query, 2, 1) for caller in (ADMIN, SERVICE, ANN) for query in QUERIES])
+@example(
+    [
+        (ADMIN, "apply", RELAXED_TYPES, 2, 1),
+        (ANN, "execute", PRIVATE_STATEMENTS[0], 1, 1),
+        (ADMIN, "undo", "", 2, 1),
+        (ADMIN, "apply", SHOP_TYPES, 1, 1),
+    ]
+)
+@pytest.mark.timeout(600)
+def test_typed_data_is_the_same_with_partitions_or_refused(memql_server, history):
+    with open_shop(memql_server, None) as plain, open_shop(memql_server) as divided:
+        shops = ShopPair(plain, divided)
+        for user, number, sku in ((ANN, 1, 1), (CLEO, 1, 1), (BEN, 2, 2)):
+            shops.take(user, "order", "", number, sku)
+        for step in history:
+            note(step)
+            shops.take(*step)

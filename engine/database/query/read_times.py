@@ -63,6 +63,11 @@ def list_time_notices(view: ReadView) -> list[str]:
     return [notice for notice in notices if notice]
 
 
+def view_of_all_times(view: ReadView) -> ReadView:
+    """Return the view with every version that any read time shows."""
+    return replace(view, scope=replace(view.scope, valid_at=None, valid_until=None, history=True))
+
+
 def early_read_notice(view: ReadView) -> str | None:
     """Return a notice for a view AS OF a time when nothing was recorded yet, or None. Data that is imported later is
     often about that time, which VALID AT finds."""

@@ -41,6 +41,7 @@ from engine.model.events import (
     TypesDeclared,
     VersionsErased,
 )
+from engine.model.home_records import CheckHomeUndo
 from engine.model.pleas import PLEAS_ID, read_erased_ids
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
@@ -48,7 +49,7 @@ from engine.model.tracked_items import is_tracked, read_first_memory
 from engine.runtime.refusals import RefusedError
 from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RULE_KIND, RUN_KIND
 from memql.catalog.type_constraints import NO_TYPES
-from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found
+from memql.errors import Problem, Reason, Refusal, conflict, forbidden, invalid, not_found, unavailable
 from memql.types.plain_nodes import PLAIN_KIND
 
 VersionState: TypeAlias = ItemState | RelationState
@@ -80,6 +81,8 @@ class _Change:
 
 def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal: Principal) -> Decision:
     """Decide a command on the committed data. Raise `RefusedError` if it is refused."""
+    if isinstance(command, CheckHomeUndo):
+        return _check_home_undo(view, data, command, principal)
     check_reason(view, command.reason)
     records = _select_records(view, data, command, principal)
     if len(records) == 1 and principal.admin and _find_types(records[0]):
@@ -105,17 +108,44 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
     return Decision((*result.events, *(RecordUndone(record.position) for record in records)), ids)
 
 
+def _check_home_undo(view: DecisionView, data: StoredItems, command: CheckHomeUndo, principal: Principal) -> Decision:
+    """Refuse if private items use what the copies of the records have created. Return the types that would hold."""
+    if max(command.home_positions) > data.index.home_position():
+        message = "a partition doesn't have the records to undo yet"
+        raise RefusedError(unavailable("PARTITION_UNAVAILABLE", message, "retry in a moment", is_temporary=True))
+    copies = [data.record(data.index.position_of_copy(position)) for position in command.home_positions]
+    if len(copies) == 1 and _find_types(copies[0]):
+        return _undo_types(data, copies[0].position)
+
+    shared_records = [
+        replace(copy, events=tuple(event for event in copy.events if not _is_private(data, event))) for copy in copies
+    ]
+    changes = {id_: change for id_, change in _read_changes(data, shared_records).items() if not change.is_undone}
+    # What has followed from the copies for private items is undone with them.
+    followed_ids = {event.id for copy in copies for event in copy.events if isinstance(event, RelationRecorded)}
+    problems = [
+        replace(problem, hint=f"in partition {view.catalog.partition}, {problem.hint}")
+        for problem in _later_uses(view, data, changes, principal, followed_ids)
+    ]
+    if problems:
+        raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:MAX_PROBLEMS])))
+    return Decision(())
+
+
+def _is_private(data: StoredItems, event: Event) -> bool:
+    if isinstance(event, RelationRecorded | RelationRetired):
+        ends = [data.relation_column(name)[event.row] for name in ("source", "target")]
+        return not data.columns.are_copies(np.array(ends)).all()
+    return isinstance(event, ItemRecorded | ItemRetired) and not data.columns.are_copies(np.array([event.root]))[0]
+
+
 def undo_private_changes(result: StagedView, data: StoredItems, positions: Sequence[int]) -> None:
     """Add the events that take back what followed for a partition's own items from the copies at some positions, which
     the home has undone. What has changed since stays as it is."""
-
-    def is_private(event: Event) -> bool:
-        if isinstance(event, RelationRecorded | RelationRetired):
-            ends = [data.relation_column(name)[event.row] for name in ("source", "target")]
-            return not data.columns.are_copies(np.array(ends)).all()
-        return isinstance(event, ItemRecorded | ItemRetired) and not data.columns.are_copies(np.array([event.root]))[0]
-
-    records = [replace(each, events=tuple(filter(is_private, each.events))) for each in map(data.record, positions)]
+    records = [
+        replace(copy, events=tuple(event for event in copy.events if _is_private(data, event)))
+        for copy in map(data.record, positions)
+    ]
     with suppress(RefusedError):  # A user has changed one of them in between.
         for change in _read_changes(data, records).values():
             if not (change.is_undone or any(_later_changes([change]))):
@@ -244,7 +274,11 @@ def _number_of(version: VersionState | _ChangeEvent) -> int:
 
 
 def _later_uses(
-    view: DecisionView, data: StoredItems, changes: Mapping[str, _Change], principal: Principal
+    view: DecisionView,
+    data: StoredItems,
+    changes: Mapping[str, _Change],
+    principal: Principal,
+    ignored_ids: Set[str] = frozenset(),
 ) -> Iterator[Problem]:
     """Yield a problem for each relation that others have added to an item that the records created."""
     created_items = {
@@ -258,6 +292,8 @@ def _later_uses(
     positions = np.unique([relation.born for relation in relations.values()])
     written_by_others = set(data.positions_of_others(positions, CONSOLIDATION_ID))
     for relation in relations.values():
+        if relation.id in ignored_ids:
+            continue
         is_created_end = relation.target in created_items
         root, other_root = (relation.target, relation.source)[:: 1 if is_created_end else -1]
         other = view.item_by_root(other_root)

@@ -155,9 +155,9 @@ class _RootFields:
         taken = {to_camel_case(each.name) for each in dataclass_fields(base)}
         return find_free_name(name, {*taken, "before"})
 
-    def _describe(self, kind: str) -> dict[str, str]:
+    def _describe(self, kind: str) -> dict[str, tuple[str, ApiClasses, NodeType]]:
         """Return the metadata by which a partitioned tenant finds the rule for a root field."""
-        return {TYPED_FIELD: "shared" if self._node.domain == "organization" else kind}
+        return {TYPED_FIELD: (kind, self._api, self._node)}
 
     # Queries
 

@@ -173,7 +173,7 @@ def _select_fields(
             case FieldNode(name=name) if isinstance(parent_type, GraphQLObjectType | GraphQLInterfaceType):
                 field = parent_type.fields.get(name.value)
                 if field and (node.selection_set or name.value in _LOADED_LEAVES or _is_loaded(field)):
-                    yield _SelectedField(node, field, _arguments(info, node, field), type_names)
+                    yield _SelectedField(node, field, convert_field_arguments(info, node, field), type_names)
             case InlineFragmentNode(type_condition=None, selection_set=selection_set):
                 yield from _select_fields(info, selection_set, parent_type, type_names)
             case InlineFragmentNode(type_condition=NamedTypeNode(name=name), selection_set=selection_set):
@@ -200,7 +200,7 @@ def _possible_types(info: GraphQLInfo, type_: GraphQLNamedType | None) -> frozen
     return frozenset(each.name for each in types if each)
 
 
-def _arguments(info: GraphQLInfo, node: FieldNode, field: GraphQLField) -> dict[str, Any]:
+def convert_field_arguments(info: GraphQLInfo, node: FieldNode, field: GraphQLField) -> dict[str, Any]:
     """Return the arguments that the document gives, converted as for a resolver. Absent ones get their defaults where
     they are used."""
     nodes = {each.name.value: each.value for each in node.arguments or ()}

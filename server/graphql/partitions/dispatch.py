@@ -1,4 +1,4 @@
-"""Give each root field of an admitted operation to its rule in the table, if the request names no journal."""
+"""Give each root field of an admitted operation to its rule in the table, unless the request names a partition."""
 
 from collections.abc import Iterator, Mapping
 from functools import partial
@@ -22,6 +22,7 @@ from graphql.pyutils import Path
 from strawberry.types.execution import ExecutionContext
 
 from engine.runtime.refusals import RefusedError
+from memql.catalog.partitions import HOME
 from server.graphql.context import Context
 from server.graphql.execution.executor.executor import CompilingExecutor
 from server.graphql.partitions.operations import HERE, RULES, TYPED_RULES, Rule, refuse
@@ -37,10 +38,12 @@ def prepare_dispatch(execution: ExecutionContext, operation: OperationDefinition
     """Set `execute_root` of the context if the operation may need other journals. Return why it is refused."""
     context: Context = execution.context
     route, principal, kind = context.route, context.principal, operation.operation
-    if route.partitions is None or route.is_fixed:
+    is_part = context.execute_root is not None
+    if route.partitions is None or (route.is_fixed and (is_part or route.partition != HOME)):
         return []
     is_spanning = spans_partitions(route.partitions, principal)
-    if kind is OperationType.QUERY and (is_spanning or route.is_each or not principal.is_end_user):
+    has_query_rules = not route.is_fixed and (is_spanning or route.is_each or not principal.is_end_user)
+    if kind is OperationType.QUERY and has_query_rules:
         context.execute_root = partial(_execute_root, execution, is_spanning, False)
         return []
     assert execution.graphql_document
@@ -49,6 +52,10 @@ def prepare_dispatch(execution: ExecutionContext, operation: OperationDefinition
     root: Any = execution.schema._schema.get_root_type(kind)
     names = [name for name in _list_names(operation.selection_set, fragments) if name in root.fields]
     rules = [_find_rule(name, root.fields[name]) for name in names]
+    if route.is_fixed:
+        if any(rule.check_home for rule in rules):
+            context.execute_root = partial(_execute_root, execution, is_spanning, False)
+        return []
     if kind is OperationType.SUBSCRIPTION:
         context.stream_rule = rules[0].start_stream if is_spanning and rules else None
         is_refused = is_spanning and rules and rules[0].run is refuse
@@ -68,9 +75,12 @@ def _list_names(selections: SelectionSetNode, fragments: dict[str, FragmentDefin
             yield from _list_names(inner.selection_set, fragments)  # type: ignore[union-attr]
 
 
-def _find_typed_kind(definition: GraphQLField) -> str | None:
-    kind: str | None = definition.extensions["strawberry-definition"].metadata.get(TYPED_FIELD)
-    return kind
+def _find_typed_kind(definition: GraphQLField) -> tuple[str, bool] | None:
+    """Return the key of a field in `TYPED_RULES`; None for one of the main API."""
+    match definition.extensions["strawberry-definition"].metadata.get(TYPED_FIELD):
+        case (kind, _, node):
+            return kind, node.domain == "organization"
+    return None
 
 
 def _find_rule(name: str, definition: GraphQLField) -> Rule:
@@ -95,6 +105,10 @@ def _execute_root(
 
     async def run_rule() -> Any:
         field = RootField(context, info, read_arguments(executor, parent, details), operation)
+        if context.route.is_fixed:
+            if rule.check_home:
+                await rule.check_home(field)
+            return HERE
         await check_positions(field)
         if is_spanning or rule.is_for_all:
             return await rule.run(field)

@@ -7,12 +7,10 @@ from dataclasses import fields, replace
 from typing import Any, TypeVar
 
 from engine.memory.lifecycle.revision.backfill import list_next_events
-from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
-from memql.errors import conflict
 from server.graphql.journals.calls import gather
-from server.graphql.partitions.places import find_place, locate
+from server.graphql.partitions.places import locate
 from server.graphql.partitions.root_field import Answer, RootField, check_answers
 from server.graphql.queries.analytics.types import Analytics
 from server.graphql.queries.users import UserList
@@ -64,20 +62,6 @@ async def read_position(field: RootField) -> Any:
 
 async def read_nodes(field: RootField) -> Any:
     return [next(filter(None, nodes), None) for nodes in zip(*await _read_values(field), strict=True)]
-
-
-async def find_typed_node(field: RootField) -> Any:
-    """Each owner has their own keys: the caller's partition comes first, and of the others only one may have it."""
-    if id_ := field.read("_id"):
-        return await field.run_alone(await find_place(field, [{"id": id_}]))
-    own = await field.run_alone(field.own_partition)
-    if own.data is not None or own.has_failed:
-        return own
-    found = [each for each in check_answers(await gather(field.run_alone, field.journals)) if each.data is not None]
-    if len(found) > 1:
-        message = "several owners have a node with this key"
-        raise RefusedError(conflict("AMBIGUOUS", message, "", "name it by `_id`, or act for its owner"))
-    return found[0] if found else own
 
 
 async def list_users(field: RootField) -> UserList:

@@ -3,14 +3,15 @@ journal. A field runs in one journal, goes to all and is merged, or is refused: 
 """
 
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from graphql import FieldNode, Visitor, visit
 
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME
-from server.graphql.partitions import batches, erasure, feeds, merges, pages, report, statements
+from server.graphql.partitions import batches, erasure, feeds, merges, pages, report, statements, typed_fields
+from server.graphql.partitions.home_checks import check_undo
 from server.graphql.partitions.places import find_common_place, find_filtered_place, find_place, list_references
 from server.graphql.partitions.root_field import RootField, require_partition
 
@@ -22,12 +23,14 @@ HERE = object()
 class Rule:
     """`run` returns the `Answer` of one journal, a value for the field, or `HERE`. `description` is for the manual.
     With `is_for_all`, the rule also holds for the users of one group, whose items are in a partition and at home.
-    A subscription gets its first messages from `start_stream`, if there is one."""
+    A subscription gets its first messages from `start_stream`, if there is one. `check_home` comes before the field
+    in a request that names the home."""
 
     run: Callable[[RootField], Awaitable[Any]]
     description: str
     is_for_all: bool = False
     start_stream: Callable[..., AsyncGenerator[Any, None]] | None = None
+    check_home: Callable[[RootField], Awaitable[None]] | None = None
 
     def refuse(self, name: str, alternative: str = "") -> RefusedError:
         return require_partition(f"this tenant has partitions, and `{name}` covers one of them", alternative)
@@ -56,8 +59,9 @@ async def _run_with_items(field: RootField) -> Any:
     )
 
 
-async def _run_with_node(field: RootField) -> Any:
-    return await field.run_alone(await find_place(field, [{"id": field.read("_id")}]))
+async def _run_undo(field: RootField) -> Any:
+    place = await find_place(field, list_references(field.read("input") or field.arguments))
+    return await field.run_checked(place, check_undo)
 
 
 async def _run_for_owner(field: RootField) -> Any:
@@ -115,7 +119,9 @@ TABLE: Mapping[Rule, str] = {
         createStream recordEvents recordAnswer rateAnswer putDocument removeDocument link propose
         acceptProposal rejectProposal correctItem supersedeItem forgetItem pinItem correctRelation forgetRelation
         createGrant acceptGrant revokeGrant blockSharer unblockSharer""",
-    Rule(_run_where_named, "Runs in the journal of its `run`. A position needs a name.", True): "undo undoPreview",
+    Rule(
+        _run_undo, "Runs in the journal of its `run`. A position needs a name.", True, check_home=check_undo
+    ): "undo undoPreview",
     Rule(batches.preview_write, "Runs where the write would. Outdated answers come from all.", True): "writePreview",
     Rule(_run_with_items, "Runs in the journal of its events."): "turnChanges undoChange",
     Rule(
@@ -143,11 +149,15 @@ TABLE: Mapping[Rule, str] = {
     Rule(merges.run_everywhere, "Runs in all journals."): "rebuildStores",
     Rule(merges.consolidate, "Goes through the events of one journal after another."): "consolidate",
     Rule(merges.update_insights, "Goes through the groups of one journal after another."): "updateInsights",
-    Rule(statements.declare, "Checks the data of all journals, and is written at home."): "applyTypedefs",
+    Rule(
+        statements.declare, "Checks the data of all journals, and is written at home.",
+        check_home=statements.check_declaration,
+    ): "applyTypedefs",
     Rule(_run_query, "Is refused if it reads items. With `each`, it returns the rows of every journal.", True): "memql",
     Rule(
         statements.run_statement,
         "Is refused if it reads items. Else it runs where its items belong; a constraint is checked everywhere.", True,
+        check_home=statements.check_home_statement,
     ): "memqlWrite",
     Rule(
         _run_where_filtered,
@@ -167,15 +177,22 @@ TABLE: Mapping[Rule, str] = {
 RULES = {name: rule for rule, names in TABLE.items() for name in names.split()}
 
 
-async def _run_at_home(field: RootField) -> Any:
-    return await (_run_with_node(field) if field.read("_id") else field.run_alone(HOME))
-
-
-TYPED_RULES: Mapping[str, Rule] = {
-    "shared": Rule(_run_at_home, "Any field of a type with the domain ORGANIZATION runs at home."),
-    "page": Rule(refuse, "A list of another type is refused."),
-    "node": Rule(merges.find_typed_node, "One node is looked for in the caller's partition, and then in all."),
-    "write": Rule(_run_with_node, "A mutation runs in the journal of its `_id`, or else in the caller's partition."),
-    "changes": Rule(_run_here, "A subscription merges all journals.", start_stream=feeds.follow_all),
+_BY_KEYS = Rule(
+    typed_fields.run_field,
+    "A query for one node, or a mutation, runs in the journal of the nodes that its keys name, which are looked for "
+    "in all.",
+)
+_CHANGES = Rule(
+    _run_here, "A subscription merges all journals that can change its nodes.", False, typed_fields.follow_changes
+)
+TYPED_RULES: Mapping[tuple[str, bool], Rule] = {
+    ("page", True): Rule(typed_fields.run_field, "A list of a type with the domain ORGANIZATION runs at home."),
+    ("page", False): Rule(refuse, "A list of another type is refused."),
+    ("node", True): _BY_KEYS,
+    ("node", False): _BY_KEYS,
+    ("write", True): replace(_BY_KEYS, is_for_all=True),
+    ("write", False): _BY_KEYS,
+    ("changes", True): _CHANGES,
+    ("changes", False): _CHANGES,
 }
-"""The rules for the kinds of root field at `/graphql/app`."""
+"""The rules at `/graphql/app`, by the kind of the root field and whether its type has the domain ORGANIZATION."""

@@ -14,7 +14,7 @@ from typing import Any
 
 import orjson
 import structlog
-from graphql import GraphQLObjectType, Undefined
+from graphql import GraphQLObjectType, GraphQLResolveInfo, Undefined
 from graphql.execution.collect_fields import FieldDetailsList
 from graphql.execution.values import get_argument_values
 from graphql.pyutils import Path
@@ -36,6 +36,8 @@ from server.partitions.routing import Part, Route
 
 Execute = Callable[[Context, Mapping[str, Any]], Awaitable[tuple[Any, list[dict[str, Any]]]]]
 """Runs the operation of a call in a context; returns its data and its formatted errors."""
+Inspect = Callable[[Context, GraphQLResolveInfo[Any]], Awaitable[dict[str, Any]]]
+"""Returns notes about a field, which isn't resolved."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,14 +79,18 @@ def read_arguments(executor: CompilingExecutor, parent: GraphQLObjectType, detai
 
 
 async def answer_call(
-    create_context: Callable[[Identity, Route], Context], execute: Execute, tenant: Tenant, call: Mapping[str, Any]
+    create_context: Callable[[Identity, Route], Context],
+    execute: Execute,
+    tenant: Tenant,
+    call: Mapping[str, Any],
+    inspect: Inspect | None = None,
 ) -> Any:
     """Run the part that a call describes in an open journal. The caller was authenticated and charged before."""
     name, partition = parse_journal_name(tenant.name)
     context = create_context(_decode_identity(call["identity"]), Route(name, tenant.catalog.partitions).to(partition))
     part, answer = Part(call["options"]), dict[str, Any]()
     context.is_metered, context.merged_part = False, part if call["is_merged"] else None
-    context.execute_root = partial(_execute_root, call, answer)
+    context.execute_root = partial(_execute_root, call, answer, inspect)
     try:
         with structlog.contextvars.bound_contextvars(request_id=call["request_id"]):
             data, errors = await execute(context, call)
@@ -100,14 +106,19 @@ async def answer_call(
         "data": None if "encoded" in answer and not errors else (data or {}).get(call["key"]), "errors": errors,
         "value": answer.get("encoded"), "refusal": refusal and encode_refusal(refusal),
         "position": context.response_position,
-        "notes": orjson.loads(orjson.dumps(part.notes)),  # Tuples become lists, as in the notes of another process.
+        "notes": orjson.loads(orjson.dumps(answer.get("notes", part.notes))),  # Tuples become lists, as elsewhere.
     }  # fmt: skip
 
 
 def _execute_root(
-    call: Mapping[str, Any], answer: dict[str, Any], executor: CompilingExecutor, parent: GraphQLObjectType,
-    details: FieldDetailsList, path: Path,
-) -> Any:  # fmt: skip
+    call: Mapping[str, Any],
+    answer: dict[str, Any],
+    inspect: Inspect | None,
+    executor: CompilingExecutor,
+    parent: GraphQLObjectType,
+    details: FieldDetailsList,
+    path: Path,
+) -> Any:
     """Return the response for the field of the call, and put its refusal or its objects into `answer`."""
     if path.key != call["key"]:
         return Undefined
@@ -137,7 +148,13 @@ def _execute_root(
             answer["encoded"] = _encode(answer["value"], merging.responses)
         return response
 
-    return complete()
+    async def take_notes(read_notes: Inspect) -> None:
+        try:
+            answer["notes"] = await read_notes(info.context, info)
+        except RefusalError as error:
+            answer["refusal"] = error.refusal
+
+    return take_notes(inspect) if inspect else complete()
 
 
 def _replace(arguments: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:

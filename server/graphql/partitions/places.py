@@ -4,13 +4,13 @@ import asyncio
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from engine.model.commands import CONSOLIDATION_ID, Principal
+from engine.model.commands import CONSOLIDATION_ID, Command, Principal
 from engine.model.partitions import is_shared
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
-from memql.errors import invalid
-from server.graphql.journals.calls import gather
+from memql.errors import Reason, Refusal, invalid
+from server.graphql.journals.calls import decode_principal, encode_principal, gather
 from server.graphql.partitions.root_field import RootField
 from server.graphql.types.scalars import Domain
 
@@ -59,6 +59,22 @@ async def locate_here(tenant: Tenant, call: Mapping[str, Any]) -> dict[str, Part
                     yield id_, tenant.catalog.partition
 
     return await asyncio.to_thread(lambda: dict(find()))
+
+
+async def has_request(field: RootField, journal: Partition, key_path: str) -> bool:
+    """Return whether the caller has used the idempotency key at this path of the arguments in a journal."""
+    if (key := field.read(key_path)) is None:
+        return False
+    call = {"principal": encode_principal(field.context.principal), "key": key}
+    return bool(await field.call(journal, "has_request", call))
+
+
+async def has_request_here(tenant: Tenant, call: Mapping[str, Any]) -> bool | Refusal:
+    # No request equals an empty one, so a key that was used is refused.
+    previous = await asyncio.to_thread(
+        tenant.find_previous, Command(), decode_principal(call["principal"]), call["key"]
+    )
+    return previous if isinstance(previous, Refusal) and previous.reason is Reason.UNAVAILABLE else previous is not None
 
 
 def list_references(input_: Mapping[str, Any]) -> list[Mapping[str, Any]]:

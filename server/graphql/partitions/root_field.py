@@ -1,15 +1,15 @@
 """A root field of an operation on a partitioned tenant, and the ways to run it in the tenant's journals."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Self
 
 import structlog
 from graphql import GraphQLResolveInfo, OperationType
 
 from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError
-from memql.catalog.partitions import Partition
+from memql.catalog.partitions import HOME, Partition
 from memql.errors import Refusal, invalid
 from server.graphql.journals.calls import JournalCalls, gather
 from server.graphql.partitions.parts import decode_value, encode_identity
@@ -78,11 +78,7 @@ class RootField(JournalCalls):
         """Run the field in one journal, with `changes` to its arguments. Its resolver gets the `options` if it
         `is_merged`. Raise `RefusedError` if the journal is unavailable."""
         context, is_query = self.context, self.info.operation.operation is OperationType.QUERY
-        call = {
-            **self.operation, "key": self.info.path.key, "identity": encode_identity(context.identity),
-            "request_id": structlog.contextvars.get_contextvars().get("request_id", ""),
-            "changes": changes or {}, "options": options, "is_merged": is_merged,
-        }  # fmt: skip
+        call = self._describe_call() | {"changes": changes or {}, "options": options, "is_merged": is_merged}
         if not is_query:
             context.note_effects()
         result = await self.call(partition, "field", call, is_repeatable=is_query)
@@ -93,12 +89,46 @@ class RootField(JournalCalls):
         value = decode_value(result["value"])
         return Answer(partition, result["data"], result["errors"], refusal, value, result["notes"])
 
-    async def run_alone(self, partition: Partition) -> Answer:
-        """Run the field in one journal, or in another if its write turns out to belong there."""
-        answer = await self.run(partition, is_merged=False)
-        if isinstance(answer.refusal, MisplacedWrite):
-            return await self.run(answer.refusal.partition, is_merged=False)
-        return answer
+    async def inspect(self, partition: Partition, handler: str) -> Answer:
+        """Have a handler look at the field in one journal, in place of its resolver. It puts its result in `notes`."""
+        result = await self.call(partition, handler, self._describe_call())
+        if result["refusal"]:
+            raise RefusedError(decode_refusal(result["refusal"]))
+        return Answer(partition, None, result["errors"], None, None, result["notes"])
+
+    def _describe_call(self) -> dict[str, Any]:
+        return {
+            **self.operation,
+            "key": self.info.path.key,
+            "identity": encode_identity(self.context.identity),
+            "request_id": structlog.contextvars.get_contextvars().get("request_id", ""),
+            "changes": {},
+            "options": {},
+            "is_merged": False,
+        }
+
+    async def run_alone(
+        self, partition: Partition, check: Callable[[Partition], Awaitable[None]] | None = None
+    ) -> Answer:
+        """Run the field in one journal, or in another if its write turns out to belong there. `check` is called with
+        each of them before."""
+
+        async def run(journal: Partition) -> Answer:
+            if check:
+                await check(journal)
+            return await self.run(journal, is_merged=False)
+
+        answer = await run(partition)
+        return await run(answer.refusal.partition) if isinstance(answer.refusal, MisplacedWrite) else answer
+
+    async def run_checked(self, partition: Partition, check_home: Callable[[Self], Awaitable[None]]) -> Answer:
+        """Run the field alone, and `check_home` before it if that is at home."""
+
+        async def check(journal: Partition) -> None:
+            if journal == HOME:
+                await check_home(self)
+
+        return await self.run_alone(partition, check)
 
     async def run_in_all(self, changes: Mapping[str, Any] | None = None, **options: Any) -> list[Answer]:
         """Run the field in all `journals`. Raise `FailedPartError` if one fails."""

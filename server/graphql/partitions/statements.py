@@ -10,6 +10,7 @@ from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 from memql.syntax.traversal import walk_syntax
 from server.graphql.journals.calls import gather
+from server.graphql.partitions.home_checks import check_statement
 from server.graphql.partitions.root_field import Answer, RootField, check_answers, require_partition
 from server.graphql.queries.memql import MemqlColumn, MemqlResult
 
@@ -64,21 +65,32 @@ async def _join_rows(field: RootField) -> MemqlResult:
 
 async def run_statement(field: RootField) -> Any:
     if not field.spans_partitions:
-        return await field.run_alone(field.own_partition)
+        return await field.run_checked(field.own_partition, check_home_statement)
     nodes = await _list_nodes(field.read("input.statement"))
     if _reads_items(nodes):
         raise require_partition("this tenant has partitions, and a statement that reads items runs in one of them")
-    if any(isinstance(each, ast.CreateIndex | ast.DropIndex) for each in nodes):
-        is_checked = any(isinstance(each, ast.CreateIndex) and each.type == "unique" for each in nodes)
-        return await declare(field) if is_checked else await field.run_alone(HOME)
+    if any(isinstance(node, ast.CreateIndex | ast.DropIndex) for node in nodes):
+        return await field.run_checked(HOME, check_home_statement)
     return await field.run_alone(field.own_partition)
 
 
+async def check_home_statement(field: RootField) -> None:
+    nodes = await _list_nodes(field.read("input.statement"))
+    if any(isinstance(node, ast.CreateIndex) and node.type == "unique" for node in nodes):
+        await check_declaration(field)
+    elif _reads_items(nodes):
+        await check_statement(field)
+
+
 async def declare(field: RootField) -> Answer:
-    """Declare something at home if the data of every partition fits it. A partition checks its data before it finds
-    that the declaration belongs elsewhere. Whether the name is taken is for the home to say, which knows a repeat."""
+    return await field.run_checked(HOME, check_declaration)
+
+
+async def check_declaration(field: RootField) -> None:
+    """Raise `FailedPartError` unless the data of every partition fits a declaration. A partition checks its data before
+    it finds that the declaration belongs elsewhere. Whether the name is taken is for the home to say, which knows a
+    repeat."""
     changes = {"input": {"idempotencyKey": None} if field.read("input.statement") else {"dryRun": True}}
-    answers = await gather(lambda each: field.run(each, changes, is_merged=False), field.journals[1:])
-    check_answers([it for it in answers if it.code not in (WRONG_PARTITION, "INDEX_EXISTS")])
+    answers = await gather(lambda partition: field.run(partition, changes, is_merged=False), field.journals[1:])
+    check_answers([answer for answer in answers if answer.code not in (WRONG_PARTITION, "INDEX_EXISTS")])
     field.context.used_journals -= set(field.journals[1:])  # The position in the response is the home's.
-    return await field.run_alone(HOME)

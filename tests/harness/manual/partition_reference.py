@@ -8,5 +8,5 @@ def format_partition_rules() -> str:
         f"| {', '.join(f'`{name}`' for name in sorted(names.split()))} | {rule.description} |\n"
         for rule, names in TABLE.items()
     ]
-    typed = " ".join(rule.description for rule in TYPED_RULES.values())
+    typed = " ".join(dict.fromkeys(rule.description for rule in TYPED_RULES.values()))
     return f"| fields | without a named journal |\n|---|---|\n{''.join(rows)}| those of `/graphql/app` | {typed} |\n"

@@ -11,7 +11,13 @@ from engine.database.query.errors import add_hint
 from engine.database.query.plan_runner import run_or_refuse
 from engine.database.query.result import QueryResult
 from engine.database.query.updates.plan import RowBatch, read_transaction_rows
-from engine.database.query.writes.statement import WriteStatement, build_result, preview_statement, write_with_retries
+from engine.database.query.writes.statement import (
+    WriteStatement,
+    build_result,
+    draft_statement,
+    preview_statement,
+    write_with_retries,
+)
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.model.write_budget import WriteBudget
@@ -29,6 +35,20 @@ def preview_transactions(statement: WriteStatement, view: ReadView) -> QueryResu
     )
     notice = f"these are the changes of the first transaction, for {count:,} of {len(source.rows):,} rows"
     return replace(result, notices=(*result.notices, notice)) if count < len(source.rows) else result
+
+
+def check_drafts(statement: WriteStatement, view: ReadView) -> None:
+    """Raise `RefusedError` if a statement can't be drafted. Each of its transactions is drafted on the same view."""
+    if not statement.compiled.has_transactions:
+        draft_statement(statement, view)
+        return
+    source, size = _read_rows(statement, view)
+    done = 0
+    while done < len(source.rows):
+        count, _ = _fit_batch(
+            source.take(done, size), lambda batch: draft_statement(replace(statement, batch=batch), view)
+        )
+        done += count
 
 
 @dataclass(slots=True)

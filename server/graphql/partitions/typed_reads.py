@@ -1,0 +1,103 @@
+"""List what a root field of the typed API reads besides its own nodes, in its selection and in all arguments."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import is_dataclass
+from enum import Enum
+from typing import Any
+
+from graphql import GraphQLResolveInfo
+
+from memql.syntax.quoting import quote_member
+from server.graphql.app.classes import read_input
+from server.graphql.app.inputs import read_key_arguments
+from server.graphql.app.memories import MEMORIES
+from server.graphql.app.objects import ApiClasses, name_own_field
+from server.graphql.execution.selection import RequestedField, convert_field_arguments, requested_fields
+from server.partitions.routing import TYPED_FIELD
+from server.typedefs.definitions import ComputedField, Field, NodeType, RelationField
+
+THIS = "this"
+"""The variable of the queries for the nodes that the field has reached already."""
+
+
+class TypedReads:
+    """`queries` has a MemQL query for each field that leads to other items, by a name such as `Product.orders`. `keys`
+    name the nodes that are looked up, beginning with that of the root field."""
+
+    def __init__(self, info: GraphQLResolveInfo[Any]) -> None:
+        definition = info.parent_type.fields[info.field_name]
+        kind, api, node = definition.extensions["strawberry-definition"].metadata[TYPED_FIELD]
+        self.api: ApiClasses = api
+        self.node: NodeType = node
+        self.arguments = convert_field_arguments(info, info.field_nodes[0], definition)
+        self.queries: dict[str, str] = {}
+        self.keys: list[tuple[NodeType, Mapping[str, Any]]] = []
+        self.reads_past = any(self.arguments.get(name) is not None for name in ("as_of", "valid_at"))
+        self.memories_field: str | None = None
+        self._origins: dict[type, Any] = {class_: origin for origin, class_ in api.classes.items()}
+        """The suffix and the types from which each class was generated."""
+
+        if kind == "page":
+            self.queries[node.plural] = f"MATCH (:{quote_member(node.label)}) RETURN 1"
+        if key := read_key_arguments(node, self.arguments):
+            self.keys.append((node, key))
+        self._add_value(list(self.arguments.values()))
+        self._add_selection(node, requested_fields(info))
+
+    def _add_selection(self, node: NodeType, fields: Sequence[RequestedField], *, is_aggregate: bool = False) -> None:
+        for field in fields:
+            self._add_value(list(field.arguments.values()))
+            definition = _find_field(node, field.name)
+            if node.name not in field.type_names:  # It belongs to a page, an edge, an aggregate or a payload.
+                if is_aggregate and isinstance(definition, ComputedField):
+                    self._add_field(node, definition)
+                self._add_selection(node, field.inner, is_aggregate=is_aggregate or field.name == "aggregate")
+            elif definition:
+                self._add_field(node, definition)
+                self._add_selection(self.api.types.nodes.get(definition.type.name, node), field.inner)
+            elif field.name == name_own_field(node, MEMORIES):
+                self.memories_field = f"{node.name}.{field.name}"
+                self._add_query(node, field.name, f"MATCH ({THIS})<-[:MENTIONS]-(:Memory)")
+            else:
+                self.reads_past |= field.name == name_own_field(node, "history")
+                self._add_selection(node, field.inner)
+
+    def _add_value(self, value: Any) -> None:
+        """Add an argument, or a part of one."""
+        if isinstance(value, list):
+            for member in value:
+                self._add_value(member)
+            return
+        match self._origins.get(type(value)):
+            case ("Key", node):
+                self.keys.append((node, read_input(value)))
+            case ("Field", NodeType() as node, properties) if isinstance(value, Enum):
+                path = self.api.find_paths(node, properties)[value.value]
+                self._add_field(node, path.through)
+                self._add_field(self.api.types.nodes[path.through.type.name] if path.through else node, path.field)
+            case ("Filter", NodeType() as node):
+                for name in read_input(value):
+                    self._add_field(node, _find_field(node, name))
+            case ("UpdateInput", NodeType() as node):
+                # A single relation replaces the one that there is.
+                for relation in node.relations:
+                    if not relation.type.is_list and relation.name in read_input(value):
+                        self._add_field(node, relation)
+        if is_dataclass(value) and type(value) in self._origins:
+            self._add_value(list(vars(value).values()))
+
+    def _add_field(self, node: NodeType, field: Field | None) -> None:
+        if isinstance(field, ComputedField):
+            self._add_query(node, field.name, f"CALL ({THIS}) {{\n{field.statement.rstrip().removesuffix(';')}\n}}")
+        elif isinstance(field, RelationField):
+            relation = f"-[:{quote_member(field.relation_type)}]-"
+            arrow = f"{relation}>" if field.direction == "out" else f"<{relation}"
+            label = quote_member(self.api.types.nodes[field.type.name].label)
+            self._add_query(node, field.name, f"MATCH ({THIS}){arrow}(:{label})")
+
+    def _add_query(self, node: NodeType, name: str, clause: str) -> None:
+        self.queries[f"{node.name}.{name}"] = f"MATCH ({THIS}:{quote_member(node.label)}) {clause} RETURN 1"
+
+
+def _find_field(node: NodeType, name: str) -> Field | None:
+    return next((field for field in (*node.relations, *node.computed) if field.name == name), None)
