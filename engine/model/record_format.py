@@ -332,6 +332,12 @@ def encode_record(record: Record, previous: bytes, entropy: Callable[[int], byte
     return StoredRecord(record.position, record.recorded_at, header, b"".join(frames), chain_hash(previous, header))
 
 
+def read_record_version(stored_record: StoredRecord) -> int:
+    """Return the version of an intact record, with which its header begins."""
+    header = stored_record.header
+    return int(header[len(b'{"v":') : header.index(b",")])
+
+
 def split_frames(frames: bytes) -> Iterator[tuple[bytes, bytes | None]]:
     """Yield salt and content of each frame; erased content is None."""
     offset = 0

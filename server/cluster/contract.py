@@ -61,6 +61,11 @@ class Cluster(Protocol):
         """The nodes that own shards, as of the last look."""
         ...
 
+    @property
+    def call_version(self) -> int:
+        """The newest format of calls between journals that all nodes know."""
+        ...
+
     def refresh_owners(self) -> None:
         """Read who owns the shards within moments, instead of at the usual time. Never waits."""
         ...

@@ -8,6 +8,10 @@ Requests and responses are named tuples, because these are created much faster t
 from dataclasses import dataclass
 from typing import Literal, NamedTuple, Protocol, TypeAlias
 
+from memql.errors import unavailable
+
+ETCD_UNAVAILABLE = unavailable("ETCD_UNAVAILABLE", "etcd does not respond", "retry in a moment", is_temporary=True)
+
 
 class EtcdError(Exception):
     """etcd did not respond in time, or not at all. What was requested may have been done, or may be done later."""

@@ -2,7 +2,9 @@
 
 | key | value |
 |---|---|
-| `format` | version of all these keys and values; release 0.1.0 wrote the first version without this key |
+| `format` | version of the cluster; release 0.1.0 wrote the first version without this key |
+| `known/<node>` | the newest version that the node knew when it last joined |
+| `joined` | the node that has joined last |
 | `node/<node>` | URL of the node; with its lease |
 | `report/<node>` | what the node last reported about itself; it stays when the node is gone |
 | `drain/<node>` | empty: the node gives its shards to the others; with its lease if it only stops |
@@ -47,6 +49,15 @@ class ClusterKeys:
     @cached_property
     def format(self) -> bytes:
         return self._key("format")
+
+    @cached_property
+    def known_versions(self) -> bytes:
+        """The common prefix of the newest versions that the nodes know."""
+        return self._key("known", "")
+
+    @cached_property
+    def last_join(self) -> bytes:
+        return self._key("joined")
 
     @cached_property
     def nodes(self) -> bytes:

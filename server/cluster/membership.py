@@ -15,11 +15,13 @@ from collections.abc import Callable, Collection, Mapping, Sequence, Set
 from dataclasses import dataclass
 
 from engine.runtime.clock import ClusterClock
+from engine.runtime.refusals import RefusedError
 from server.cluster.etcd import Condition, Delete, Etcd, Get, KeyValue, Put, prefix_end
 from server.cluster.handover import Handover
 from server.cluster.keys import ClusterKeys, encode_number
 from server.cluster.leader import elect_leader
 from server.cluster.placement import place_shards
+from server.cluster.versions import ClusterVersion
 
 _STOP_SECONDS = 15.0
 """Longest time that a node needs to give all shards away."""
@@ -123,6 +125,7 @@ class Membership:
         self._node = node
         self._url = url
         self._lease_seconds = lease_seconds
+        self.version = ClusterVersion(etcd, keys)
         self._lease: Lease | None = None
         self._renewed_at: float | None = None
         self.longest_interval = 0.0
@@ -197,12 +200,17 @@ class Membership:
 
     def update(self) -> None:
         """Read which nodes there are and which shards they own. Claim the shards that this node should have and nobody
-        owns, and hand over those that another node should have."""
+        owns, and hand over those that another node should have. Raise `RefusedError` if the cluster has a version that
+        this release doesn't know, as after this node was removed while it was cut off."""
         lease = self._lease
         if lease is None or not lease.is_valid():
             return
         prefixes = self._keys.nodes, self._keys.owners, self._keys.drains, self._keys.handovers, self._keys.pins
-        state = self._etcd.transact((), tuple(Get(it, prefix_end(it)) for it in (*prefixes, self._keys.partitions)))
+        reads = (Get(prefix, prefix_end(prefix)) for prefix in (*prefixes, self._keys.partitions))
+        state = self._etcd.transact((), (*reads, Get(self._keys.format)))
+        if refusal := self.version.observe(state.responses[6]):
+            self.urls = {}  # So it isn't ready, and forwards nothing.
+            raise RefusedError(refusal)
         partitions = (pair.key.removeprefix(self._keys.partitions) for pair in state.responses[5])
         self.busy_shards = {int(each.partition(b"/")[0], 16) for each in partitions}
         nodes = {pair.key.removeprefix(self._keys.nodes).decode(): pair for pair in state.responses[0]}
@@ -220,7 +228,8 @@ class Membership:
         leases = {node: pair.lease for node, pair in nodes.items()} | {self._node: lease.id}
         if self._node not in nodes or nodes[self._node].lease != lease.id:
             key = self._keys.nodes + self._node.encode()
-            self._etcd.transact((), (Put(key, self._url.encode(), lease.id),))
+            if not self.version.join(self._node, Put(key, self._url.encode(), lease.id), state.responses[6]):
+                return
             self.urls = {**self.urls, self._node: self._url}
         # If all nodes are drained, they keep their shards.
         serving_nodes = leases.keys() - drained_nodes or leases.keys()

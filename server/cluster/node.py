@@ -15,6 +15,7 @@ import structlog
 from engine.database.backup.storage import open_storage
 from engine.model.record_format import RECORD_VERSION
 from engine.runtime.clock import ClusterClock
+from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Refusal
@@ -28,7 +29,6 @@ from server.cluster.copies.usage_reports import UsageReports
 from server.cluster.credentials import SharedCredentials
 from server.cluster.etcd import EtcdDeniedError, EtcdError, EtcdFullError, Put
 from server.cluster.keys import ClusterKeys
-from server.cluster.log.format_version import check_log_format, record_log_format
 from server.cluster.member_file import Member, find_member
 from server.cluster.membership import Membership
 from server.cluster.operations.administration import EtcdAdministration
@@ -96,15 +96,15 @@ class ClusterNode:
         self._threads: list[threading.Thread] = []
 
     def find_start_problem(self) -> Problem | None:
-        """Wait for etcd. Return why this node can't join the cluster; if it can, record the format of the log."""
+        """Wait for etcd. Return why this node can't join the cluster; if it can, keep too old releases out."""
         deadline = self._clock.monotonic() + _CONNECT_SECONDS
         while True:
             try:
-                if refusal := check_log_format(self._etcd, self._keys):
+                if refusal := self._membership.version.refresh():
                     return refusal.problems[0]
                 if problem := find_join_problem(self._member, self.administration.list_nodes()):
                     return problem
-                record_log_format(self._etcd, self._keys)
+                self._membership.version.initialize()
                 return None
             except EtcdDeniedError as error:
                 hint = "grant the user that the certificate names readwrite on the prefix /memql/"
@@ -139,6 +139,7 @@ class ClusterNode:
             ("take-over", 0.02, copies.follow),
             ("keys", _KEY_SECONDS, self.credentials.follow),
             ("report", _REPORT_SECONDS, self._report),
+            ("version", 1.0, self._membership.version.advance),
             ("disk", 1.0, self._check_disk),
             ("archive", 0.5, Archiver(self.tenants).run),
             ("space", 1.0, self.tenants.space.run),
@@ -161,7 +162,8 @@ class ClusterNode:
                 is_failing = False
             except Exception as error:
                 if not is_failing:
-                    details = {"problem": str(error)} if isinstance(error, EtcdError) else {"exc_info": error}
+                    is_expected = isinstance(error, EtcdError | RefusedError)
+                    details = {"problem": str(error)} if is_expected else {"exc_info": error}
                     log.warning("the node can't follow its cluster", **details)
                 is_failing = True
             self._is_closing.wait(seconds)
@@ -187,6 +189,10 @@ class ClusterNode:
     @property
     def node_count(self) -> int:
         return len(set(self._membership.owners.values()))
+
+    @property
+    def call_version(self) -> int:
+        return self._membership.version.formats.calls
 
     def refresh_owners(self) -> None:
         self._is_update_requested.set()
@@ -263,6 +269,7 @@ class ClusterNode:
             archive_problem=self.tenants.archive_problem,
             unpurged_places=self.tenants.unpurged_places,
             record_version=RECORD_VERSION,
+            cluster_version=self._membership.version.newest,
             settings=self._shared_settings,
         )
         self._etcd.transact(

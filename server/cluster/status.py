@@ -62,7 +62,9 @@ class NodeReport:
     unpurged_places: Mapping[str, Sequence[str]] = field(default_factory=dict)
     """Where content may be left that was erased from its tenants."""
     record_version: int = 4
-    """The format in which it writes records. Nodes that don't report it have the fourth."""
+    """The newest format of records that it knows. Only this keeps out a node of 0.1.0, which reads no other version."""
+    cluster_version: int = 2
+    """The newest version of the cluster that it knows. Releases up to 0.6.0 don't report it."""
     settings: Mapping[str, str] = field(default_factory=dict)
     """The settings that all nodes should share, as far as they differ from the defaults."""
 
@@ -140,6 +142,8 @@ class ClusterStatus:
     """Limit of etcd's database in bytes, for members that don't report theirs."""
     etcd_members: Sequence[EtcdMember] = ()
     nodes: Sequence[NodeStatus] = ()
+    version: int = 0
+    """That of the cluster, which decides the formats that the nodes use."""
     problems: Sequence[ClusterProblem] = field(init=False)
 
     def __post_init__(self) -> None:
@@ -162,6 +166,7 @@ class ClusterStatus:
             [(node.name, node.state, node.owned_shards, node.is_leader) for node in self.nodes],
             [(member.address, member.version, member.is_leader) for member in self.etcd_members],
             [problem.hint for problem in self.problems],
+            self.version,
         )
 
 
@@ -189,11 +194,20 @@ def _find_problems(status: ClusterStatus) -> Iterator[ClusterProblem]:
     running = [node.report for node in status.nodes if node.is_running]
     if len(versions := sorted({report.version for report in running})) > 1:
         yield ClusterProblem(f"the nodes run different versions: {', '.join(versions)}", "complete the upgrade")
+    yield from _find_outdated_nodes(status)
     if len({report.embedder for report in running}) > 1:
         names = ", ".join(sorted({report.embedder or "none" for report in running}))
         hint = "set the same embedder everywhere, or a tenant's search changes when it moves"
         yield ClusterProblem(f"the nodes use different embedding models: {names}", hint)
     yield from _find_setting_problems([node for node in status.nodes if node.is_running])
+
+
+def _find_outdated_nodes(status: ClusterStatus) -> Iterator[ClusterProblem]:
+    newest = max((node.report.cluster_version for node in status.nodes), default=0)
+    names = [node.name for node in status.nodes if node.report.cluster_version < newest]
+    if names and status.version < newest:
+        message = f"the cluster keeps version {status.version}, since {newest} is unknown to {', '.join(names)}"
+        yield ClusterProblem(message, "upgrade these nodes, or run `memql cluster remove` for those that are gone")
 
 
 def find_permission_problems(members: Sequence[EtcdMember]) -> Iterator[ClusterProblem]:

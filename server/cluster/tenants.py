@@ -15,19 +15,29 @@ from engine.database.journal.journal import Journal, JournalError
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.journal.recovery import JOURNAL_NEWER, JournalDamage, open_journal, set_aside_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, find_uid, read_uid, walk_batches
-from engine.model.record_format import GENESIS, RecordDamage
+from engine.model.record_format import GENESIS, RECORD_VERSION, RecordDamage, read_record_version
 from engine.runtime.clock import Clock, ClusterClock
 from engine.runtime.refusals import RefusedError
 from engine.tenant.partition_journals import create_journal, name_journal, parse_journal_name
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import OpenedLog
 from memql.catalog.partitions import HOME, Partition, PartitionMap
-from memql.errors import Refusal, conflict, not_found, unavailable
-from server.cluster.etcd import Condition, Delete, Etcd, EtcdError, Get, KeyValue, Operation, Put, prefix_end
+from memql.errors import Refusal, conflict, not_found
+from server.cluster.etcd import (
+    ETCD_UNAVAILABLE,
+    Condition,
+    Delete,
+    Etcd,
+    EtcdError,
+    Get,
+    KeyValue,
+    Operation,
+    Put,
+    prefix_end,
+)
 from server.cluster.keys import DELETED, ClusterKeys, encode_number
 from server.cluster.log.archive import ClusterArchive
 from server.cluster.log.cluster_log import LOG_DIFFERS, ClusterLog
-from server.cluster.log.format_version import check_log_format
 from server.cluster.log.space import EtcdSpace
 from server.cluster.log.tail import LogMismatchError, LogTail, TailChangedError, TrimMark
 from server.cluster.membership import Membership, Ownership
@@ -42,8 +52,6 @@ _DELETION_SECONDS = 10.0
 _PAGE = 1_000
 _LOGS = 60
 """Logs whose ends are read at once. etcd refuses more than 128 operations."""
-
-ETCD_UNAVAILABLE = unavailable("ETCD_UNAVAILABLE", "etcd does not respond", "retry in a moment", is_temporary=True)
 
 
 class ClusterTenants:
@@ -189,7 +197,7 @@ class ClusterTenants:
         home_key, map_key = self.keys.tenants + name.encode(), self.keys.partition_map(name)
         value = orjson.dumps({"home": (read_uid(directories[HOME]) or b"").hex(), "map": partitions})
         try:
-            if refusal := check_log_format(self.etcd, self.keys):
+            if refusal := self._check_formats(*directories.values()):
                 return refusal
             if (replacement := self._plan_replacement(name)) is None:
                 return _tenant_exists(name)
@@ -231,8 +239,7 @@ class ClusterTenants:
         uid = read_uid(directory)
         assert uid, "the journal was just written"
         try:
-            # `memql restore` calls this beside a node, which may have another release.
-            if refusal := check_log_format(self.etcd, self.keys):
+            if refusal := self._check_formats(directory):
                 return refusal
             self._identify_archive()
             if (replacement := self._plan_replacement(name)) is None:
@@ -247,6 +254,21 @@ class ClusterTenants:
             return ETCD_UNAVAILABLE
         except RefusedError as error:
             return error.refusal
+
+    def _check_formats(self, *directories: Path) -> Refusal | None:
+        """Return a refusal unless all nodes can read these journals. `memql restore` may have another release."""
+        version = self.membership.version
+        if (refusal := version.refresh()) or version.formats.records == RECORD_VERSION:
+            return refusal
+        for directory in directories:
+            with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
+                entries = (
+                    entry for batch in walk_batches(db) for entry in batch if not isinstance(entry, RecordDamage)
+                )
+                newest = max((read_record_version(stored) for stored, _ in entries), default=0)
+            if refusal := version.check_record(newest):
+                return refusal
+        return None
 
     def _archive_journal(self, uid: bytes, name: str, directory: Path) -> TrimMark:
         """Write all records of a journal to the archive."""
@@ -367,7 +389,7 @@ class ClusterTenants:
 
     def _create_log(self, tail: LogTail, journal: Journal, name: str, *, is_follower: bool = False) -> ClusterLog:
         hint = _explain_rescue(name, f"on the node `{self.membership.node}`")
-        return ClusterLog(tail, journal, self.clock, self.space, hint, is_follower=is_follower)
+        return ClusterLog(tail, journal, self.clock, self.space, self.membership.version, hint, is_follower=is_follower)
 
     def _open_journal(self, directory: Path, uid: bytes) -> tuple[Journal, ItemIndex] | JournalDamage:
         """Open a copy of a journal. A damaged one, and that of a deleted tenant with this name, is replaced."""

@@ -7,10 +7,20 @@ from engine.database.journal.record_log import NOT_OWNER
 from engine.runtime.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
-from server.cluster.etcd import Condition, Delete, EtcdError, Get, Operation, Put, TransactionResult, prefix_end
+from server.cluster.etcd import (
+    ETCD_UNAVAILABLE,
+    Condition,
+    Delete,
+    EtcdError,
+    Get,
+    Operation,
+    Put,
+    TransactionResult,
+    prefix_end,
+)
 from server.cluster.log.cluster_log import ClusterLog
 from server.cluster.membership import Ownership
-from server.cluster.tenants import ETCD_UNAVAILABLE, ClusterTenants
+from server.cluster.tenants import ClusterTenants
 from server.webhooks.store import WebhookChange
 from server.webhooks.webhook import Webhook, decode_webhooks, encode_webhooks
 

@@ -20,16 +20,16 @@ def check_etcd(settings: Settings) -> Iterator[Finding]:
         return
     from server.cluster.etcd import EtcdDeniedError, EtcdError
     from server.cluster.keys import ClusterKeys
-    from server.cluster.log.format_version import check_log_format
     from server.cluster.secure_connections import connect_to_etcd, find_certificate_problem
     from server.cluster.status import find_version_problems
+    from server.cluster.versions import ClusterVersion
 
     if problem := find_certificate_problem(settings.cluster):
         yield describe_problem(problem, "check the certificates in `cluster`")
         return
     with closing(connect_to_etcd(settings.cluster, SystemClock())) as etcd:
         try:
-            refusal = check_log_format(etcd, ClusterKeys(settings.cluster.name))
+            refusal = ClusterVersion(etcd, ClusterKeys(settings.cluster.name)).refresh()
         except EtcdDeniedError:
             yield Finding("problem", "etcd refuses this node", "grant its user readwrite on the prefix /memql/")
             return

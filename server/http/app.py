@@ -102,6 +102,8 @@ def make_app(
         registry, keys, default=settings.tenant, create_tenants=settings.create_tenants, import_limits=settings.imports
     )
     tenants.cluster, tenants.process = cluster, process
+    if cluster:
+        tenants.peers.find_version = lambda: cluster.call_version
     tenants.settings = LoadedSettings(settings, {})
     concurrency = REMOTE_CONCURRENCY if settings.embedder == "openai" else LOCAL_CONCURRENCY
     tenants.contexts = ContextQueue(registry.priorities, clock, settings.requests, concurrency)

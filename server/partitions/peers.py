@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import asdict
 from typing import Any, TypeAlias
 
 import orjson
@@ -23,8 +22,15 @@ Send: TypeAlias = Callable[[str, bytes, bool], Awaitable[bytes | None]]
 """Sends a call to the process with a journal, and returns the response; None if this process has the journal. Raises
 `TimeoutError` if no process responds for it. The flag says whether it may be sent again after a lost connection."""
 
+CALL_VERSION = 1
+"""The newest format of calls. A process responds to all up to this one. tests/releases has recorded calls of each."""
 _MOVE_SECONDS, _MOVE_ATTEMPTS = 0.05, 300
 """How a call is repeated while its journal moves to another node."""
+_UNKNOWN_CALL = unavailable(
+    "CLUSTER_VERSION",
+    "a journal of this tenant is on a node whose release doesn't know the calls of this one",
+    "install the same release on all nodes",
+)
 
 
 async def _send_nowhere(journal: str, body: bytes, is_repeatable: bool) -> None:
@@ -37,6 +43,8 @@ class Peers:
     def __init__(self, registry: TenantRegistry) -> None:
         self.registry = registry
         self.send: Send = _send_nowhere
+        self.find_version: Callable[[], int] = lambda: CALL_VERSION
+        """Returns the newest format that all processes or nodes know. No call may use what a later one has added."""
         self.handlers: dict[str, Handler] = {}
         self._tasks: set[asyncio.Task[Any]] = set()
 
@@ -47,7 +55,13 @@ class Peers:
         """Return the result of the handler `name` for one journal of a tenant, which is opened if necessary. Raise
         `RefusedError` if it is refused, or if the journal is unavailable for some seconds."""
         journal = name_journal(tenant, partition)
-        call = {"journal": journal, "map": partitions.id, "name": name, "argument": argument}
+        call = {
+            "version": self.find_version(),
+            "journal": journal,
+            "map": partitions.id,
+            "handler": name,
+            "argument": argument,
+        }
         body, result = orjson.dumps(call), NOT_OWNER
         for _ in range(_MOVE_ATTEMPTS):
             try:
@@ -67,7 +81,9 @@ class Peers:
 
     async def respond(self, body: bytes) -> bytes:
         """Return the response to the call of another process, which the caller has authenticated."""
-        result = await self._run(orjson.loads(body))
+        call = orjson.loads(body)
+        is_known = 1 <= call.get("version", 0) <= CALL_VERSION and call["handler"] in self.handlers
+        result = await self._run(call) if is_known else _UNKNOWN_CALL
         if not isinstance(result, Refusal):
             return orjson.dumps({"result": result})
         return orjson.dumps(encode_refusal(result))
@@ -95,7 +111,7 @@ class Peers:
                     return NOT_OWNER
                 message = f"`{name}` belongs to another tenant of this name"
                 return unavailable("PARTITION_DIFFERS", message, "restore the whole tenant from one backup")
-            return await self.handlers[call["name"]](tenant, call["argument"])
+            return await self.handlers[call["handler"]](tenant, call["argument"])
         except RefusedError as error:
             return error.refusal
         finally:
@@ -111,13 +127,18 @@ def _decode_result(response: bytes) -> Any:
 
 
 def encode_refusal(refusal: Refusal) -> dict[str, Any]:
-    problems = [asdict(problem) | {"span": None} for problem in refusal.problems]
+    problems = [
+        {"code": problem.code, "message": problem.message, "place": problem.place, "hint": problem.hint}
+        for problem in refusal.problems
+    ]
     place = {"partition": refusal.partition} if isinstance(refusal, MisplacedWrite) else {}
-    return {"reason": refusal.reason.name, "problems": problems, "is_temporary": refusal.is_temporary, **place}
+    return {"reason": refusal.reason.value, "problems": problems, "is_temporary": refusal.is_temporary, **place}
 
 
 def decode_refusal(data: Mapping[str, Any]) -> Refusal:
-    problems = tuple(Problem(**problem) for problem in data["problems"])
+    problems = tuple(
+        Problem(problem["code"], problem["message"], problem["place"], problem["hint"]) for problem in data["problems"]
+    )
     if "partition" in data:
-        return MisplacedWrite(Reason[data["reason"]], problems, data["partition"])
-    return Refusal(Reason[data["reason"]], problems, is_temporary=data["is_temporary"])
+        return MisplacedWrite(Reason(data["reason"]), problems, data["partition"])
+    return Refusal(Reason(data["reason"]), problems, is_temporary=data["is_temporary"])

@@ -14,7 +14,7 @@ from server.auth.api_keys import KeyStore
 from server.cluster.credentials import SharedCredentials
 from server.cluster.etcd import Get, Put, prefix_end
 from server.cluster.keys import encode_number
-from server.cluster.log.format_version import LOG_FORMAT, check_log_format, record_log_format
+from server.cluster.versions import CLUSTER_VERSIONS, ClusterVersion
 from server.config.cluster_settings import ClusterSettings
 from server.config.settings import Settings
 from server.http.app import make_app
@@ -26,6 +26,8 @@ from tests.harness.waiting import wait_until
 from tests.releases.release_files import KEY_PREFIX, find_changed_answers, read_json, unpack
 
 CLOCK = SystemClock()
+OLDEST_VERSION = min(CLUSTER_VERSIONS)
+NEWER_VERSION = max(CLUSTER_VERSIONS) + 1
 
 
 def load_cluster(release, directory, etcd):
@@ -46,7 +48,7 @@ def read_cluster(etcd):
 async def test_log_opens_whole(release, tmp_path, shared_schema):
     etcd, data = EtcdTwin(CLOCK.monotonic), tmp_path / "node"
     answers = load_cluster(release, tmp_path, etcd)
-    assert check_log_format(etcd, KEYS) is None
+    assert ClusterVersion(etcd, KEYS).refresh() is None
     create_node_directory(data)
     node = ManualNode("node", tmp_path, etcd, CLOCK, ClusterSettings(), Environment(CLOCK, Limits()))
     app = make_app(Settings(data=data, console=None), node.registry, CLOCK, schema=shared_schema)
@@ -61,24 +63,24 @@ async def test_log_opens_whole(release, tmp_path, shared_schema):
 
 def test_format_is_recorded_once():
     etcd = EtcdTwin(CLOCK.monotonic)
-    record_log_format(etcd, KEYS)
-    record_log_format(etcd, KEYS)
-    assert etcd.writes == [Put(KEYS.format, encode_number(LOG_FORMAT))]
-    assert check_log_format(etcd, KEYS) is None
+    ClusterVersion(etcd, KEYS).initialize()
+    ClusterVersion(etcd, KEYS).initialize()
+    assert etcd.writes == [Put(KEYS.format, encode_number(OLDEST_VERSION))]
+    assert ClusterVersion(etcd, KEYS).refresh() is None
 
 
-@pytest.mark.parametrize(("found", "expected"), [(1, LOG_FORMAT), (LOG_FORMAT + 1, LOG_FORMAT + 1)])
+@pytest.mark.parametrize(("found", "expected"), [(1, OLDEST_VERSION), (NEWER_VERSION, NEWER_VERSION)])
 def test_format_is_raised_but_never_lowered(found, expected):
     etcd = EtcdTwin(CLOCK.monotonic)
     etcd.transact((), (Put(KEYS.format, encode_number(found)),))
-    record_log_format(etcd, KEYS)
+    ClusterVersion(etcd, KEYS).initialize()
     assert [pair.value for pair in read_cluster(etcd)] == [encode_number(expected)]
 
 
 def test_no_tenant_is_restored_to_a_newer_log(release, tmp_path, data):
     etcd = EtcdTwin(CLOCK.monotonic)
     node = ManualNode("node", tmp_path, etcd, CLOCK, ClusterSettings())
-    etcd.transact((), (Put(KEYS.format, encode_number(LOG_FORMAT + 1)),))
+    etcd.transact((), (Put(KEYS.format, encode_number(NEWER_VERSION)),))
     before = read_cluster(etcd)
     unpack(release / "data.tar.xz", data, lambda name: "/journal." in name)
     with closing(node.registry):
@@ -105,9 +107,9 @@ async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_p
         node.stop()
         # If etcd was too slow for the node's last request, the keys of its lease are there until that expires.
         wait_until(lambda: not any(pair.lease for pair in read_cluster(client)))
-        assert client.transact((), (Get(KEYS.format),)).responses[0][0].value == encode_number(LOG_FORMAT)
+        assert client.transact((), (Get(KEYS.format),)).responses[0][0].value == encode_number(OLDEST_VERSION)
 
-        client.transact((), (Put(KEYS.format, encode_number(LOG_FORMAT + 1)),))
+        client.transact((), (Put(KEYS.format, encode_number(NEWER_VERSION)),))
         before = read_cluster(client)
         result = start_node(node.data, etcd.endpoints[0], tmp_path / "archive")
         assert result.returncode == 1

@@ -38,6 +38,10 @@ class RecordLog(Protocol):
         """Return a refusal if the log accepts no more records for now."""
         ...
 
+    def check_version(self, record_version: int) -> Refusal | None:
+        """Return a refusal unless every process that shares the log can read records of this version."""
+        ...
+
     def append(self, batch: Sequence[StoredRecord]) -> AppendOutcome | Refusal:
         """Make these records durable, and commit the journal's open transaction with them. If the outcome is another
         than ACKNOWLEDGED, the transaction is rolled back. Return a refusal if the log can't be continued. Raises

@@ -43,7 +43,15 @@ from engine.model.events import (
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.home_records import CopyRecord
 from engine.model.item_names import NameQuery
-from engine.model.record_format import Receipt, Record, StoredRecord, create_receipt, decode_record, encode_record
+from engine.model.record_format import (
+    Receipt,
+    Record,
+    StoredRecord,
+    create_receipt,
+    decode_record,
+    encode_record,
+    read_record_version,
+)
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.runtime.clock import ULID_ENTROPY_BYTES, Clock, generate_id
 from engine.runtime.refusals import RefusedError
@@ -324,6 +332,8 @@ class CommitGroup:
         stored_record = encode_record(
             record, self.batch[-1].hash if self.batch else self.journal.last_hash, self._take_entropy
         )
+        if refusal := self.log.check_version(read_record_version(stored_record)):
+            return refusal
         size = len(stored_record.header) + len(stored_record.frames)
         if size > self.log.record_bytes:
             return _record_too_large(size, self.log.record_bytes)

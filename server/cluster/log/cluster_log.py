@@ -15,9 +15,10 @@ from engine.model.record_format import StoredRecord
 from engine.runtime.clock import ClusterClock
 from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal, unavailable
-from server.cluster.etcd import EtcdDeniedError, EtcdError, EtcdFullError
+from server.cluster.etcd import ETCD_UNAVAILABLE, EtcdDeniedError, EtcdError, EtcdFullError
 from server.cluster.log.space import EtcdSpace
 from server.cluster.log.tail import LogMismatchError, LogTail, PendingBatch, TailChangedError
+from server.cluster.versions import ClusterVersion
 
 LOG_DIFFERS = "LOG_DIFFERS"
 """Code of errors about a log without records that a journal has."""
@@ -38,15 +39,23 @@ class ClusterLog:
     """Size of the largest record: a thousand events with large embeddings. It takes about a second."""
 
     def __init__(
-        self, tail: LogTail, journal: Journal, clock: ClusterClock, space: EtcdSpace, rescue_hint: str,
-        *, is_follower: bool = False,
-    ) -> None:  # fmt: skip
+        self,
+        tail: LogTail,
+        journal: Journal,
+        clock: ClusterClock,
+        space: EtcdSpace,
+        version: ClusterVersion,
+        rescue_hint: str,
+        *,
+        is_follower: bool = False,
+    ) -> None:
         """`rescue_hint` says what to do if the log has lost records that the journal still has."""
         self.tail = tail
         self.journal = journal
         self.is_follower = is_follower
         self._clock = clock
         self._space = space
+        self._version = version
         self._rescue_hint = rescue_hint
         self._pending: PendingBatch | None = None
         """The batch that is being appended, until it is known whether the journal has it."""
@@ -109,6 +118,12 @@ class ClusterLog:
 
     def check_space(self) -> Refusal | None:
         return self._space.check()
+
+    def check_version(self, record_version: int) -> Refusal | None:
+        try:
+            return self._version.check_record(record_version)
+        except EtcdError:
+            return ETCD_UNAVAILABLE
 
     def is_current(self) -> bool:
         return self.tail.ownership.is_current() and not self.tail.is_deleted and not self.is_follower

@@ -7,7 +7,7 @@ import orjson
 
 from engine.tenant.tenant_source import check_journal_name
 from memql.errors import Problem, Reason, Refusal, conflict, not_found, suggest_name
-from server.cluster.etcd import Delete, EtcdError, Get, KeyValue, Put, prefix_end
+from server.cluster.etcd import ETCD_UNAVAILABLE, Delete, EtcdError, Get, KeyValue, Put, prefix_end
 from server.cluster.keys import encode_number
 from server.cluster.leader import elect_leader
 from server.cluster.status import (
@@ -19,7 +19,7 @@ from server.cluster.status import (
     NodeStatus,
     TenantPlacement,
 )
-from server.cluster.tenants import ETCD_UNAVAILABLE, ClusterTenants
+from server.cluster.tenants import ClusterTenants
 
 
 class EtcdAdministration:
@@ -60,6 +60,7 @@ class EtcdAdministration:
             etcd_quota=settings.etcd_quota_bytes,
             etcd_members=self._read_members(),
             nodes=nodes,
+            version=self._tenants.membership.version.number,
         )
 
     def list_nodes(self) -> list[NodeStatus]:

@@ -3,10 +3,10 @@
 import hashlib
 from collections.abc import Collection, Iterable
 
-from engine.model.record_format import RECORD_VERSION
 from memql.errors import Problem
 from server.cluster.member_file import Member
 from server.cluster.status import NodeStatus
+from server.cluster.versions import CLUSTER_VERSIONS
 from server.config.settings import Settings, setting_fields, setting_value
 
 _SHARED_SETTINGS = (
@@ -39,17 +39,13 @@ def describe_shared_settings(settings: Settings, document_ids: Collection[str]) 
 
 
 def find_join_problem(member: Member, nodes: Iterable[NodeStatus]) -> Problem | None:
-    """Return why `member` can't run beside these nodes. Each must be able to read what any other one has written."""
+    """Return why `member` can't run beside these nodes. They must have a version of the cluster in common."""
     for node in nodes:
         is_same_node = node.report.id == member.id
         if node.name == member.node and not is_same_node and node.is_running:
             message = f"the node `{node.name}` is running already, at {node.report.url}"
             return Problem("CLUSTER_NODE_EXISTS", message, "cluster.node", "give each node another name")
-        release = f"the node `{node.name}` has MemQL {node.report.version}"
-        if node.report.record_version > RECORD_VERSION:
-            message = f"{release}, whose records this release can't read"
-            return Problem("CLUSTER_VERSION", message, "", "install that release here, or a later one")
-        if node.report.record_version < RECORD_VERSION and node.is_running and not is_same_node:
-            message = f"{release}, which can't read the records of this release"
+        if node.report.cluster_version < min(CLUSTER_VERSIONS) and node.is_running and not is_same_node:
+            message = f"the node `{node.name}` has MemQL {node.report.version}, which can't run beside this release"
             return Problem("CLUSTER_VERSION", message, "", "stop all nodes, then start them with this release")
     return None

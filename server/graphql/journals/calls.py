@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import nullcontext
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from engine.model.commands import Principal
@@ -45,11 +45,27 @@ class JournalCalls:
 
 
 def encode_principal(principal: Principal) -> dict[str, Any]:
-    return asdict(principal) | {"owners": sorted(principal.owners)}
+    return {
+        "id": principal.id,
+        "owners": sorted(principal.owners),
+        "isAdmin": principal.admin,
+        "hasEraseScope": principal.has_erase_scope,
+        "isEndUser": principal.is_end_user,
+        "receivesGrants": principal.receives_grants,
+        "readsForModel": principal.reads_for_model,
+    }
 
 
-def decode_principal(fields: Mapping[str, Any]) -> Principal:
-    return Principal(**{**fields, "owners": frozenset(fields["owners"])})
+def decode_principal(data: Mapping[str, Any]) -> Principal:
+    return Principal(
+        id=data["id"],
+        owners=frozenset(data["owners"]),
+        admin=data["isAdmin"],
+        has_erase_scope=data["hasEraseScope"],
+        is_end_user=data["isEndUser"],
+        receives_grants=data["receivesGrants"],
+        reads_for_model=data["readsForModel"],
+    )
 
 
 async def list_relation_names(calls: JournalCalls) -> list[str]:

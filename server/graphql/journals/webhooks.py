@@ -1,6 +1,7 @@
 """The webhooks of a partitioned tenant. Each journal has a copy of a webhook, and delivers its own changes.
 
 The home gets a webhook first and loses it last, so that its limit holds for all, and it lists what was interrupted.
+Calls have a webhook in the format in which it is stored.
 """
 
 import asyncio
@@ -29,8 +30,8 @@ async def list_copies(calls: JournalCalls) -> dict[str, WebhookCopies]:
     lists = await gather(lambda each: calls.call(each, "list_webhooks", None), calls.journals)
     copies: dict[str, WebhookCopies] = {}
     for partition, entries in zip(calls.journals, lists, strict=True):
-        for fields, status in entries:
-            copies.setdefault(fields["id"], {})[partition] = decode_webhook(fields), DeliveryStatus(**status)
+        for fields, failures, problem in entries:
+            copies.setdefault(fields["id"], {})[partition] = decode_webhook(fields), DeliveryStatus(failures, problem)
     return copies
 
 
@@ -65,7 +66,8 @@ def create_handlers(dispatcher: WebhookDispatcher) -> dict[str, Handler]:
 
 async def _list_here(dispatcher: WebhookDispatcher, tenant: Tenant, _: None) -> Any:
     webhooks = await asyncio.to_thread(dispatcher.outbox.store.read, tenant)
-    return [[asdict(each), asdict(dispatcher.find_status(tenant.name, id_))] for id_, each in webhooks.items()]
+    statuses = {id_: dispatcher.find_status(tenant.name, id_) for id_ in webhooks}
+    return [[asdict(webhooks[id_]), status.failures, status.problem] for id_, status in statuses.items()]
 
 
 async def _add_here(dispatcher: WebhookDispatcher, tenant: Tenant, fields: Mapping[str, Any]) -> Any:

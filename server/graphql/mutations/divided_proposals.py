@@ -5,13 +5,13 @@ them the proposal is still open, and accepting it again only records the decisio
 """
 
 from collections.abc import Mapping
-from dataclasses import asdict, replace
+from dataclasses import replace
 from hashlib import sha256
 from typing import Any
 
 from engine.database.write.decide.placement import SPANS_PARTITIONS
 from engine.model.command_parsing import parse_command
-from engine.model.commands import AcceptProposal, NewItem, Principal, ReviseItem
+from engine.model.commands import AcceptProposal, NewItem, ReviseItem
 from engine.model.partitions import MisplacedWrite
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
@@ -21,6 +21,7 @@ from memql.catalog.partitions import HOME, Partition
 from memql.errors import Reason, Refusal
 from memql.types.values import to_json
 from server.graphql.context import Context
+from server.graphql.journals.calls import decode_principal, encode_principal
 from server.partitions.copier import HomeCopier
 
 
@@ -43,7 +44,7 @@ async def accept_in_steps(
     may_be_written = refusal.reason is Reason.CONFLICT and (fields.get("domain") == "organization" or "id" in fields)
     if decision or command.if_version not in (None, proposal.version) or not (is_divided or may_be_written):
         return refusal
-    principal = asdict(context.principal) | {"owners": sorted(context.principal.owners)}
+    principal = encode_principal(context.principal)
     call = {"id": proposal.id, "owner": proposal.owner, "command": proposal.properties["command"], "input": fields}
     try:
         ids = await _write_change(context, HOME, call | {"principal": principal})
@@ -68,7 +69,7 @@ async def _write_change(context: Context, place: Partition, call: Mapping[str, A
 
 async def write_proposed(copier: HomeCopier, tenant: Tenant, call: Mapping[str, Any]) -> tuple[str, ...]:
     """Respond to `_write_change`. As in one record, what is created belongs to the owner of the proposal."""
-    principal = Principal(**{**call["principal"], "owners": frozenset(call["principal"]["owners"])})
+    principal = decode_principal(call["principal"])
     command = unwrap(parse_command(call["command"], call["input"]))
     if isinstance(command, NewItem) and command.owner is None and (principal.admin or principal.owns(call["owner"])):
         command = command.model_copy(update={"owner": call["owner"]})

@@ -5,10 +5,7 @@ need no rewriting. A part that will be merged also returns the objects of its re
 their responses, since only the journal that has an item can read what is nested in it.
 """
 
-import sys
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, fields, is_dataclass
-from enum import Enum
 from functools import partial
 from typing import Any
 
@@ -29,24 +26,16 @@ from server.graphql.context import Context
 from server.graphql.execution.executor.executor import CompilingExecutor
 from server.graphql.execution.selection import path_of
 from server.graphql.journals.calls import decode_principal, encode_principal
-from server.graphql.types.errors import Error, RefusalError, error_of
+from server.graphql.partitions.part_values import CompletedNode, find_codec
+from server.graphql.types.errors import Error, RefusalError
 from server.graphql.types.nodes import Node
-from server.partitions.peers import decode_refusal, encode_refusal
+from server.partitions.peers import encode_refusal
 from server.partitions.routing import Part, Route
 
 Execute = Callable[[Context, Mapping[str, Any]], Awaitable[tuple[Any, list[dict[str, Any]]]]]
 """Runs the operation of a call in a context; returns its data and its formatted errors."""
 Inspect = Callable[[Context, GraphQLResolveInfo[Any]], Awaitable[dict[str, Any]]]
 """Returns notes about a field, which isn't resolved."""
-
-
-@dataclass(frozen=True, slots=True)
-class CompletedNode:
-    """An item or relation of another journal, with its response at each path at which the operation selects it."""
-
-    id: str
-    recorded_at: int
-    responses: Mapping[str, Any]
 
 
 class MergingExecutor(CompilingExecutor):
@@ -145,7 +134,7 @@ def _execute_root(
         completing = merging if call["is_merged"] else executor
         response = await completing.complete_awaitable_value(definition.type, details, info, path, resolve(), None)
         if "value" in answer:
-            answer["encoded"] = _encode(answer["value"], merging.responses)
+            answer["encoded"] = find_codec(info.schema).encode(answer["value"], merging.responses)
         return response
 
     async def take_notes(read_notes: Inspect) -> None:
@@ -175,41 +164,3 @@ def _decode_identity(data: Mapping[str, Any]) -> Identity:
     principal = decode_principal(data["principal"])
     scopes, role, kind = frozenset(map(Scope, data["scopes"])), Role(data["role"]), PrincipalKind(data["kind"])
     return LOCAL if data["is_local"] else Identity(principal, scopes, data["tenant"], None, data["key"], role, kind)
-
-
-def _encode(value: Any, responses: Mapping[int, Any]) -> Any:
-    """Return a resolver's value as JSON. Each map in it says what it stands for."""
-    match value:
-        case list() | tuple():
-            return [_encode(each, responses) for each in value]
-        case Node():
-            return {"node": [value.state.id, value.state.recorded_at, responses.get(id(value), {})]}
-        case Error():
-            return {"refusal": encode_refusal(value.refusal)}
-        case dict():
-            return {"pairs": [[key, _encode(each, responses)] for key, each in value.items()]}
-        case Enum():
-            return {"type": [type(value).__module__, type(value).__name__], "member": value.name}
-        case _ if is_dataclass(value):
-            members = {it.name: _encode(getattr(value, it.name), responses) for it in fields(value) if it.init}
-            return {"type": [type(value).__module__, type(value).__name__], "fields": members}
-    return value
-
-
-def decode_value(data: Any) -> Any:
-    match data:
-        case list():
-            return list(map(decode_value, data))
-        case {"node": node}:
-            return CompletedNode(*node)
-        case {"refusal": refusal}:
-            return error_of(decode_refusal(refusal))
-        case {"pairs": pairs}:
-            return {key if isinstance(key, str) else tuple(key): decode_value(each) for key, each in pairs}
-        case {"type": [module, name]}:
-            class_ = getattr(sys.modules[module], name)
-            assert hasattr(class_, "__strawberry_definition__"), "only types of the schema are merged"
-            if "member" in data:
-                return class_[data["member"]]
-            return class_(**{key: decode_value(each) for key, each in data["fields"].items()})
-    return data

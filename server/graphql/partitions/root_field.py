@@ -12,7 +12,8 @@ from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import Refusal, invalid
 from server.graphql.journals.calls import JournalCalls, gather
-from server.graphql.partitions.parts import decode_value, encode_identity
+from server.graphql.partitions.part_values import find_codec
+from server.graphql.partitions.parts import encode_identity
 from server.partitions.peers import decode_refusal
 from server.partitions.routing import PARTITION_HEADER, PARTITION_REQUIRED, spans_partitions
 
@@ -86,7 +87,7 @@ class RootField(JournalCalls):
         if not isinstance(refusal, MisplacedWrite):
             context.show_position(result["position"])
             context.used_journals.add(partition)
-        value = decode_value(result["value"])
+        value = find_codec(self.info.schema).decode(result["value"]) if is_merged else None
         return Answer(partition, result["data"], result["errors"], refusal, value, result["notes"])
 
     async def inspect(self, partition: Partition, handler: str) -> Answer:

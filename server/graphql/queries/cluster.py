@@ -39,6 +39,7 @@ class ClusterNode:
     state: NodePhase = field("What it does.")
     owned_shards: int = field("Number of shards that it owns. Each tenant belongs to a shard.")
     version: str = field("Version of MemQL.")
+    cluster_version: int = field("The newest `version` of the cluster that its release knows.")
     embedder: str | None = field("The embedding model; null if there is none.")
     started_at: Timestamp = field("When it was started.")
     reported_at: Timestamp = field("When it last reported.")
@@ -101,6 +102,7 @@ class ClusterOverview:
     leader: str | None = field(
         "The node that does what only one should, such as compacting etcd; null if etcd does not respond."
     )
+    version: int = field("Decides which formats the nodes use. It rises when all of them know a newer one.")
     shard_count: int = field("Number of shards.")
     unowned_shards: int = field("Number of shards that no node owns. Their tenants wait.")
     lease_seconds: int = field("Time after which other nodes take over the shards of one that does not respond.")
@@ -125,7 +127,7 @@ def build_overview(status: ClusterStatus) -> ClusterOverview:
         name=status.name, state=State(status.state.value), node=status.node, leader=status.leader,
         shard_count=status.shard_count, unowned_shards=status.unowned_shards, lease_seconds=status.lease_seconds,
         etcd_milliseconds=status.etcd_milliseconds, etcd_members=list(map(_build_member, status.etcd_members)),
-        nodes=list(map(_build_node, status.nodes)),
+        nodes=list(map(_build_node, status.nodes)), version=status.version,
         problems=[
             ClusterProblem(message=problem.message, hint=problem.hint, is_critical=problem.is_critical)
             for problem in status.problems
@@ -147,4 +149,5 @@ def _build_node(node: NodeStatus) -> ClusterNode:
         version=report.version, embedder=report.embedder, started_at=Timestamp(report.started_at),
         reported_at=Timestamp(report.reported_at), open_tenants=report.open_tenants, memory=report.memory,
         free_disk=report.free_disk, longest_renewal_interval=report.longest_renewal_interval,
+        cluster_version=report.cluster_version,
     )  # fmt: skip

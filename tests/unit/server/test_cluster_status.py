@@ -6,7 +6,6 @@ from typing import Any
 import pytest
 
 from engine.limits import Limits
-from engine.model.record_format import RECORD_VERSION
 from server.cluster.member_file import Member
 from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
 from server.cluster.status import (
@@ -17,6 +16,7 @@ from server.cluster.status import (
     NodeState,
     NodeStatus,
 )
+from server.cluster.versions import CLUSTER_VERSIONS
 from server.config.settings import Settings
 
 REPORT = NodeReport(
@@ -99,14 +99,14 @@ def test_nodes_compare_the_settings_that_responses_depend_on() -> None:
         ("a", NodeState.SERVING, 0, None),
         ("new", NodeState.SERVING, 0, "CLUSTER_NODE_EXISTS"),
         ("new", NodeState.LOST, 0, None),
-        ("a", NodeState.STOPPED, 1, "CLUSTER_VERSION"),
+        ("a", NodeState.SERVING, 1, None),
         ("a", NodeState.DRAINED, -1, "CLUSTER_VERSION"),
         ("a", NodeState.STOPPED, -1, None),
     ],
 )
-def test_node_joins_if_all_can_read_its_records_and_it_theirs(
+def test_node_joins_if_the_running_nodes_have_a_version_in_common(
     name: str, state: NodeState, version_difference: int, code: str | None
 ) -> None:
-    node = NodeStatus(name, state, 0, replace(REPORT, record_version=RECORD_VERSION + version_difference))
+    node = NodeStatus(name, state, 0, replace(REPORT, cluster_version=min(CLUSTER_VERSIONS) + version_difference))
     problem = find_join_problem(Member("test", "new", "id of new"), [node])
     assert (problem and problem.code) == code
