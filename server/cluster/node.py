@@ -98,12 +98,17 @@ class ClusterNode:
     def find_start_problem(self) -> Problem | None:
         """Wait for etcd. Return why this node can't join the cluster; if it can, keep too old releases out."""
         deadline = self._clock.monotonic() + _CONNECT_SECONDS
+        # A stopped node of an earlier release counts as running until its lease has expired.
+        leases_end_at = self._clock.monotonic() + self._settings.cluster.lease_seconds + 1
         while True:
             try:
                 if refusal := self._membership.version.refresh():
                     return refusal.problems[0]
                 if problem := find_join_problem(self._member, self.administration.list_nodes()):
-                    return problem
+                    if problem.code != "CLUSTER_VERSION" or self._clock.monotonic() > leases_end_at:
+                        return problem
+                    self._clock.sleep(_POLL_SECONDS)
+                    continue
                 self._membership.version.initialize()
                 return None
             except EtcdDeniedError as error:

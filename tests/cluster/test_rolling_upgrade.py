@@ -21,13 +21,17 @@ pytestmark = [requires_etcd, pytest.mark.slow]
 PRESENT = max(CLUSTER_VERSIONS)
 USERS = name_users(2)
 NEW_RECORD = f"CREATE (:{next_release.LABEL} {{domain: 'organization'}})"
-STATUS = "{ cluster { version problems { message } tenants { name node } } }"
+STATUS = "{ cluster { version problems { message } nodes { state } tenants { name node } } }"
 MOVE = "mutation ($name: String!, $node: String) { moveTenant(input: {name: $name, node: $node}) { __typename } }"
 PLACES = {"shop": "node-1", "shop.0": "node-1", "shop.1": "node-2"}
 
 
 def read_status(node):
     return node.execute(STATUS)["cluster"]
+
+
+def list_states(node):
+    return [row["state"] for row in read_status(node)["nodes"]]
 
 
 def wait_for_places(node):
@@ -82,16 +86,14 @@ def test_nodes_are_upgraded_one_after_another(tmp_path):
         first.start()
         second.start()
         first.execute(CREATE, input={"name": "shop", "partitions": 2})
-        wait_until(
-            lambda: first.execute("{ cluster { nodes { state } } }")["cluster"]["nodes"] == [{"state": "SERVING"}] * 2
-        )
+        wait_until(lambda: list_states(first) == ["SERVING"] * 2)
         for name, node in PLACES.items():
             first.execute(MOVE, name=name, node=node)
         wait_for_places(second)
 
         written = []
         with write_through(second, written):
-            first.stop()
+            first.terminate()
             first.module = next_release.__name__
             first.start()
             wait_for_places(second)
@@ -99,7 +101,8 @@ def test_nodes_are_upgraded_one_after_another(tmp_path):
         check_new_record_is_refused(first)
 
         with write_through(first, written):
-            second.stop()
+            second.terminate()
+            assert list_states(first) == ["SERVING", "STOPPED"]
             check_new_record_is_refused(first)
             second.module = next_release.__name__
             second.start()

@@ -93,6 +93,10 @@ class ServerProcess:
         """End the process with SIGINT, as Ctrl-C does."""
         self._end_process(signal.SIGINT)
 
+    def terminate(self) -> None:
+        """End the process with SIGTERM, as systemd and Kubernetes do."""
+        self._end_process(signal.SIGTERM)
+
     def _end_process(self, signal_number: signal.Signals) -> None:
         if self._process is not None:
             self._process.send_signal(signal_number)
