@@ -141,6 +141,7 @@ def serve(
         process.state = app.state
     elif node:
         node.start(app.state.tenants.registry)
+        background.callback(node.close)
     app.state.tenants.settings = loaded_settings
 
     def on_listening(is_running: RunningCheck) -> None:
@@ -175,5 +176,4 @@ def serve(
     try:
         Server(config, app.state.streams, on_listening, peers, background).run(sockets=[listener])
     finally:
-        if node:
-            node.close()
+        background.close()
