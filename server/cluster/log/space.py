@@ -61,7 +61,7 @@ class EtcdSpace:
         now = self._clock.monotonic()
         if not self.is_filling and now < self._compacted_at + _COMPACTION_SECONDS:
             return
-        # All nodes do it if etcd fills up: during an upgrade, the leader may be of 0.1.0, which doesn't know it.
+        # All nodes do it if etcd fills up, in case the leader doesn't.
         if self._compacts and self._revision and (self._membership.is_leader or self.is_filling):
             with suppress(EtcdDeniedError):  # The status of the cluster reports it.
                 self._etcd.compact(self._revision)
