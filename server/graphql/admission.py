@@ -36,7 +36,7 @@ from server.graphql.policy.permissions import check_scopes
 from server.graphql.subscriptions.operation_stream import Operation, StreamContext
 from server.graphql.types.directives import FOR_MODEL, FOR_PROMPT
 from server.graphql.types.scalars import parse_position
-from server.partitions.routing import EACH
+from server.routing.routes import EACH
 
 CHARACTERS_PER_COST_UNIT = 10
 """Characters of an uncached document that cost as much as reading one object."""

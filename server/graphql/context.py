@@ -42,7 +42,7 @@ from server.graphql.context_queue import Ticket
 from server.graphql.policy.deadline import Deadline
 from server.graphql.tenant_access import MaintenanceWork, TenantAccess
 from server.graphql.types.errors import RefusalError
-from server.partitions.routing import Part, Route
+from server.routing.routes import Part, Route
 
 T = TypeVar("T")
 

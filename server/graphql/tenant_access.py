@@ -22,9 +22,9 @@ from server.config.import_limits import ImportLimits
 from server.config.request_limits import RequestLimits
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.context_queue import LOCAL_CONCURRENCY, ContextQueue
-from server.partitions.copier import HomeCopier
-from server.partitions.peers import Peers
 from server.processes.server_process import ProcessEndedError, ServerProcess
+from server.routing.copier import HomeCopier
+from server.routing.peers import Peers
 from server.webhooks.dispatcher import WebhookDispatcher
 
 T = TypeVar("T")

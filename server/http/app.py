@@ -45,7 +45,7 @@ from server.config.listener import accepted_hosts, is_host_accepted, normalize_b
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.context_queue import LOCAL_CONCURRENCY, REMOTE_CONCURRENCY, ContextQueue
 from server.graphql.executable_schema import INTERNAL_ERROR, Schema
-from server.graphql.journals.webhooks import create_handlers
+from server.graphql.journal_calls.webhooks import create_handlers
 from server.graphql.subscriptions.operation_stream import APP_PATH, MAIN_PATH
 from server.graphql.subscriptions.webhook_batches import read_webhook_batch
 from server.graphql.tenant_access import TenantAccess
@@ -62,8 +62,8 @@ from server.http.responses import error_response
 from server.http.rest.mount import create_rest_routes
 from server.http.rest.paths import find_prefix
 from server.http.sign_in import create_sign_in_routes
-from server.partitions.routing import PARTITION_HEADER
 from server.processes.server_process import ServerProcess
+from server.routing.routes import PARTITION_HEADER
 from server.typedefs.prompts import read_prompt_rules
 from server.webhooks.dispatcher import WebhookDispatcher
 from server.webhooks.outbox import Outbox

@@ -36,7 +36,7 @@ from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_sse import EVENT_STREAM, MOVING, POSITION
 from server.http.request_spans import create_trace_headers
 from server.http.responses import InvalidRequestError, error_response
-from server.partitions.routing import Route
+from server.routing.routes import Route
 
 if TYPE_CHECKING:
     from server.http.http_protocol import HttpProtocol

@@ -49,16 +49,16 @@ from server.graphql.context import Context
 from server.graphql.context_queue import OVERLOADED
 from server.graphql.executable_schema import NO_SUCH_OPERATION, Schema, format_errors
 from server.graphql.execution.documents import resolve_document_id
-from server.graphql.journals.answers import find_outdated_here
-from server.graphql.journals.calls import list_relation_names_here
-from server.graphql.journals.change_cursors import find_end, find_split
+from server.graphql.journal_calls.answers import find_outdated_here
+from server.graphql.journal_calls.calls import list_relation_names_here
+from server.graphql.journal_calls.change_cursors import find_end, find_split
+from server.graphql.merging.dispatch import prepare_dispatch
+from server.graphql.merging.home_checks import check_statement_here, check_undo_here, list_undone_here
+from server.graphql.merging.merges import count_events
+from server.graphql.merging.parts import answer_call
+from server.graphql.merging.places import has_request_here, locate_here
+from server.graphql.merging.typed_fields import check_reads_here, find_keys_here
 from server.graphql.mutations.divided_proposals import write_proposed
-from server.graphql.partitions.dispatch import prepare_dispatch
-from server.graphql.partitions.home_checks import check_statement_here, check_undo_here, list_undone_here
-from server.graphql.partitions.merges import count_events
-from server.graphql.partitions.parts import answer_call
-from server.graphql.partitions.places import has_request_here, locate_here
-from server.graphql.partitions.typed_fields import check_reads_here, find_keys_here
 from server.graphql.policy.cost_rates import WINDOW_SECONDS
 from server.graphql.schema import make_schema
 from server.graphql.subscriptions.cluster import watches_cluster
@@ -87,7 +87,7 @@ from server.http.graphql_ws import Connection
 from server.http.request_body import BodyLimiter, BodyLimitError, RequestBody
 from server.http.responses import InvalidRequestError, error_response, refusal_response
 from server.json_errors import find_json_problem
-from server.partitions.routing import PARTITION_HEADER, Route, choose_route
+from server.routing.routes import PARTITION_HEADER, Route, choose_route
 
 GRAPHQL_JSON = "application/graphql-response+json"
 _MOVE_SECONDS = 0.02

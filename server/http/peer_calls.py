@@ -15,7 +15,7 @@ from server.auth.credential_database import CredentialDatabase
 from server.graphql.subscriptions.operation_stream import OwnerLostError
 from server.http.forwarding import RequestForwarder
 from server.http.responses import error_response
-from server.partitions.peers import Peers
+from server.routing.peers import Peers
 
 PEERS_PATH = "/partitions/calls"
 _KEY_HEADER = "X-MemQL-Peer"

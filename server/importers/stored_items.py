@@ -17,7 +17,7 @@ from memql.errors import Refusal
 from memql.types.values import parse_instant
 from server.graphql_calls import GraphQLClient
 from server.importers.lines import ITEM_TYPES, TIME_FIELDS, ItemLine
-from server.partitions.routing import PARTITION_REQUIRED
+from server.routing.routes import PARTITION_REQUIRED
 
 KEYS_PER_REQUEST = 200
 """External keys in one request: with the histories of their items, well within the cost that a request may have."""

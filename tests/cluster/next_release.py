@@ -5,7 +5,7 @@ Its new records are those of nodes with the label `Bulk`. The present release ca
 
 from engine.model import record_format
 from server.cluster import tenants, versions
-from server.partitions import peers
+from server.routing import peers
 
 LABEL = "Bulk"
 

@@ -11,7 +11,7 @@ from server.cluster.etcd import Delete, Get, Put
 from server.cluster.membership import Membership
 from server.cluster.versions import CLUSTER_VERSIONS, ClusterVersion, Formats
 from server.config.cluster_settings import ClusterSettings
-from server.partitions.peers import CALL_VERSION
+from server.routing.peers import CALL_VERSION
 from tests.cluster.etcd_twin import EtcdTwin
 from tests.harness.manual_node import KEYS, ManualNode
 from tests.releases.release_files import FOLDER, unpack

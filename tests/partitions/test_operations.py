@@ -6,7 +6,7 @@ import re
 import pytest
 
 from server.config.request_limits import RequestLimits
-from server.graphql.partitions.operations import TABLE
+from server.graphql.merging.operations import TABLE
 from server.graphql.schema import make_schema
 from tests.harness.partitions import name_users, open_tenant, post, read
 

@@ -7,7 +7,7 @@ import tempfile
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-from server.partitions.peers import CALL_VERSION
+from server.routing.peers import CALL_VERSION
 from tests.releases.release_files import FOLDER, unpack
 from tests.server.conftest import run_server
 

@@ -8,7 +8,7 @@ import re
 import pytest
 
 from server.cluster.versions import CLUSTER_VERSIONS
-from server.partitions.peers import CALL_VERSION
+from server.routing.peers import CALL_VERSION
 from tests.releases.peer_calls import BACKGROUND_HANDLERS, record, send_request, serve_tenant
 from tests.releases.release_files import FOLDER
 

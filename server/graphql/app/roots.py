@@ -51,7 +51,7 @@ from server.graphql.subscriptions.messages import ChangeMessage, ResumeAfter, Su
 from server.graphql.subscriptions.root import SUBSCRIPTION_COST, After, StreamInfo, select_messages
 from server.graphql.types.errors import RefusalError, error_of
 from server.graphql.types.receipts import Receipt, receipt_fields
-from server.partitions.routing import TYPED_FIELD
+from server.routing.routes import TYPED_FIELD
 from server.typedefs.computed import find_required_stores
 from server.typedefs.definitions import NodeType, TypeDefinitions
 from server.typedefs.naming import find_free_name, lower_first, upper_first

@@ -22,7 +22,7 @@ from server.graphql.execution.selection import RequestedField
 from server.graphql.types.connection import Connection
 from server.graphql.types.filter_inputs import ItemFilter, Lifecycle
 from server.graphql.types.order_inputs import ItemOrder
-from server.partitions.routing import Part
+from server.routing.routes import Part
 
 _TOTAL_FIELDS = frozenset({"totalCount", "aggregate"})
 """Fields of a connection that need all matching items, not only those of the page."""

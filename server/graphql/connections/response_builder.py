@@ -29,7 +29,7 @@ from server.graphql.types.items import find_item_type
 from server.graphql.types.mutations import public_command_name
 from server.graphql.types.nodes import Change, Item, Node, Relation
 from server.graphql.types.scalars import Position, Timestamp
-from server.partitions.routing import Part
+from server.routing.routes import Part
 
 ValueLookup: TypeAlias = Callable[[ItemState], Any]
 """Returns the loaded value of the field for one parent."""

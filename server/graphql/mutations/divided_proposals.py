@@ -21,8 +21,8 @@ from memql.catalog.partitions import HOME, Partition
 from memql.errors import Reason, Refusal
 from memql.types.values import to_json
 from server.graphql.context import Context
-from server.graphql.journals.calls import decode_principal, encode_principal
-from server.partitions.copier import HomeCopier
+from server.graphql.journal_calls.calls import decode_principal, encode_principal
+from server.routing.copier import HomeCopier
 
 
 async def accept_in_steps(

@@ -28,8 +28,8 @@ from server.config.import_limits import ImportLimits
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
-from server.graphql.journals.answers import find_outdated
-from server.graphql.journals.calls import JournalCalls
+from server.graphql.journal_calls.answers import find_outdated
+from server.graphql.journal_calls.calls import JournalCalls
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.documents import Document, create_document
 from server.graphql.types.errors import RefusalError

@@ -14,8 +14,8 @@ from memql.errors import Refusal, invalid, not_found
 from server.graphql.connections.cursors import ChangeCursor, parse_offset
 from server.graphql.connections.filter_compiler import check_names
 from server.graphql.context import ResolverInfo
-from server.graphql.journals.calls import JournalCalls, list_relation_names
-from server.graphql.journals.webhooks import add_copies, list_copies, remove_copies
+from server.graphql.journal_calls.calls import JournalCalls, list_relation_names
+from server.graphql.journal_calls.webhooks import add_copies, list_copies, remove_copies
 from server.graphql.mutations.field import create_mutation
 from server.graphql.queries.webhooks import Webhook, get_dispatcher, merge_copies, to_webhook
 from server.graphql.types.fields import field, optional_field

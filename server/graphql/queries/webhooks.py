@@ -10,9 +10,9 @@ from memql.catalog.partitions import PartitionMap, describe_partition
 from memql.errors import Refusal, unavailable
 from server.graphql.connections.cursors import ChangeCursor, format_cursor
 from server.graphql.context import Context, ResolverInfo
-from server.graphql.journals.calls import JournalCalls
-from server.graphql.journals.change_cursors import join_cursors
-from server.graphql.journals.webhooks import WebhookCopies, list_copies
+from server.graphql.journal_calls.calls import JournalCalls
+from server.graphql.journal_calls.change_cursors import join_cursors
+from server.graphql.journal_calls.webhooks import WebhookCopies, list_copies
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Position, Timestamp

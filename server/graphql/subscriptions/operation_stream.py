@@ -41,7 +41,7 @@ from server.graphql.subscriptions.channels import (
 )
 from server.graphql.tenant_access import TenantAccess
 from server.graphql.types.errors import RefusalError
-from server.partitions.routing import Route
+from server.routing.routes import Route
 
 log = structlog.get_logger(__name__)
 

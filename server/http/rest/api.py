@@ -13,7 +13,7 @@ from server.http.rest import api_types as types
 from server.http.rest.call import Call
 from server.http.rest.errors import refuse
 from server.http.rest.routes import Routes
-from server.partitions.routing import EACH, PARTITION_HEADER
+from server.routing.routes import EACH, PARTITION_HEADER
 
 routes = Routes("MemQL", "The memory of an agent's users: record what was said, and get what a prompt needs.")
 

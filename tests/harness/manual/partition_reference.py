@@ -1,6 +1,6 @@
 """The table of what each root field does in a partitioned tenant."""
 
-from server.graphql.partitions.operations import TABLE, TYPED_RULES
+from server.graphql.merging.operations import TABLE, TYPED_RULES
 
 
 def format_partition_rules() -> str:

@@ -24,7 +24,7 @@ from engine.tenant.partition_journals import name_journal, parse_journal_name
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, PartitionMap
 from memql.errors import Refusal, conflict, unavailable
-from server.partitions.peers import Peers
+from server.routing.peers import Peers
 
 log = structlog.get_logger("memql")
 

@@ -11,7 +11,7 @@ from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 from memql.syntax.traversal import walk_syntax
 from server.auth.identity import Scope
-from server.graphql.partitions.root_field import RootField, require_partition
+from server.graphql.merging.root_field import RootField, require_partition
 from server.graphql.subscriptions.operation_stream import APP_PATH
 
 _UNDONE_POSITIONS = "position", "input.position"

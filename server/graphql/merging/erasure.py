@@ -8,11 +8,11 @@ from typing import Any
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import Problem, Reason, Refusal, not_found
-from server.graphql.journals.calls import gather
+from server.graphql.journal_calls.calls import gather
+from server.graphql.merging.merges import add_up, add_up_by
+from server.graphql.merging.places import locate
+from server.graphql.merging.root_field import Answer, FailedPartError, RootField, check_answers
 from server.graphql.mutations.erasure import MAX_ITEMS, ErasePayload, sign_receipt
-from server.graphql.partitions.merges import add_up, add_up_by
-from server.graphql.partitions.places import locate
-from server.graphql.partitions.root_field import Answer, FailedPartError, RootField, check_answers
 from server.graphql.queries.previews.erasure import DEFAULT_EFFECTS, ErasurePreview, ErasureReason
 from server.graphql.queries.receipt_key import load_receipt_key
 

@@ -13,7 +13,7 @@ from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from memql.errors import invalid
 from server.graphql.connections.cursors import ChangeCursor, format_cursor, parse_cursor, parse_offset
-from server.graphql.journals.calls import JournalCalls, gather
+from server.graphql.journal_calls.calls import JournalCalls, gather
 
 JournalCursors: TypeAlias = dict[Partition, str]
 

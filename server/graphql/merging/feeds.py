@@ -19,10 +19,10 @@ from engine.runtime.refusals import RefusedError, unwrap
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from server.graphql.connections.filter_compiler import check_names
 from server.graphql.execution.selection import read_variables, selects_fields_of
-from server.graphql.journals.calls import JournalCalls, list_relation_names
-from server.graphql.journals.change_cursors import JournalCursors, find_starts, join_cursors
-from server.graphql.partitions.places import find_filtered_place
-from server.graphql.partitions.root_field import RootField, require_partition
+from server.graphql.journal_calls.calls import JournalCalls, list_relation_names
+from server.graphql.journal_calls.change_cursors import JournalCursors, find_starts, join_cursors
+from server.graphql.merging.places import find_filtered_place
+from server.graphql.merging.root_field import RootField, require_partition
 from server.graphql.subscriptions.channels import START
 from server.graphql.subscriptions.feeds import RecordSubscription
 from server.graphql.subscriptions.messages import SubscriptionStarted

@@ -10,8 +10,8 @@ from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import Reason, Refusal, invalid
-from server.graphql.journals.calls import decode_principal, encode_principal, gather
-from server.graphql.partitions.root_field import RootField
+from server.graphql.journal_calls.calls import decode_principal, encode_principal, gather
+from server.graphql.merging.root_field import RootField
 from server.graphql.types.scalars import Domain
 
 _REFERENCE_NAMES = ("stream", "source", "target")

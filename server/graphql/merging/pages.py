@@ -16,9 +16,9 @@ from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME, Partition
 from server.graphql.connections.cursors import invalid_cursor
 from server.graphql.connections.filter_compiler import request_limit_refusal
-from server.graphql.journals.calls import gather
-from server.graphql.partitions.places import find_filtered_place, find_place, list_references
-from server.graphql.partitions.root_field import Answer, RootField, check_answers
+from server.graphql.journal_calls.calls import gather
+from server.graphql.merging.places import find_filtered_place, find_place, list_references
+from server.graphql.merging.root_field import Answer, RootField, check_answers
 from server.graphql.types.connection import Connection, Edge, ItemGroups, NumberAggregate, TimeAggregate
 from server.graphql.types.documents import DocumentPage
 from server.graphql.types.order_inputs import Nulls, SortDirection

@@ -11,11 +11,11 @@ from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import Refusal, invalid
-from server.graphql.journals.calls import JournalCalls, gather
-from server.graphql.partitions.part_values import find_codec
-from server.graphql.partitions.parts import encode_identity
-from server.partitions.peers import decode_refusal
-from server.partitions.routing import PARTITION_HEADER, PARTITION_REQUIRED, spans_partitions
+from server.graphql.journal_calls.calls import JournalCalls, gather
+from server.graphql.merging.part_values import find_codec
+from server.graphql.merging.parts import encode_identity
+from server.routing.peers import decode_refusal
+from server.routing.routes import PARTITION_HEADER, PARTITION_REQUIRED, spans_partitions
 
 
 @dataclass(frozen=True, slots=True)

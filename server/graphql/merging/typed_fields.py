@@ -25,11 +25,11 @@ from server.graphql.app.inputs import ID
 from server.graphql.app.rows import RowReader
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context
-from server.graphql.journals.calls import decode_principal, encode_principal, gather
-from server.graphql.partitions.feeds import follow_all
-from server.graphql.partitions.places import has_request, locate
-from server.graphql.partitions.root_field import Answer, RootField, check_answers, require_partition
-from server.graphql.partitions.typed_reads import THIS, TypedReads
+from server.graphql.journal_calls.calls import decode_principal, encode_principal, gather
+from server.graphql.merging.feeds import follow_all
+from server.graphql.merging.places import has_request, locate
+from server.graphql.merging.root_field import Answer, RootField, check_answers, require_partition
+from server.graphql.merging.typed_reads import THIS, TypedReads
 from server.graphql.queries.arguments import read_options
 from server.graphql.types.errors import error_of
 from server.typedefs.definitions import NodeType

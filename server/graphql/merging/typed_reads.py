@@ -13,7 +13,7 @@ from server.graphql.app.inputs import read_key_arguments
 from server.graphql.app.memories import MEMORIES
 from server.graphql.app.objects import ApiClasses, name_own_field
 from server.graphql.execution.selection import RequestedField, convert_field_arguments, requested_fields
-from server.partitions.routing import TYPED_FIELD
+from server.routing.routes import TYPED_FIELD
 from server.typedefs.definitions import ComputedField, Field, NodeType, RelationField
 
 THIS = "this"

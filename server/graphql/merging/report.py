@@ -10,9 +10,9 @@ from engine.memory.lifecycle.reading_backlog import UnreadEstimate
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import Partition, describe_partition
 from memql.errors import unavailable
-from server.graphql.journals.calls import gather
-from server.graphql.partitions.merges import add_up, add_up_by
-from server.graphql.partitions.root_field import Answer, FailedPartError, RootField, check_answers
+from server.graphql.journal_calls.calls import gather
+from server.graphql.merging.merges import add_up, add_up_by
+from server.graphql.merging.root_field import Answer, FailedPartError, RootField, check_answers
 from server.graphql.queries.analytics.performance import Performance, summarize_minutes
 from server.graphql.queries.operations import ModelBacklog, ModelState, Operations, Phase, WorkerProgress
 from server.graphql.queries.partition_load import PartitionState

@@ -16,9 +16,9 @@ from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import Reason, invalid
 from server.graphql.connections.cursors import parse_offset
-from server.graphql.journals.calls import JournalCalls, gather
-from server.graphql.journals.change_cursors import find_starts
-from server.partitions.peers import Handler
+from server.graphql.journal_calls.calls import JournalCalls, gather
+from server.graphql.journal_calls.change_cursors import find_starts
+from server.routing.peers import Handler
 from server.webhooks.dispatcher import DeliveryStatus, WebhookDispatcher
 from server.webhooks.webhook import Webhook, decode_webhook
 

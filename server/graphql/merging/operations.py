@@ -10,10 +10,10 @@ from graphql import FieldNode, Visitor, visit
 
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME
-from server.graphql.partitions import batches, erasure, feeds, merges, pages, report, statements, typed_fields
-from server.graphql.partitions.home_checks import check_undo
-from server.graphql.partitions.places import find_common_place, find_filtered_place, find_place, list_references
-from server.graphql.partitions.root_field import RootField, require_partition
+from server.graphql.merging import batches, erasure, feeds, merges, pages, report, statements, typed_fields
+from server.graphql.merging.home_checks import check_undo
+from server.graphql.merging.places import find_common_place, find_filtered_place, find_place, list_references
+from server.graphql.merging.root_field import RootField, require_partition
 
 HERE = object()
 """What a rule returns for a field that the journal of the request resolves as usual."""

@@ -8,7 +8,7 @@ from engine.database.read.answers import find_consequences
 from engine.database.read.read_options import ReadOptions
 from engine.model.events import ItemRetired
 from engine.tenant.tenant import Tenant
-from server.graphql.journals.calls import JournalCalls, decode_principal, encode_principal, gather
+from server.graphql.journal_calls.calls import JournalCalls, decode_principal, encode_principal, gather
 
 
 async def find_outdated(calls: JournalCalls, ids: Sequence[str], position: int | None) -> list[str]:

@@ -16,7 +16,7 @@ from strawberry.types.enum import StrawberryEnumDefinition
 
 from server.graphql.types.errors import Error, error_of
 from server.graphql.types.nodes import Node
-from server.partitions.peers import decode_refusal, encode_refusal
+from server.routing.peers import decode_refusal, encode_refusal
 
 _PRIVATE_FIELDS = {"loaded_fields": "@loaded", "use_counts": "@useCounts", "count": "@count", "first": "@first"}
 """The names in calls of the attributes that a merge needs, and the schema lacks. They never change either."""

@@ -28,9 +28,9 @@ from memql.compiler import CompiledQuery
 from memql.errors import Refusal, invalid
 from memql.ir.updates import Delete
 from memql.ir.visitor import walk_ir
-from server.graphql.journals.calls import decode_principal, encode_principal, gather
-from server.graphql.partitions.places import has_request
-from server.graphql.partitions.root_field import RootField
+from server.graphql.journal_calls.calls import decode_principal, encode_principal, gather
+from server.graphql.merging.places import has_request
+from server.graphql.merging.root_field import RootField
 
 
 async def check_statement(field: RootField) -> None:

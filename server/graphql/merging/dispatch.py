@@ -25,13 +25,13 @@ from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME
 from server.graphql.context import Context
 from server.graphql.execution.executor.executor import CompilingExecutor
-from server.graphql.partitions.operations import HERE, RULES, TYPED_RULES, Rule, refuse
-from server.graphql.partitions.parts import MergingExecutor, read_arguments
-from server.graphql.partitions.positions import check_positions
-from server.graphql.partitions.root_field import Answer, FailedPartError, RootField
+from server.graphql.merging.operations import HERE, RULES, TYPED_RULES, Rule, refuse
+from server.graphql.merging.parts import MergingExecutor, read_arguments
+from server.graphql.merging.positions import check_positions
+from server.graphql.merging.root_field import Answer, FailedPartError, RootField
 from server.graphql.subscriptions.operation_stream import APP_PATH, MAIN_PATH
 from server.graphql.types.errors import RefusalError, error_of
-from server.partitions.routing import TYPED_FIELD, spans_partitions
+from server.routing.routes import TYPED_FIELD, spans_partitions
 
 
 def prepare_dispatch(execution: ExecutionContext, operation: OperationDefinitionNode) -> list[GraphQLError]:

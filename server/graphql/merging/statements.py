@@ -9,9 +9,9 @@ from memql.catalog.partitions import HOME
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 from memql.syntax.traversal import walk_syntax
-from server.graphql.journals.calls import gather
-from server.graphql.partitions.home_checks import check_statement
-from server.graphql.partitions.root_field import Answer, RootField, check_answers, require_partition
+from server.graphql.journal_calls.calls import gather
+from server.graphql.merging.home_checks import check_statement
+from server.graphql.merging.root_field import Answer, RootField, check_answers, require_partition
 from server.graphql.queries.memql import MemqlColumn, MemqlResult
 
 _READING = (

@@ -25,12 +25,12 @@ from server.auth.identity import LOCAL, Identity, PrincipalKind, Role, Scope
 from server.graphql.context import Context
 from server.graphql.execution.executor.executor import CompilingExecutor
 from server.graphql.execution.selection import path_of
-from server.graphql.journals.calls import decode_principal, encode_principal
-from server.graphql.partitions.part_values import CompletedNode, find_codec
+from server.graphql.journal_calls.calls import decode_principal, encode_principal
+from server.graphql.merging.part_values import CompletedNode, find_codec
 from server.graphql.types.errors import Error, RefusalError
 from server.graphql.types.nodes import Node
-from server.partitions.peers import encode_refusal
-from server.partitions.routing import Part, Route
+from server.routing.peers import encode_refusal
+from server.routing.routes import Part, Route
 
 Execute = Callable[[Context, Mapping[str, Any]], Awaitable[tuple[Any, list[dict[str, Any]]]]]
 """Runs the operation of a call in a context; returns its data and its formatted errors."""

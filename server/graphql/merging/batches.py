@@ -9,11 +9,11 @@ from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME, Partition
 from server.graphql.execution.selection import nested_fields, requested_fields
-from server.graphql.journals.calls import gather
+from server.graphql.journal_calls.calls import gather
+from server.graphql.merging.merges import add_up
+from server.graphql.merging.places import choose_place, find_place, list_ids, list_references, locate
+from server.graphql.merging.root_field import FailedPartError, RootField, check_answers
 from server.graphql.mutations.batch import WriteBatchPayload, check_refusals_are_selected
-from server.graphql.partitions.merges import add_up
-from server.graphql.partitions.places import choose_place, find_place, list_ids, list_references, locate
-from server.graphql.partitions.root_field import FailedPartError, RootField, check_answers
 from server.graphql.types.errors import Error, error_of
 from server.graphql.types.scalars import Position
 

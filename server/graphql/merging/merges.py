@@ -9,9 +9,9 @@ from typing import Any, TypeVar
 from engine.memory.lifecycle.revision.backfill import list_next_events
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
-from server.graphql.journals.calls import gather
-from server.graphql.partitions.places import locate
-from server.graphql.partitions.root_field import Answer, RootField, check_answers
+from server.graphql.journal_calls.calls import gather
+from server.graphql.merging.places import locate
+from server.graphql.merging.root_field import Answer, RootField, check_answers
 from server.graphql.queries.analytics.types import Analytics
 from server.graphql.queries.users import UserList
 
