@@ -22,9 +22,9 @@ from engine.database.journal.salvage import JOURNAL_FILE, WITNESS_FILE
 from engine.environment import Environment
 from engine.runtime.clock import Clock, create_ulid
 from engine.runtime.durable_files import create_directory, sync_directory
-from engine.tenant.partition_journals import find_journals, parse_journal_name
-from engine.tenant.partition_recovery import check_recovery
-from engine.tenant.partition_restore import copy_home, update_draft
+from engine.tenant.partitions.journals import find_journals, parse_journal_name
+from engine.tenant.partitions.recovery import check_recovery
+from engine.tenant.partitions.restore import copy_home, update_draft
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import (
     TRASH,

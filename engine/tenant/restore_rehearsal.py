@@ -14,7 +14,7 @@ from engine.environment import Environment
 from engine.model.commands import Principal
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import WorkerPhase
-from engine.tenant.partition_restore import list_draft, restore_tenant
+from engine.tenant.partitions.restore import list_draft, restore_tenant
 from engine.tenant.tenant import Tenant
 from memql.errors import unavailable
 

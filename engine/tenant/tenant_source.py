@@ -15,7 +15,7 @@ from engine.database.journal.recovery import JournalDamage, open_journal
 from engine.database.journal.salvage import WITNESS_FILE
 from engine.runtime.clock import Clock
 from engine.runtime.durable_files import sync_directory
-from engine.tenant.partition_journals import (
+from engine.tenant.partitions.journals import (
     PARTITION_NAME,
     create_journal,
     name_journal,

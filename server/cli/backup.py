@@ -82,9 +82,9 @@ def _back_up_tenant(home: Path, storage: "BackupStorage", *, is_in_cluster: bool
     from engine.database.backup.backup_log import BackupEntry, log_backup
     from engine.database.backup.tenant_backup import back_up_tenant
     from engine.runtime.clock import SystemClock
-    from engine.tenant.partition_backup import delete_retired_backups
-    from engine.tenant.partition_journals import find_journals
-    from engine.tenant.partition_recovery import find_missing_journals
+    from engine.tenant.partitions.backup import delete_retired_backups
+    from engine.tenant.partitions.journals import find_journals
+    from engine.tenant.partitions.recovery import find_missing_journals
     from memql.errors import Refusal
 
     journals, clock, stored_bytes, position = find_journals(home.parent, home.name), SystemClock(), 0, None
@@ -118,7 +118,7 @@ def choose_place(place: str | None, settings: "Settings") -> str:
 def _back_up_continuously(settings: "Settings", storage: "BackupStorage", seconds: float) -> NoReturn:
     """Begin a round every so many seconds, and a last one after SIGTERM. A failure is printed when it begins."""
     from engine.runtime.clock import SystemClock
-    from server.continuous_backup import ContinuousBackup
+    from server.backup.continuous import ContinuousBackup
     from server.processes.tied_process import is_orphaned
 
     clock, printed, signals = SystemClock(), set[str](), SimpleQueue[int]()

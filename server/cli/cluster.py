@@ -129,7 +129,7 @@ def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "t
 
     [bold]memql cluster tenants[/bold]
     """
-    from engine.tenant.partition_journals import label_journals
+    from engine.tenant.partitions.journals import label_journals
 
     journals = _fetch_tenants(connection)
     labels = label_journals([it["name"] for it in journals])  # A server of an older release has no such fields.

@@ -50,7 +50,7 @@ def create_data_directory_above(settings: "Settings", model_directory: Path) -> 
 
 def find_tenants(settings: "Settings", tenant_name: str | None = None) -> dict[str, Path]:
     """Return the directories of all tenants by name, or of one tenant. Exit if there is none."""
-    from engine.tenant.partition_journals import parse_journal_name
+    from engine.tenant.partitions.journals import parse_journal_name
     from engine.tenant.tenant_source import is_journal_name
 
     folder = settings.data / "tenants"

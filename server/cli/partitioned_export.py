@@ -13,7 +13,7 @@ from engine.database.export.journal_export import Line
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.runtime.clock import SystemClock
-from engine.tenant.partition_export import join_exports
+from engine.tenant.partitions.export import join_exports
 from memql.catalog.partitions import HOME, Partition
 from server.graphql.types.mutations import journal_command_name, public_command_name
 

@@ -31,7 +31,7 @@ def rebuild(
 
     [bold]memql rebuild texts --tenant team[/bold]
     """
-    from engine.tenant.partition_journals import find_journals, parse_journal_name
+    from engine.tenant.partitions.journals import find_journals, parse_journal_name
 
     homes = find_tenants(options.settings, tenant).values()
     names = [name for home in homes for name in find_journals(home.parent, home.name)]

@@ -32,7 +32,7 @@ def recover(
 
     [bold]memql recover --tenant team[/bold]
     """
-    from engine.tenant.partition_journals import find_journals
+    from engine.tenant.partitions.journals import find_journals
 
     root = find_tenants(options.settings, tenant)[tenant].parent
     for journal, directory in find_journals(root, tenant).items():

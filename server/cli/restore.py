@@ -142,7 +142,7 @@ def _restore_keys(settings: "Settings", keys: dict[str, str]) -> None:
 def _waive_key_if_empty(loaded: "LoadedSettings") -> "LoadedSettings":
     """Return settings with which this command needs no key if it opens a data directory without tenants: that has no
     `admin.key` yet, and nothing to protect. A running server decides by its own settings."""
-    from server.backup_schedule import has_tenants
+    from server.backup.schedule import has_tenants
     from server.config.settings import LoadedSettings
 
     if has_tenants(loaded.settings.data):
@@ -199,7 +199,7 @@ def _restore_tenant(
 ) -> "RestoredJournal":
     from engine.environment import Environment
     from engine.runtime.clock import SystemClock
-    from engine.tenant.partition_restore import restore_tenant
+    from engine.tenant.partitions.restore import restore_tenant
     from server.auth.identity import LOCAL
 
     environment = Environment(SystemClock(), settings.limits)

@@ -59,7 +59,7 @@ def serve(
     from memql.errors import Problem, Refusal
     from server.auth.local_access import find_key_requirement
     from server.auth.startup import ensure_admin_key, open_key_store, startup_problems
-    from server.backup_schedule import find_backup_problems
+    from server.backup.schedule import find_backup_problems
     from server.config.embedder_choice import start_embedder
     from server.config.fact_extractor_choice import find_model_problems
     from server.config.listener import local_url, open_listener

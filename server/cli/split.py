@@ -14,8 +14,8 @@ from server.cli.output import print_note, print_rows
 from server.cli.tenants import PARTITIONS_HELP, Groups, GroupSeparator, TenantName, parse_groups
 
 if TYPE_CHECKING:
-    from engine.tenant.split.plan import SplitPlan
-    from engine.tenant.split.tenant_split import TenantSplit
+    from engine.tenant.partitions.split.plan import SplitPlan
+    from engine.tenant.partitions.split.tenant_split import TenantSplit
     from memql.catalog.partitions import PartitionMap
     from server.config.settings import Settings
 
@@ -52,8 +52,8 @@ def split_tenant(
     from engine.environment import Environment
     from engine.runtime.clock import SystemClock, create_ulid
     from engine.runtime.refusals import RefusedError
+    from engine.tenant.partitions.split.tenant_split import open_split
     from engine.tenant.registry import finish_maintenance
-    from engine.tenant.split.tenant_split import open_split
 
     settings, clock = options.settings, SystemClock()
     if settings.cluster.etcd:

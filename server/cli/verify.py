@@ -23,8 +23,8 @@ def verify(options: DataOptions, tenant: TenantFilter = None, output_format: For
     [bold]memql verify --tenant team[/bold]
     """
     from engine.database.journal import recovery
-    from engine.tenant.partition_journals import find_journals
-    from engine.tenant.partition_recovery import compare_with_home, find_missing_journals
+    from engine.tenant.partitions.journals import find_journals
+    from engine.tenant.partitions.recovery import compare_with_home, find_missing_journals
 
     rows, exit_code, root = [], ExitCode.OK, options.settings.data / "tenants"
     tenants, is_whole = find_tenants(options.settings, tenant), not options.settings.cluster.etcd

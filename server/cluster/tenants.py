@@ -18,7 +18,7 @@ from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, fin
 from engine.model.record_format import GENESIS, RECORD_VERSION, RecordDamage, read_record_version
 from engine.runtime.clock import Clock, ClusterClock
 from engine.runtime.refusals import RefusedError
-from engine.tenant.partition_journals import create_journal, name_journal, parse_journal_name
+from engine.tenant.partitions.journals import create_journal, name_journal, parse_journal_name
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import OpenedLog
 from memql.catalog.partitions import HOME, Partition, PartitionMap

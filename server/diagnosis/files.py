@@ -16,7 +16,7 @@ from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE
 from server.auth.key_backup import read_key_files
-from server.backup_schedule import find_backup_age, has_tenants
+from server.backup.schedule import find_backup_age, has_tenants
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.diagnosis.finding import Finding, describe_problem

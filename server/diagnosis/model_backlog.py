@@ -13,7 +13,7 @@ from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.reading_backlog import BackfillEstimator, count_waiting, list_unread
 from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.runtime.clock import SystemClock
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings
 from server.diagnosis.finding import Finding

@@ -9,7 +9,7 @@ from engine.tenant.tenant_source import check_tenant_name
 from server.auth.local_access import find_key_requirement
 from server.auth.public_providers import find_open_sign_ins
 from server.auth.startup import startup_problems
-from server.backup_schedule import find_backup_problems
+from server.backup.schedule import find_backup_problems
 from server.config.listener import is_local
 from server.config.settings import Settings
 from server.config.trace_export import find_propagator_problem, find_tracing_problem

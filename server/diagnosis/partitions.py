@@ -6,7 +6,7 @@ from pathlib import Path
 
 from engine.database.journal.catalog_loader import load_catalog
 from engine.database.journal.journal import JOURNAL_READ_ERRORS
-from engine.tenant.partition_journals import name_journal, parse_journal_name, read_index
+from engine.tenant.partitions.journals import name_journal, parse_journal_name, read_index
 from engine.tenant.tenant_source import is_journal_name
 from memql.catalog.partitions import HOME, Partition, describe_partition
 from server.config.settings import Settings

@@ -8,7 +8,7 @@ from typing import Any, TypeAlias, TypeVar
 
 from graphql import DocumentNode, GraphQLError
 
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_journal_name, check_tenant_name

@@ -19,7 +19,7 @@ from starlette.responses import Response
 
 from engine.runtime.cancellation import Cancellation, current_cancellation
 from engine.runtime.clock import Clock
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.tenant import Tenant
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, read_principal
 from server.auth.identity import Identity

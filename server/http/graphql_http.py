@@ -33,7 +33,7 @@ from strawberry.types.graphql import OperationType
 from engine.runtime import tracing
 from engine.runtime.cancellation import Cancellation, current_cancellation
 from engine.runtime.refusals import unwrap
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.tenant_source import check_tenant_name
 from memql.catalog.partitions import HOME
 from memql.errors import Problem, Reason, Refusal

@@ -18,12 +18,12 @@ from starlette.responses import Response
 
 from engine.runtime.priorities import Priority
 from engine.runtime.worker import WorkerPhase
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.auth.identity import Identity
 from server.auth.metrics_token import has_metrics_token
-from server.backup_schedule import find_unprotected_seconds
+from server.backup.schedule import find_unprotected_seconds
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.graphql.tenant_access import TenantAccess
 from server.http.responses import refusal_response

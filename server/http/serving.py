@@ -17,7 +17,7 @@ import uvicorn
 from engine.runtime.clock import SystemClock
 from engine.tenant.closed_tenants import ClosedTenantVisitor
 from server import __version__
-from server.backup_schedule import BackupSchedule
+from server.backup.schedule import BackupSchedule
 from server.config.embedder_choice import create_embedder, install_missing_model, warm_up
 from server.config.listener import trusted_proxy_networks
 from server.config.settings import LoadedSettings, Settings

@@ -22,7 +22,7 @@ from typing import Any, NoReturn
 import structlog
 
 from engine.runtime.clock import ClusterClock
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from memql.catalog.partitions import HOME
 from server.config.settings import Settings
 from server.processes.budgets import divide_budgets

@@ -20,7 +20,7 @@ from engine.database.write.copies.home_reader import read_copies
 from engine.model.home_records import CopyRecord
 from engine.runtime.refusals import RefusedError, describe_for_log
 from engine.runtime.worker import increase_backoff
-from engine.tenant.partition_journals import name_journal, parse_journal_name
+from engine.tenant.partitions.journals import name_journal, parse_journal_name
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, PartitionMap
 from memql.errors import Refusal, conflict, unavailable

@@ -9,7 +9,7 @@ import orjson
 from engine.database.journal.record_log import NOT_OWNER
 from engine.model.partitions import MisplacedWrite
 from engine.runtime.refusals import RefusedError
-from engine.tenant.partition_journals import name_journal
+from engine.tenant.partitions.journals import name_journal
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import Partition, PartitionMap, describe_partition

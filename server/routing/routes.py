@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
 from engine.model.commands import Principal
-from engine.tenant.partition_journals import name_journal
+from engine.tenant.partitions.journals import name_journal
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from memql.errors import Refusal, invalid
 

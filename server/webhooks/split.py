@@ -5,8 +5,8 @@ from dataclasses import replace
 from engine.database.journal.feed import RECORD_END
 from engine.database.journal.journal import read_last_record
 from engine.runtime.durable_files import replace_file
-from engine.tenant.partition_journals import read_index
-from engine.tenant.split.tenant_split import TenantSplit
+from engine.tenant.partitions.journals import read_index
+from engine.tenant.partitions.split.tenant_split import TenantSplit
 from server.webhooks.store import WEBHOOKS_FILE
 from server.webhooks.webhook import decode_webhooks, encode_webhooks
 

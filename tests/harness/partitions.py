@@ -8,8 +8,8 @@ from contextlib import contextmanager
 import httpx
 
 import memql
-from engine.tenant.copy_check import find_differing_copies
-from engine.tenant.partition_journals import read_partition_map
+from engine.tenant.partitions.copy_check import find_differing_copies
+from engine.tenant.partitions.journals import read_partition_map
 from memql.catalog.partitions import PartitionMap
 from tests.harness.clients import backup_commands
 from tests.harness.waiting import wait_until

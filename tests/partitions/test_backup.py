@@ -9,8 +9,8 @@ import pytest
 
 from engine.database.backup.storage import open_storage
 from engine.runtime.clock import SystemClock
+from server.backup.continuous import ContinuousBackup
 from server.cli.options import ExitCode
-from server.continuous_backup import ContinuousBackup
 from tests.harness.clients.backup_commands import run, run_json
 from tests.harness.files import find_in_files
 from tests.harness.partitions import USERS, Shop, list_differing_copies

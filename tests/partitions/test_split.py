@@ -12,7 +12,7 @@ from engine.database.read.search_counts import FILE_NAME as SEARCHES_FILE
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.runtime.clock import SystemClock
-from engine.tenant.partition_journals import find_journals, read_index
+from engine.tenant.partitions.journals import find_journals, read_index
 from engine.tenant.tenant import Tenant
 from memql.client import ForbiddenError
 from server.cli.options import ExitCode
@@ -261,7 +261,7 @@ def test_export_has_the_whole_tenant_and_is_imported_without_partitions(shop, tm
 KILLED_SPLIT = """
 import os, shutil, signal, sys
 from server.cli.main import app
-import engine.tenant.split.tenant_split, server.webhooks.split
+import engine.tenant.partitions.split.tenant_split, server.webhooks.split
 
 data, point = sys.argv[1], 0
 while True:  # Each child is killed before one more change of a directory.

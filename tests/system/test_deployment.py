@@ -25,7 +25,7 @@ from server import __version__
 from server.auth.credential_database import SECRET_BYTES, SECRET_FILE
 from server.auth.local_access import find_key_requirement
 from server.auth.startup import startup_problems
-from server.backup_schedule import find_backup_problems
+from server.backup.schedule import find_backup_problems
 from server.cluster.member_file import join_cluster
 from server.config.listener import accepted_hosts
 from server.config.settings import Settings, load_settings

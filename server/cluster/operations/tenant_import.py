@@ -7,8 +7,8 @@ from engine.database.backup.storage import open_storage
 from engine.database.journal.journal import connect
 from engine.database.journal.salvage import JOURNAL_FILE
 from engine.runtime.clock import SystemClock
-from engine.tenant.partition_journals import create_uid
-from engine.tenant.partition_restore import list_draft
+from engine.tenant.partitions.journals import create_uid
+from engine.tenant.partitions.restore import list_draft
 from memql.errors import Refusal, conflict
 from server.cluster.keys import ClusterKeys
 from server.cluster.membership import Membership

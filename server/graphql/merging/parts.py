@@ -18,7 +18,7 @@ from graphql.pyutils import Path
 
 from engine.database.journal.record_log import NOT_OWNER
 from engine.model.partitions import MisplacedWrite
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.auth.identity import LOCAL, Identity, PrincipalKind, Role, Scope

@@ -11,7 +11,7 @@ import structlog
 from engine.database.journal.recovery import LossRecovery, verify_journal
 from engine.database.projections.stores import STORES
 from engine.runtime.clock import create_ulid
-from engine.tenant.partition_journals import find_journals
+from engine.tenant.partitions.journals import find_journals
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_tenant_name
 from memql.catalog.partitions import MAX_PARTITIONS, PartitionMap, create_partition_map

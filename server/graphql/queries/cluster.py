@@ -5,7 +5,7 @@ from enum import Enum
 
 import strawberry
 
-from engine.tenant.partition_journals import label_journals
+from engine.tenant.partitions.journals import label_journals
 from memql.errors import Refusal, conflict
 from server.cluster.status import ClusterState, ClusterStatus, EtcdMember, NodeState, NodeStatus
 from server.graphql.context import ResolverInfo

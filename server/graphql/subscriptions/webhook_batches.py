@@ -12,7 +12,7 @@ from engine.model.commands import Principal
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.tenant import Tenant
 from memql.catalog.adoption import list_kinds
 from memql.text.cleaning import clean_text

@@ -11,10 +11,10 @@ from engine.database.backup.segments import read_changing_segments
 from engine.database.backup.storage import DirectoryStorage
 from engine.runtime.clock import SystemClock
 from server.auth.key_backup import SERVER_FOLDER
-from server.backup_schedule import find_backup_problems
+from server.backup.continuous import ContinuousBackup
+from server.backup.schedule import find_backup_problems
 from server.config.backup_settings import BackupSettings
 from server.config.settings import Settings
-from server.continuous_backup import ContinuousBackup
 from tests.harness.backups import read_backup
 from tests.harness.files import read_files
 from tests.server.conftest import needs_owner

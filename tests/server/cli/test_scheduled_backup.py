@@ -8,7 +8,7 @@ import pytest
 
 from engine.database.backup.backup_log import read_backup_log
 from engine.runtime.clock import SystemClock
-from server.backup_schedule import find_backup_age, find_backup_problems
+from server.backup.schedule import find_backup_age, find_backup_problems
 from server.cli.options import ExitCode
 from server.config.settings import Settings
 from server.diagnosis.files import check_backups

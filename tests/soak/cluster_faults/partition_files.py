@@ -11,7 +11,7 @@ import httpx
 
 from engine.database.backup.manifest import read_document
 from engine.database.backup.storage import open_storage
-from engine.tenant.copy_check import find_differing_copies
+from engine.tenant.partitions.copy_check import find_differing_copies
 from tests.harness.manual_node import find_in_files
 from tests.harness.partitions import Shop
 from tests.harness.partitions import list_differing_copies as list_differing_files

@@ -20,8 +20,8 @@ from engine.model.home_records import COPIER
 from engine.model.partitions import SPLIT_COMMAND, Renumbering
 from engine.model.record_format import Record
 from engine.runtime.clock import Clock
-from engine.tenant.partition_journals import read_index
-from engine.tenant.split.new_journal import NewJournal, read_journal_state, read_records, renumber_state
+from engine.tenant.partitions.journals import read_index
+from engine.tenant.partitions.split.new_journal import NewJournal, read_journal_state, read_records, renumber_state
 
 _MARKS = (ev.TenantPartitioned, ev.RecordCopied, ev.DependentsFollowed)
 

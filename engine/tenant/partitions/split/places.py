@@ -12,7 +12,7 @@ import orjson
 from engine.database.journal.item_index import ItemIndex
 from engine.model.partitions import is_local, is_shared
 from engine.model.state import ItemState, RelationState
-from engine.tenant.copy_check import list_numbers
+from engine.tenant.partitions.copy_check import list_numbers
 from memql.catalog.partitions import PartitionMap
 from memql.types.values import properties_to_json
 

@@ -10,7 +10,14 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.provenance import read_creations
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState, RelationState
-from engine.tenant.split.places import NOWHERE, SHARED, place_item, place_relation, walk_items, walk_relations
+from engine.tenant.partitions.split.places import (
+    NOWHERE,
+    SHARED,
+    place_item,
+    place_relation,
+    walk_items,
+    walk_relations,
+)
 from memql.catalog.catalog import ANSWERED_FROM, GRANT_KIND
 from memql.catalog.partitions import PartitionMap
 

@@ -17,7 +17,7 @@ from engine.database.journal.commit_witness import WitnessFile, read_witness
 from engine.database.journal.salvage import WITNESS_FILE, connect_read_only
 from engine.runtime.clock import Clock
 from engine.runtime.refusals import RefusedError
-from engine.tenant.partition_backup import delete_retired_backups, order_journals
+from engine.tenant.partitions.backup import delete_retired_backups, order_journals
 from engine.tenant.tenant_source import LocalTenants
 from memql.errors import Refusal
 from server.auth.credential_database import KEYS_FILE

@@ -6,8 +6,8 @@ from pathlib import Path
 from engine.database.journal.catalog_loader import load_catalog
 from engine.database.journal.journal import JOURNAL_READ_ERRORS, read_last_record
 from engine.database.journal.salvage import find_last_salvaged
-from engine.tenant.copy_check import find_differing_copies
-from engine.tenant.partition_journals import find_journals, name_journal, parse_journal_name, read_index
+from engine.tenant.partitions.copy_check import find_differing_copies
+from engine.tenant.partitions.journals import find_journals, name_journal, parse_journal_name, read_index
 from memql.errors import Refusal, conflict
 
 

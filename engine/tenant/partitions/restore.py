@@ -17,7 +17,7 @@ from engine.model.commands import CommandRequest
 from engine.model.home_records import COPIER, CopyRecord
 from engine.runtime.durable_files import create_directory
 from engine.runtime.refusals import RefusedError, unwrap
-from engine.tenant.partition_journals import name_journal, read_index
+from engine.tenant.partitions.journals import name_journal, read_index
 from memql.catalog.partitions import HOME, Partition, PartitionMap
 from memql.errors import unavailable
 from memql.types.values import FOREVER

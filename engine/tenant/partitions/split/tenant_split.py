@@ -17,14 +17,14 @@ from engine.database.read.search_counts import divide_counts
 from engine.environment import Environment
 from engine.memory.lifecycle.retention.worker import DEADLINE_MARKER, has_deadlines
 from engine.runtime.refusals import RefusedError
-from engine.tenant.partition_backup import note_retired_backups
-from engine.tenant.partition_journals import find_journals, read_index
-from engine.tenant.partition_recovery import compare_with_home, find_missing_journals
-from engine.tenant.partition_restore import copy_home
-from engine.tenant.split.division import divide_journal
-from engine.tenant.split.join import JoinedSource, join_journals
-from engine.tenant.split.places import RUNS, SHARED, digest_places
-from engine.tenant.split.plan import SplitPlan
+from engine.tenant.partitions.backup import note_retired_backups
+from engine.tenant.partitions.journals import find_journals, read_index
+from engine.tenant.partitions.recovery import compare_with_home, find_missing_journals
+from engine.tenant.partitions.restore import copy_home
+from engine.tenant.partitions.split.division import divide_journal
+from engine.tenant.partitions.split.join import JoinedSource, join_journals
+from engine.tenant.partitions.split.places import RUNS, SHARED, digest_places
+from engine.tenant.partitions.split.plan import SplitPlan
 from memql.catalog.partitions import HOME, PartitionMap, describe_partition
 from memql.errors import unavailable
 

@@ -9,7 +9,7 @@ from engine.database.backup.backup_log import read_backup_log
 from engine.database.backup.manifest import SUFFIX, delete_replaced_files, read_manifest, tenant_folder
 from engine.database.backup.storage import BackupStorage
 from engine.runtime.durable_files import replace_file
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from memql.catalog.partitions import HOME
 
 _RETIRED_FILE = "retired-backups.json"

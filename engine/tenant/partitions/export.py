@@ -7,9 +7,9 @@ from engine.database.export.journal_export import Line, export_everything, read_
 from engine.database.export.journal_import import import_journal
 from engine.database.journal.journal import read_last_record
 from engine.environment import Environment
-from engine.tenant.partition_journals import read_index
-from engine.tenant.partition_restore import copy_home
-from engine.tenant.split.join import join_journals
+from engine.tenant.partitions.journals import read_index
+from engine.tenant.partitions.restore import copy_home
+from engine.tenant.partitions.split.join import join_journals
 
 
 def join_exports(

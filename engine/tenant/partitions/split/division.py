@@ -24,10 +24,10 @@ from engine.model.home_records import COPIER
 from engine.model.partitions import FURTHER_SPLIT_COMMAND, SPLIT_COMMAND, Renumbering
 from engine.model.record_format import Record
 from engine.runtime.clock import Clock
-from engine.tenant.partition_journals import create_uid
-from engine.tenant.split.new_journal import NewJournal, read_journal_state, read_records, renumber_state
-from engine.tenant.split.places import NOWHERE, RUNS, SHARED
-from engine.tenant.split.plan import SplitPlan
+from engine.tenant.partitions.journals import create_uid
+from engine.tenant.partitions.split.new_journal import NewJournal, read_journal_state, read_records, renumber_state
+from engine.tenant.partitions.split.places import NOWHERE, RUNS, SHARED
+from engine.tenant.partitions.split.plan import SplitPlan
 from memql.catalog.partitions import HOME, Partition
 
 _ITEM_EVENTS = (ev.ItemRecorded, ev.ItemRetired, ev.ItemErased, ev.VersionsErased, ev.VectorRecorded)

@@ -1,0 +1,1 @@
+"""The backups that run beside a server: at intervals, or continuously."""
