@@ -173,19 +173,19 @@ class TenantRegistry:
                 return tenants_to_close
         return self._open(name, partial(self.source.open_log, name), tenants_to_close)
 
-    def acquire_if_open(self, name: str, *, is_copy: bool = False) -> Tenant | None:
+    def acquire_if_open(self, name: str, *, is_replica: bool = False) -> Tenant | None:
         """Return the tenant only if it is already open, otherwise None. Like `acquire`, but never waits. With
-        `is_copy`, return the copy of a tenant that another process owns."""
+        `is_replica`, return the replica of a tenant that another process owns."""
         with self._condition:
             entry = self._entries.get(name)
             tenant = entry.available_tenant if entry else None
-            if entry is None or tenant is None or not (tenant.log.is_follower if is_copy else self.is_owned(name)):
+            if entry is None or tenant is None or not (tenant.log.is_follower if is_replica else self.is_owned(name)):
                 return None
             return self._lend(entry, tenant)
 
-    def open_copy(self, name: str, open_log: Callable[[Path, Clock], OpenedLog]) -> Tenant | None:
-        """Open and acquire the copy of a tenant that another process owns. Return None if it is open already, or can't
-        be opened."""
+    def open_replica(self, name: str, open_log: Callable[[Path, Clock], OpenedLog]) -> Tenant | None:
+        """Open and acquire the replica of a tenant that another process owns. Return None if it is open already, or
+        can't be opened."""
         with self._condition:
             if name in self._entries:
                 return None
@@ -290,8 +290,8 @@ class TenantRegistry:
         self._close_tenants([entry.tenant.name for entry in idle if entry.tenant])
 
     def _wait_until_settled(self, name: str) -> _TenantEntry | None:
-        """Wait while the tenant is being opened or closed, or is a copy that this process is about to put into service.
-        Return its entry. The caller holds the condition."""
+        """Wait while the tenant is being opened or closed, or is a replica that this process is about to put into
+        service. Return its entry. The caller holds the condition."""
         while (entry := self._entries.get(name)) and not entry.is_in_maintenance:
             tenant = entry.available_tenant
             if tenant and not (tenant.log.is_follower and self.source.find_owner(name) is None):

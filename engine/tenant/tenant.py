@@ -465,7 +465,7 @@ class Tenant:
     @contextmanager
     def _guard_reads(self) -> Iterator[None]:
         """Raise `RefusedError` after the block, whatever it returns or raises, if its data may have been outdated.
-        Whoever acquires a copy accepts that."""
+        Whoever acquires a replica accepts that."""
         try:
             yield
         finally:
@@ -498,12 +498,12 @@ class Tenant:
             self._usage.add_search(principal, is_empty=is_empty)
 
     def count_reported_searches(self, counts: Iterable[SearchCount]) -> None:
-        """Add the searches that a copy has counted."""
+        """Add the searches that a replica has counted."""
         if self._usage:
             self._usage.add_reported_searches(counts)
 
     def take_use_counts(self) -> Mapping[str, int]:
-        """Return these counts of a copy, for the process that can record them."""
+        """Return these counts of a replica, for the process that can record them."""
         return self._usage.take_counts() if self._usage else {}
 
     @property
@@ -529,7 +529,7 @@ class Tenant:
 
     def position_at(self, time: int) -> int:
         """Return the last position recorded at or before a time in microseconds. Raise `RefusedError` if this is a
-        copy, and may not have all records of that time yet."""
+        replica, and may not have all records of that time yet."""
         if self.log.is_follower and time > self.journal.last_recorded_at:
             raise RefusedError(NOT_OWNER)
         return self.journal.position_at(time)

@@ -96,8 +96,8 @@ def _back_up_tenant(home: Path, storage: "BackupStorage", *, is_in_cluster: bool
     has_failed = False
     for name, directory in reversed(journals.items()):  # Backed up last, the home has all that the others have copied.
         with show_progress(f"backing up {name}") as on_progress:
-            is_copy = is_in_cluster and is_partitioned
-            result = back_up_tenant(directory, storage, name, clock, on_progress, may_be_behind=is_copy)
+            is_replica = is_in_cluster and is_partitioned
+            result = back_up_tenant(directory, storage, name, clock, on_progress, may_be_behind=is_replica)
         if isinstance(result, Refusal):
             typer.echo(f"memql: {result}", err=True)
             has_failed = True

@@ -68,7 +68,7 @@ def archive_tail(tail: LogTail, node: str, *, renews_key: bool = False) -> None:
     records is replaced even if there are none. `node` is this one, which must have reserved the tenant's archive."""
     tail.refresh()
     # If another node takes over meanwhile, and erases something, it waits for this one.
-    tail.add_copy(node, tail.manifest.tenant)
+    tail.add_replica(node, tail.manifest.tenant)
     records, size, is_complete = list[StoredRecord](), 0, True
     for batch in tail.read_batches(tail.mark.position, tail.mark.hash):
         if size >= SEGMENT_BYTES:

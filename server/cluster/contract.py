@@ -70,7 +70,8 @@ class Cluster(Protocol):
         """Read who owns the shards within moments, instead of at the usual time. Never waits."""
         ...
 
-    def acquire_copy(self, tenant: str, max_staleness: float) -> Tenant | None:
-        """Return this node's copy of a tenant that another one owns, if it has everything that was acknowledged
-        `max_staleness` seconds ago. Its user releases it. Never waits: the copy is opened after the first request."""
+    def acquire_replica(self, tenant: str, max_staleness: float) -> Tenant | None:
+        """Return this node's replica of a tenant that another one owns, if it has everything that was acknowledged
+        `max_staleness` seconds ago. Its user releases it. Never waits: the replica is opened after the first
+        request."""
         ...

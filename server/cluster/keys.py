@@ -19,7 +19,7 @@
 | `archive` | the id of the archive |
 | `copy/<uid>/<node>` | name of the tenant: the node has files of it |
 | `purge/<uid>` | position of an erasure whose content may be left somewhere; `deleted` for a deleted tenant |
-| `use/<uid>/<node>` | how often searches of a copy on the node have found each item |
+| `use/<uid>/<node>` | how often searches of a replica on the node have found each item |
 | `webhook/<uid>/<name>` | the webhooks of a tenant with their progress, in a format with a number of its own |
 | `deadline/<uid>/<name>` | empty: the owner opens the tenant for its retention rules |
 | `credential/<table>/<id>` | an API key, an account, a login or a session, as the nodes have them in their files |
@@ -140,17 +140,17 @@ class ClusterKeys:
         return self._key("archive")
 
     @cached_property
-    def all_copies(self) -> bytes:
+    def all_replicas(self) -> bytes:
         """The common prefix of the nodes that have files of tenants."""
         return self._key("copy", "")
 
-    def copies(self, uid: bytes) -> bytes:
+    def replicas(self, uid: bytes) -> bytes:
         """Return the common prefix of the nodes that have files of a tenant."""
         return self._key("copy", uid.hex(), "")
 
     @cached_property
     def all_use_reports(self) -> bytes:
-        """The common prefix of what the nodes report about searches of their copies."""
+        """The common prefix of what the nodes report about searches of their replicas."""
         return self._key("use", "")
 
     def use_reports(self, uid: bytes) -> bytes:

@@ -1,6 +1,6 @@
 """The file `cluster.json` in the data directory of a node: which node it is, and of which cluster.
 
-The journals in such a directory are copies. Nothing may write to them but the node.
+The journals in such a directory are replicas. Nothing may write to them but the node.
 """
 
 from dataclasses import dataclass

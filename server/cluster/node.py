@@ -21,11 +21,6 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Refusal
 from server import __version__
 from server.cluster.archiver import Archiver
-from server.cluster.copies.follower import Follower
-from server.cluster.copies.open_copies import OpenCopies
-from server.cluster.copies.purger import Purger
-from server.cluster.copies.tenant_handover import TenantHandover
-from server.cluster.copies.usage_reports import UsageReports
 from server.cluster.credentials import SharedCredentials
 from server.cluster.etcd import EtcdDeniedError, EtcdError, EtcdFullError, Put
 from server.cluster.keys import ClusterKeys
@@ -33,6 +28,11 @@ from server.cluster.member_file import Member, find_member
 from server.cluster.membership import Membership
 from server.cluster.operations.administration import EtcdAdministration
 from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
+from server.cluster.replicas.follower import Follower
+from server.cluster.replicas.open_replicas import OpenReplicas
+from server.cluster.replicas.purger import Purger
+from server.cluster.replicas.tenant_handover import TenantHandover
+from server.cluster.replicas.usage_reports import UsageReports
 from server.cluster.retention import ClusterDeadlines
 from server.cluster.secure_connections import connect_to_etcd
 from server.cluster.status import ETCD_FULL, ClusterProblem, NodeReport, find_permission_problems, find_version_problems
@@ -83,7 +83,7 @@ class ClusterNode:
         self.webhooks = ClusterWebhooks(self.tenants)
         self.deadlines = ClusterDeadlines(self.tenants)
         self._registry: TenantRegistry | None = None
-        self._copies: OpenCopies | None = None
+        self._replicas: OpenReplicas | None = None
         self._is_disk_full = False
         self._permission_problems: list[ClusterProblem] | None = None
         self._version_problems: set[ClusterProblem] = set()
@@ -133,15 +133,15 @@ class ClusterNode:
     def start(self, registry: TenantRegistry) -> None:
         """Join the cluster. Tenants of the registry that other nodes take over are closed."""
         self._registry = registry
-        self._copies = copies = OpenCopies(self.tenants, registry)
+        self._replicas = replicas = OpenReplicas(self.tenants, registry)
         for name, seconds, action in (
             # This thread does nothing else, so that nothing delays it.
             ("lease", _POLL_SECONDS, self._renew),
             ("shards", _MIN_UPDATE_SECONDS, self._update),
             ("handover", 0.25, registry.close_fenced),
-            ("open", 0.1, TenantHandover(self.tenants, registry, copies).open),
-            ("open-copies", 0.5, copies.open_requested),
-            ("take-over", 0.02, copies.follow),
+            ("open", 0.1, TenantHandover(self.tenants, registry, replicas).open),
+            ("open-replicas", 0.5, replicas.open_requested),
+            ("take-over", 0.02, replicas.follow),
             ("keys", _KEY_SECONDS, self.credentials.follow),
             ("report", _REPORT_SECONDS, self._report),
             ("version", 1.0, self._membership.version.advance),
@@ -150,7 +150,7 @@ class ClusterNode:
             ("space", 1.0, self.tenants.space.run),
             ("permissions", _PERMISSION_SECONDS, self._check_etcd_setup),
             ("purge", 0.5, Purger(self.tenants, registry).run),
-            ("copies", 5.0, Follower(self.tenants, registry).run),
+            ("replicas", 5.0, Follower(self.tenants, registry).run),
             ("deadlines", 1.0, lambda: self.deadlines.publish(registry)),
             ("usage", 60.0, UsageReports(self.tenants, registry).run),
         ):
@@ -230,16 +230,16 @@ class ClusterNode:
             self._membership.resume()
         self._is_disk_full = not has_space
 
-    def acquire_copy(self, tenant: str, max_staleness: float) -> Tenant | None:
-        return self._copies.acquire(tenant, max_staleness) if self._copies else None
+    def acquire_replica(self, tenant: str, max_staleness: float) -> Tenant | None:
+        return self._replicas.acquire(tenant, max_staleness) if self._replicas else None
 
     def hand_over(self) -> None:
-        """Give all shards to the other nodes before this one stops, and close the copies of their tenants. Requests are
-        still accepted, and forwarded."""
+        """Give all shards to the other nodes before this one stops, and close the replicas of their tenants. Requests
+        are still accepted, and forwarded."""
         with suppress(EtcdError):
             self._membership.give_shards_away()
-        if self._copies:
-            self._copies.close()
+        if self._replicas:
+            self._replicas.close()
 
     def close(self) -> None:
         """Leave the cluster. All tenants must be closed."""
@@ -247,7 +247,7 @@ class ClusterNode:
         for thread in self._threads:
             thread.join()
         if self._registry:
-            self._registry.close()  # A copy may have been opened late.
+            self._registry.close()  # A replica may have been opened late.
         with suppress(EtcdError):
             self._report(is_stopped=True)
         with suppress(EtcdError):  # The lease then expires by itself.

@@ -321,10 +321,10 @@ class ClusterTenants:
         return [*map(Delete, deleted_keys), Put(keys.purge(uid), DELETED)]
 
     def _wait_for_deletion(self, uid: bytes) -> None:
-        copies, nodes = self.keys.copies(uid), self.keys.nodes
+        replicas, nodes = self.keys.replicas(uid), self.keys.nodes
         deadline = self.clock.monotonic() + _DELETION_SECONDS
         while self.clock.monotonic() < deadline:
-            prefixes = copies, nodes
+            prefixes = replicas, nodes
             responses = self.etcd.transact(
                 (), tuple(Get(it, prefix_end(it), keys_only=True) for it in prefixes)
             ).responses
@@ -340,7 +340,7 @@ class ClusterTenants:
 
     def forget_node(self, node: str) -> None:
         """Don't wait for a node whose disk was destroyed to delete erased content. Raises `EtcdError`."""
-        key, end = self.keys.all_copies, prefix_end(self.keys.all_copies)
+        key, end = self.keys.all_replicas, prefix_end(self.keys.all_replicas)
         while pairs := self.etcd.transact((), (Get(key, end, _PAGE, keys_only=True),)).responses[0]:
             for pair in pairs:
                 if pair.key.endswith(f"/{node}".encode()):
@@ -362,7 +362,7 @@ class ClusterTenants:
             if tail is None:
                 return NOT_OWNER
             tail.refresh()
-            tail.add_copy(self.membership.node, name)
+            tail.add_replica(self.membership.node, name)
             opened_journal = self._open_journal(directory, tail.uid)
             if isinstance(opened_journal, JournalDamage):
                 return opened_journal
@@ -392,7 +392,7 @@ class ClusterTenants:
         return ClusterLog(tail, journal, self.clock, self.space, self.membership.version, hint, is_follower=is_follower)
 
     def _open_journal(self, directory: Path, uid: bytes) -> tuple[Journal, ItemIndex] | JournalDamage:
-        """Open a copy of a journal. A damaged one, and that of a deleted tenant with this name, is replaced."""
+        """Open a replica of a journal. A damaged one, and that of a deleted tenant with this name, is replaced."""
         if find_uid(directory) not in (None, uid):
             shutil.rmtree(directory)
         directory.mkdir(parents=True, exist_ok=True)
@@ -424,16 +424,16 @@ class ClusterTenants:
                 ends[uid] = next(iter(marks), None), bool(batches)
         return ends
 
-    def open_copy(self, name: str, uid: bytes, directory: Path, owner: KeyValue) -> tuple[ClusterLog, ItemIndex]:
-        """Open the copy of a tenant that another node owns, and add the missing records. Raises what `LogTail` raises,
-        and `JournalError`."""
+    def open_replica(self, name: str, uid: bytes, directory: Path, owner: KeyValue) -> tuple[ClusterLog, ItemIndex]:
+        """Open the replica of a tenant that another node owns, and add the missing records. Raises what `LogTail`
+        raises, and `JournalError`."""
         ownership = self.membership.view_ownership(owner)
         if ownership is None:
             raise TailChangedError("this node has no lease")
         self._identify_archive()
         tail = LogTail(self.etcd, self.keys, ownership, uid, self.archive, self.clock)
         tail.refresh()
-        tail.add_copy(self.membership.node, name, is_owner=False)
+        tail.add_replica(self.membership.node, name, is_owner=False)
         opened_journal = self._open_journal(directory, uid)
         if isinstance(opened_journal, JournalDamage):
             raise JournalError(str(opened_journal))
@@ -449,10 +449,10 @@ class ClusterTenants:
         return log, index
 
     def take_over(self, tenant: Tenant, ownership: Ownership) -> bool:
-        """Let this node write to a copy whose shard it owns now. Return False if it does not own it any more. Raises
-        the same as `open_copy`."""
+        """Let this node write to a replica whose shard it owns now. Return False if it does not own it any more. Raises
+        the same as `open_replica`."""
         log = tenant.log
-        assert isinstance(log, ClusterLog), "it was opened as a copy"
+        assert isinstance(log, ClusterLog), "it was opened as a replica"
         log.tail.ownership = ownership
         tenant.follow(log.catch_up)  # The previous owner could append until this node got the shard.
         if log.is_fenced:

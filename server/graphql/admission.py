@@ -281,7 +281,7 @@ _STREAM_REQUIRED = GraphQLError(
     "graphql-transport-ws",
     extensions={"code": "NEEDS_A_STREAM"},
 )
-_OWNER_REQUIRED = GraphQLError("a copy of the tenant can't run this operation")
+_OWNER_REQUIRED = GraphQLError("a replica of the tenant can't run this operation")
 """Nobody gets this error: the owner of the tenant runs the operation."""
 _INTROSPECTION_FORBIDDEN = GraphQLError(
     "you may not query the schema (`requests.introspection`); it is published as `schema.graphql`",

@@ -72,11 +72,11 @@ class Context:
         identity: Identity,
         limits: RequestLimits,
         rankings: RankingCache,
-        copy: Tenant | None = None,
+        replica: Tenant | None = None,
         route: Route | None = None,
     ) -> None:
-        """`copy` is an acquired copy of the tenant, if the client accepts older data. `route` says which journal of a
-        partitioned tenant the request uses."""
+        """`replica` is an acquired replica of the tenant, if the client accepts older data. `route` says which journal
+        of a partitioned tenant the request uses."""
         self.identity = identity
         self.principal = identity.principal
         self.rankings = rankings
@@ -102,7 +102,7 @@ class Context:
         """The highest position that the response shows."""
         self.is_misplaced = False
         """Whether the operation must be repeated by the owner of the tenant: another node of the cluster got the tenant
-        just now, or the copy of this one does not suffice. From then on it is refused here, even if the tenant comes
+        just now, or the replica of this one does not suffice. From then on it is refused here, even if the tenant comes
         back: its later mutations would be carried out twice."""
         self.next_route = self.route
         """Where it is repeated: in another journal of a partitioned tenant if its write belongs there."""
@@ -115,7 +115,7 @@ class Context:
         self.merged_part: Part | None = None
         self._has_effects = self._is_writer = False
         self._started_at = time.perf_counter()
-        self._tenant = copy
+        self._tenant = replica
         self._open_lock = asyncio.Lock()
         self._tasks: list[asyncio.Future[Any]] = []
 
@@ -188,20 +188,21 @@ class Context:
             tenant.writer_count += 1
 
     @property
-    def _reads_copy(self) -> bool:
+    def _reads_replica(self) -> bool:
         return self._tenant is not None and self._tenant.log.is_follower
 
     def needs_owner(self, *, is_read_only: bool) -> bool:
-        """Return whether the operation can't run on this copy, because it writes, or the client has seen newer data."""
+        """Return whether the operation can't run on this replica, because it writes, or the client has seen newer
+        data."""
         if self._tenant and self._tenant.log.is_follower:
             self.is_misplaced = not is_read_only or self.session_position > self._tenant.position
         return self.is_misplaced
 
     def _notice_move(self, result: object) -> None:
-        """Set `is_misplaced` if nothing was done because another node has the tenant. A copy that can't respond, such
-        as one whose stores are behind, leaves that to the owner."""
+        """Set `is_misplaced` if nothing was done because another node has the tenant. A replica that can't respond,
+        such as one whose stores are behind, leaves that to the owner."""
         is_unavailable = isinstance(result, Refusal) and result.reason is Reason.UNAVAILABLE
-        is_insufficient = self._reads_copy and is_unavailable and not current_cancellation().is_cancelled
+        is_insufficient = self._reads_replica and is_unavailable and not current_cancellation().is_cancelled
         if result is NOT_OWNER or is_insufficient:
             self.is_misplaced |= self._can_move and not self._has_effects
 
@@ -339,7 +340,7 @@ class Context:
         """Wait for a moment for the memories of the caller's last events. Return the options for reading them, and a
         notice if some are missing."""
         tenant = await self.get_tenant(for_write=False)
-        if self._reads_copy:
+        if self._reads_replica:
             return options, []  # It has no later data than the client accepts.
         position = 0 if isinstance(tenant, Refusal) else tenant.readiness.last_writes.event_position(self.principal)
         if isinstance(tenant, Refusal) or not position:
@@ -364,7 +365,7 @@ class Context:
     @property
     def waits_for_mentions(self) -> bool:
         """Whether earlier memories are still being linked to typed nodes, in the tenant that was read."""
-        worker = self._tenant.mention_worker if self._tenant and not self._reads_copy else None
+        worker = self._tenant.mention_worker if self._tenant and not self._reads_replica else None
         return worker is not None and worker.has_backlog
 
     async def run_on_tenant(self, work: Callable[[Tenant], T | Refusal], *, for_write: bool = False) -> T | Refusal:

@@ -95,12 +95,12 @@ class TenantAccess:
             self.open_failures[name] = tenant
         return tenant
 
-    def acquire_copy(self, name: str, max_staleness: float) -> Tenant | None:
-        """Return this node's copy of a tenant that another one owns, if it is at most that many seconds behind. It
+    def acquire_replica(self, name: str, max_staleness: float) -> Tenant | None:
+        """Return this node's replica of a tenant that another one owns, if it is at most that many seconds behind. It
         stays open until `release`."""
         if self.cluster is None or self.registry.is_owned(name):
             return None
-        return self.cluster.acquire_copy(name, max_staleness)
+        return self.cluster.acquire_replica(name, max_staleness)
 
     async def find_owner(self, name: str) -> str | None:
         """Return the URL of the node of the cluster that has the tenant, if it is another one. Empty if none has it

@@ -51,8 +51,8 @@ NODE_HEADER = "X-MemQL-Node"
 """With the value `local`, the node that gets a request responds itself, even if another one has the tenant. Forwarded
 requests have the value `owner`: they are refused if another node has the tenant."""
 STALENESS_HEADER = "X-MemQL-Max-Staleness"
-"""By how many seconds the data may be outdated that a query reads. A node with a copy that is recent enough responds by
-itself; otherwise, and without the header, the node that has the tenant does."""
+"""By how many seconds the data may be outdated that a query reads. A node with a replica that is recent enough responds
+by itself; otherwise, and without the header, the node that has the tenant does."""
 AFTER_HEADER = "X-MemQL-After"
 """The cursor from which a forwarded subscription resumes."""
 _REQUEST_HEADERS = ("accept", "content-type", "if-none-match")
@@ -117,8 +117,9 @@ class RequestForwarder:
         owner = await self._tenants.find_owner(route.tenant)
         return owner is not None and connection.pass_on(owner)
 
-    def acquire_copy(self, request: Request, tenant: str) -> Tenant | None:
-        """Return this node's copy of the tenant if it is recent enough for the request, whose context releases it."""
+    def acquire_replica(self, request: Request, tenant: str) -> Tenant | None:
+        """Return this node's replica of the tenant if it is recent enough for the request, whose context releases
+        it."""
         try:
             max_staleness = float(request.headers.get(STALENESS_HEADER, 0))
         except ValueError:
@@ -128,7 +129,7 @@ class RequestForwarder:
             raise InvalidRequestError(400, "BAD_REQUEST", message)
         if not max_staleness or NODE_HEADER in request.headers:
             return None
-        return self._tenants.acquire_copy(tenant, max_staleness)
+        return self._tenants.acquire_replica(tenant, max_staleness)
 
     async def forward(
         self, request: Request, identity: Identity, route: Route, addressee: str | None

@@ -225,11 +225,11 @@ class Endpoint(GraphQL[Context, None]):
             raise InvalidRequestError(405, "GET_NOT_ALLOWED", message)
         if not addressee and await self._expects_events(request, identity):
             return await self._stream_events(request, identity, tenant)
-        copy = self.forwarder.acquire_copy(request, route.journal)
-        while copy or (response := await self.forwarder.forward(request, identity, route, addressee)) is None:
-            if not copy and await self._expects_events(request, identity):
+        replica = self.forwarder.acquire_replica(request, route.journal)
+        while replica or (response := await self.forwarder.forward(request, identity, route, addressee)) is None:
+            if not replica and await self._expects_events(request, identity):
                 return await self._stream_events(request, identity, tenant)
-            context = Context(self._tenants, tenant, identity, self._limits, self._rankings, copy, route)
+            context = Context(self._tenants, tenant, identity, self._limits, self._rankings, replica, route)
             try:
                 response = await self._run_operation(request, context)
             except asyncio.CancelledError:
@@ -245,9 +245,9 @@ class Endpoint(GraphQL[Context, None]):
                 return response
             if context.next_route != route:  # Whichever node has sent the request here, this one sends it on.
                 route, addressee = context.next_route, None
-            elif not copy:
+            elif not replica:
                 await asyncio.sleep(_MOVE_SECONDS)
-            copy = None
+            replica = None
         return response
 
     async def _find_route(self, identity: Identity, tenant: str, partition: str | None) -> Route | Refusal:
@@ -466,7 +466,7 @@ class Endpoint(GraphQL[Context, None]):
         operation = await self._parse_operation(request)
         schema = await self._find_schema(context, find_endpoint(request))
         if isinstance(schema, Refusal):
-            context.needs_owner(is_read_only=False)  # A copy may lack the types only because it is behind.
+            context.needs_owner(is_read_only=False)  # A replica may lack the types only because it is behind.
             return self._create_response(request, PreExecutionError(None, [RefusalError(schema)]))
         try:
             result = await schema.execute(

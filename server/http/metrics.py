@@ -207,7 +207,7 @@ class MetricsEndpoint:
             ("nodes", "Running nodes, as this one sees them.", len(status["nodes"])),
             ("owned_shards", "Shards that this node owns.", status["owned_shards"]),
             ("unowned_shards", "Shards without an owner, as this node sees them.", status["unowned_shards"]),
-            ("open_copies", "Tenants of other nodes that this one reads from its copies.", status["open_copies"]),
+            ("open_copies", "Tenants of other nodes that this one reads from its replicas.", status["open_copies"]),
             ("has_lease", "1 if this node has a lease in etcd.", status["has_lease"]),
             ("longest_renewal_seconds", "Longest time between two renewals.", status["longest_renewal_interval"]),
         ):

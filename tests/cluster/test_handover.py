@@ -259,7 +259,7 @@ def find_word(directory: Path, etcd: EtcdTwin, word: str) -> list[object]:
 
 
 def test_erased_content_leaves_all_nodes(create_node: Callable[[str], ManualNode], tmp_path: Path) -> None:
-    """A former owner deletes its copy of the tenant. Until then, the receipt names it."""
+    """A former owner deletes its replica of the tenant. Until then, the receipt names it."""
     first = create_node("a")
     tenant = first.open()
     receipt = tenant.write_sync(Remember(text="Zuzzle"), ME)
@@ -311,7 +311,7 @@ def test_paused_owner_writes_nothing_to_the_archive(
     assert list((tmp_path / "archive").rglob("*")) == files
 
 
-def test_next_owner_has_a_copy_of_the_journal(create_node: Callable[[str], ManualNode], tmp_path: Path) -> None:
+def test_next_owner_has_a_replica_of_the_journal(create_node: Callable[[str], ManualNode], tmp_path: Path) -> None:
     """It is replaced after an erasure."""
     first, second = create_node("a"), create_node("b")
     tenant = first.open()
@@ -321,9 +321,9 @@ def test_next_owner_has_a_copy_of_the_journal(create_node: Callable[[str], Manua
     first.archiver.run()
     tenant.write_sync(Remember(text="other"), ME)
     second.follower.run()
-    copy = second.registry.directory("t")
-    assert verify_journal(copy).position == 2
-    assert find_in_files(copy, "Zuzzle")
+    replica = second.registry.directory("t")
+    assert verify_journal(replica).position == 2
+    assert find_in_files(replica, "Zuzzle")
 
     tenant.write_sync(EraseItem(id=receipt.ids[0]), ME)
     first.purger.run()
@@ -333,7 +333,7 @@ def test_next_owner_has_a_copy_of_the_journal(create_node: Callable[[str], Manua
     first.purger.run()
     assert tenant.find_unpurged_places() == ()
     second.follower.run()
-    assert verify_journal(copy).position == 3
+    assert verify_journal(replica).position == 3
     assert not find_in_files(tmp_path, "Zuzzle")
     first.registry.release("t")
 
@@ -398,8 +398,8 @@ def test_only_the_log_decides_what_a_tenant_has(create_node: Callable[[str], Man
     assert node.registry.names() == ["t"]
 
 
-def test_node_copies_the_secret_of_its_cluster_and_replaces_none(tmp_path: Path) -> None:
-    source, copy = tmp_path / "mounted", tmp_path / "keys.secret"
+def test_node_replicas_the_secret_of_its_cluster_and_replaces_none(tmp_path: Path) -> None:
+    source, replica = tmp_path / "mounted", tmp_path / "keys.secret"
     settings = Settings(data=tmp_path, cluster=ClusterSettings(etcd="127.0.0.1:2379", archive="a", secret_file=source))
     assert "can't be read" in join_cluster(settings, CLOCK).message
     source.write_bytes(b"a" * 33)
@@ -408,11 +408,11 @@ def test_node_copies_the_secret_of_its_cluster_and_replaces_none(tmp_path: Path)
     assert [join_cluster(settings, CLOCK) for _ in range(2)] == [None, None]
     source.write_bytes(b"b" * 32)
     assert "differs from" in join_cluster(settings, CLOCK).message
-    assert (copy.read_bytes(), copy.stat().st_mode & 0o777) == (b"a" * 32, 0o600)
+    assert (replica.read_bytes(), replica.stat().st_mode & 0o777) == (b"a" * 32, 0o600)
 
 
 def test_node_needs_a_directory_of_its_own(tmp_path: Path) -> None:
-    """Its journals are copies, which no other command may write."""
+    """Its journals are replicas, which no other command may write."""
     alone = Settings(data=tmp_path)
     incomplete = Settings(data=tmp_path, cluster=ClusterSettings(etcd="127.0.0.1:2379"))
     member = Settings(data=tmp_path, cluster=ClusterSettings(etcd="127.0.0.1:2379", archive=str(tmp_path / "archive")))

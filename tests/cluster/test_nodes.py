@@ -112,7 +112,7 @@ def test_node_with_a_full_disk_gives_its_tenants_away(servers: list[ServerProces
 
 
 def test_erased_content_is_in_no_file(servers: list[ServerProcess]) -> None:
-    """Neither of a node, nor of the archive, nor of a member of etcd. One of the nodes has a copy of the tenant."""
+    """Neither of a node, nor of the archive, nor of a member of etcd. One of the nodes has a replica of the tenant."""
     directory = servers[0].data.parent
     execute(servers[0], REMEMBER, text="Zuzzle")
     owner = find_owner(servers)
@@ -128,22 +128,22 @@ def test_erased_content_is_in_no_file(servers: list[ServerProcess]) -> None:
     assert find_in_files(directory, "Zuzzle") == []
 
 
-def test_copy_responds_while_the_owner_hangs(servers: list[ServerProcess]) -> None:
+def test_replica_responds_while_the_owner_hangs(servers: list[ServerProcess]) -> None:
     """With the same results. Clients still read their own writes."""
     for number in range(10):
         written = execute(servers[0], REMEMBER, text=f"tea {number}")["remember"]["position"]
         for server in servers:
             query = {"query": READS[0], "extensions": {"atLeast": written}}
             assert f"tea {number}" in str(send(server, query, 60))
-    expected, is_copy = [execute(servers[0], query) for query in READS], False
-    while not is_copy:  # It takes a moment to open it.
+    expected, is_replica = [execute(servers[0], query) for query in READS], False
+    while not is_replica:  # It takes a moment to open it.
         owner = find_owner(servers)
         other = next(server for server in servers if server is not owner)
         send(other, {"query": READS[0]}, 60)
         os.kill(owner.pid, signal.SIGSTOP)
         try:
             assert [send(other, {"query": query}, 60) for query in READS] == expected
-            is_copy = not has_tenant(other)
+            is_replica = not has_tenant(other)
         finally:
             os.kill(owner.pid, signal.SIGCONT)
 

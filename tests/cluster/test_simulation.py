@@ -20,14 +20,14 @@ EXPECTED_VIOLATIONS = {
     "no-trim-conditions": (48, LOST_WRITE),
     "key-deleted-too-early": (4, "the manifest lacks the key"),
     "old-keys-remain": (5, "are erased, and in etcd"),
-    "old-copies-remain": (4, "erased content is not removed"),
+    "old-replicas-remain": (4, "erased content is not removed"),
     "no-read-guard": (2, STALE_READ),
     "guard-from-response": (123, STALE_READ),
     "retry-at-new-position": (8, "written more than once"),
     "acknowledge-before-log": (28, LOST_WRITE),
     "journal-before-log": (2, "differs from the log"),
     "owner-reads-after-handover": (65, STALE_READ),
-    "copies-of-any-age": (1, STALE_READ),
+    "replicas-of-any-age": (1, STALE_READ),
     "owner-skips-tail": (6, STALE_READ),
 }
 """For each control, a seed to try first, and the violation that its rule prevents."""

@@ -64,7 +64,7 @@ def test_erasure_waits_for_the_archiver_of_its_node(create_node: Callable[[str],
 def test_erasure_waits_for_the_archiver_of_a_former_owner(
     create_node: Callable[[str], ManualNode], tmp_path: Path
 ) -> None:
-    """Also if that node is not known to have a copy, like one that archives a tenant without ever opening it."""
+    """Also if that node is not known to have a replica, like one that archives a tenant without ever opening it."""
     first, second = create_node("a"), create_node("b")
     erasure = remember_secret(first.open())
     first.registry.release("t")

@@ -11,13 +11,13 @@ from engine.runtime.clock import ClusterClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cluster.archiver import Archiver
-from server.cluster.copies.follower import Follower
-from server.cluster.copies.open_copies import OpenCopies
-from server.cluster.copies.purger import Purger
-from server.cluster.copies.tenant_handover import TenantHandover
 from server.cluster.etcd import Etcd
 from server.cluster.keys import ClusterKeys
 from server.cluster.membership import Membership
+from server.cluster.replicas.follower import Follower
+from server.cluster.replicas.open_replicas import OpenReplicas
+from server.cluster.replicas.purger import Purger
+from server.cluster.replicas.tenant_handover import TenantHandover
 from server.cluster.tenants import ClusterTenants
 from server.config.cluster_settings import ClusterSettings
 from tests.harness.files import read_files
@@ -45,8 +45,8 @@ class ManualNode:
         self.archiver = Archiver(self.tenants)
         self.purger = Purger(self.tenants, self.registry)
         self.follower = Follower(self.tenants, self.registry)
-        self.copies = OpenCopies(self.tenants, self.registry)
-        self.handover = TenantHandover(self.tenants, self.registry, self.copies)
+        self.replicas = OpenReplicas(self.tenants, self.registry)
+        self.handover = TenantHandover(self.tenants, self.registry, self.replicas)
         self.update()
 
     def update(self) -> None:
@@ -54,8 +54,8 @@ class ManualNode:
         self.membership.update()
         self.registry.close_fenced()
         self.handover.open()
-        self.copies.open_requested()
-        self.copies.follow()
+        self.replicas.open_requested()
+        self.replicas.follow()
 
     def open(self) -> Tenant:
         tenant = self.registry.acquire("t")

@@ -2,7 +2,7 @@
 memory.
 
 With TEST_FORWARDED=1, all requests go to a second node of the cluster, which owns no tenant and forwards them. With
-TEST_FORWARDED=copy, that node answers queries from its copies. With TEST_FORWARDED=process, requests go to a second
+TEST_FORWARDED=copy, that node answers queries from its replicas. With TEST_FORWARDED=process, requests go to a second
 process of the server, which has no tenant and passes the connections on.
 """
 
@@ -46,15 +46,15 @@ from server.http.graphql_http import Endpoint
 from server.http.http_protocol import WebSocketProtocol
 from server.typedefs.prompts import read_prompt_rules
 from tests.harness.rule_extractor import commands_use_rules
-from tests.harness.servers.copy_pair import STALENESS, run_copy_pair
 from tests.harness.servers.process_pair import run_process_pair
+from tests.harness.servers.replica_pair import STALENESS, run_replica_pair
 
 __all__ = ["commands_use_rules"]
 
 IS_FORWARDED = bool(os.environ.get("TEST_FORWARDED"))
 PROCESSES = 2 if os.environ.get("TEST_FORWARDED") == "process" else 1
-HAS_COPIES = os.environ.get("TEST_FORWARDED") == "copy"
-needs_single_journal = pytest.mark.skipif(HAS_COPIES, reason="changes a journal of which others have copies")
+HAS_REPLICAS = os.environ.get("TEST_FORWARDED") == "copy"
+needs_single_journal = pytest.mark.skipif(HAS_REPLICAS, reason="changes a journal of which others have replicas")
 needs_owner = pytest.mark.skipif(IS_FORWARDED, reason="looks at the node that owns the tenant")
 
 
@@ -218,8 +218,8 @@ async def run_server(
         ):
             yield Caller(client, pair.tenants, pair.owner, pair.entry)
         return
-    if HAS_COPIES:
-        async with run_copy_pair(server_settings, environment, listen) as nodes:
+    if HAS_REPLICAS:
+        async with run_replica_pair(server_settings, environment, listen) as nodes:
             transport = httpx.ASGITransport(nodes.entry, raise_app_exceptions=False)
             headers = {"x-memql-max-staleness": STALENESS}
             async with httpx.AsyncClient(transport=transport, base_url="http://localhost", headers=headers) as client:

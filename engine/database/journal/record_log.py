@@ -1,7 +1,7 @@
 """The log that decides which records a tenant has, and in which order.
 
 Without a cluster, the journal itself is the log. In a cluster, all nodes share a log, and the journal of each node is a
-copy: no journal has a record that the log does not have.
+replica: no journal has a record that the log does not have.
 """
 
 from collections.abc import Sequence

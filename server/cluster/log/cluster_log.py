@@ -1,4 +1,4 @@
-"""The log of a tenant in a cluster. Its owner appends batches of records; the journal of each node is a copy.
+"""The log of a tenant in a cluster. Its owner appends batches of records; the journal of each node is a replica.
 
 An append is a transaction of etcd, so it is durable on most of its members.
 """

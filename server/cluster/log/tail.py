@@ -91,7 +91,7 @@ class LogTail:
         self._prefix = keys.log(uid)
         self._parts_prefix = keys.log_parts(uid)
         self._mark_key = keys.trim_mark(uid)
-        self._copies = keys.copies(uid)
+        self._replicas = keys.replicas(uid)
         self._purge_key = keys.purge(uid)
         self.mark = TrimMark(0, GENESIS, "")
         self.manifest = ArchiveManifest()
@@ -293,10 +293,10 @@ class LogTail:
 
     # Erased content
 
-    def add_copy(self, node: str, tenant: str, *, is_owner: bool = True) -> None:
+    def add_replica(self, node: str, tenant: str, *, is_owner: bool = True) -> None:
         """Note that a node is about to store records of this log. Raises `TailChangedError` if it must not: only the
-        owner may do so while something is removed from all copies."""
-        operations = (Put(self._copies + node.encode(), tenant.encode()),)
+        owner may do so while something is removed from all replicas."""
+        operations = (Put(self._replicas + node.encode(), tenant.encode()),)
         no_purge = () if is_owner else (Condition(self._purge_key, 0),)
         alternatives = Get(self.ownership.key), Get(self._purge_key)
         while True:
@@ -312,14 +312,14 @@ class LogTail:
     def find_unpurged_places(self) -> tuple[str, ...]:
         """Return where erased content may be left, besides the files of the owner: `archive`, which includes etcd, and
         the names of other nodes."""
-        copies = Get(self._copies, prefix_end(self._copies))
-        operations = Get(self._purge_key), Get(self._mark_key), Get(self.ownership.key), copies
+        replicas = Get(self._replicas, prefix_end(self._replicas))
+        operations = Get(self._purge_key), Get(self._mark_key), Get(self.ownership.key), replicas
         purges, marks, owners, nodes = self._etcd.transact((), operations).responses
         if not purges or not marks:
             return ()
         # Other threads append to this tail, so its mark stays as it is.
         manifest = self.archive.read_manifest(TrimMark.decode(marks).manifest)
         is_archived = manifest is not None and manifest.has_purged(int(purges[0].value, 16))
-        other_nodes = {pair.key.removeprefix(self._copies) for pair in nodes} - {pair.value for pair in owners}
+        other_nodes = {pair.key.removeprefix(self._replicas) for pair in nodes} - {pair.value for pair in owners}
         places = (*(() if is_archived else ("archive",)), *sorted(node.decode() for node in other_nodes))
         return places or ("archive",)  # The owner still deletes files there.

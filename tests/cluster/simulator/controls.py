@@ -11,13 +11,13 @@ from unittest.mock import patch
 from engine.database.journal.journal import AppendOutcome
 from engine.model.record_format import StoredRecord
 from engine.tenant.tenant import Tenant
-from server.cluster.copies.open_copies import OpenCopies
-from server.cluster.copies.purger import Purger
 from server.cluster.etcd import Condition, EtcdError
 from server.cluster.log.archive import ArchiveManifest, ClusterArchive
 from server.cluster.log.cluster_log import ClusterLog
 from server.cluster.log.tail import LogTail, PendingBatch
 from server.cluster.membership import Lease, Ownership
+from server.cluster.replicas.open_replicas import OpenReplicas
+from server.cluster.replicas.purger import Purger
 from tests.cluster.simulator.simulated_machine import SimulatedClock
 from tests.cluster.simulator.simulated_node import SimulatedNode
 
@@ -25,7 +25,7 @@ _conditions = LogTail._conditions
 _append_conditions = LogTail._append_conditions
 _write_manifest = ClusterArchive._write_manifest
 _extend = Lease._extend
-_acquire_copy = OpenCopies.acquire
+_acquire_replica = OpenReplicas.acquire
 
 
 def _omit_condition(index: int) -> AbstractContextManager[Any]:
@@ -90,9 +90,9 @@ def _repeat_commands() -> Iterator[None]:
         yield
 
 
-def _acquire_any(copies: OpenCopies, name: str, max_staleness: float) -> Tenant | None:
-    """Return a copy however old it is."""
-    return _acquire_copy(copies, name, math.inf)
+def _acquire_any(replicas: OpenReplicas, name: str, max_staleness: float) -> Tenant | None:
+    """Return a replica however old it is."""
+    return _acquire_replica(replicas, name, math.inf)
 
 
 def _skip_tail(log: ClusterLog) -> None:
@@ -109,13 +109,13 @@ CONTROLS: dict[str, Callable[[], AbstractContextManager[Any]]] = {
     "old-keys-remain": lambda: patch.object(
         ArchiveManifest, "has_purged", lambda it, position: position <= it.position
     ),
-    "old-copies-remain": lambda: patch.object(Purger, "_delete_copy", lambda *arguments: True),
+    "old-replicas-remain": lambda: patch.object(Purger, "_delete_replica", lambda *arguments: True),
     "no-read-guard": lambda: patch.object(ClusterLog, "is_current", lambda log: True),
     "guard-from-response": lambda: patch.object(Lease, "_extend", _extend_from_response),
     "retry-at-new-position": _repeat_commands,
     "acknowledge-before-log": lambda: patch.object(ClusterLog, "append", _acknowledge_first),
     "journal-before-log": lambda: patch.object(ClusterLog, "append", _commit_first),
     "owner-reads-after-handover": lambda: patch.object(Ownership, "give_up", lambda ownership: None),
-    "copies-of-any-age": lambda: patch.object(OpenCopies, "acquire", _acquire_any),
+    "replicas-of-any-age": lambda: patch.object(OpenReplicas, "acquire", _acquire_any),
     "owner-skips-tail": lambda: patch.object(ClusterLog, "catch_up", _skip_tail),
 }

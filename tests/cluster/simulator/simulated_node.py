@@ -26,14 +26,14 @@ from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant_source import OpenedLog
 from memql.errors import Refusal
 from server.cluster.archiver import Archiver
-from server.cluster.copies.follower import Follower
-from server.cluster.copies.open_copies import OpenCopies
-from server.cluster.copies.purger import Purger
-from server.cluster.copies.tenant_handover import TenantHandover
 from server.cluster.etcd import EtcdError
 from server.cluster.keys import ClusterKeys
 from server.cluster.log.cluster_log import ClusterLog
 from server.cluster.membership import Membership
+from server.cluster.replicas.follower import Follower
+from server.cluster.replicas.open_replicas import OpenReplicas
+from server.cluster.replicas.purger import Purger
+from server.cluster.replicas.tenant_handover import TenantHandover
 from server.cluster.tenants import ClusterTenants
 from server.config.cluster_settings import ClusterSettings
 from tests.cluster.etcd_twin import EtcdTwin
@@ -50,7 +50,7 @@ _CLIENT_TIMEOUT_SECONDS = 0.7
 
 
 class OpenTenant:
-    """A tenant that its node owns, or a copy of one."""
+    """A tenant that its node owns, or a replica of one."""
 
     def __init__(self, log: RecordLog, index: ItemIndex, clock: SimulatedClock) -> None:
         assert isinstance(log, ClusterLog)
@@ -112,29 +112,29 @@ class NodeFiles:
         """Return the tenant if a request uses it."""
         return self.open_tenants() if self._node.is_busy else []
 
-    # Copies
+    # Replicas
 
     def is_open(self, name: str) -> bool:
         return self._node.tenant is not None
 
-    def open_copy(self, name: str, open_log: Callable[[Path, SimulatedClock], OpenedLog]) -> OpenTenant | None:
+    def open_replica(self, name: str, open_log: Callable[[Path, SimulatedClock], OpenedLog]) -> OpenTenant | None:
         node, opened_log = self._node, list[OpenedLog]()
         if node.is_busy or node.tenant:
             return None
-        node.is_opening_copy = True
+        node.is_opening_replica = True
         try:
             self.run_closed(name, lambda: opened_log.append(open_log(node.directory, node.clock)))
         finally:
-            node.is_opening_copy = False
+            node.is_opening_replica = False
         (log,) = opened_log
         node.tenant = None if isinstance(log, JournalDamage | Refusal) else OpenTenant(*log, node.clock)
         return node.tenant
 
-    def acquire_if_open(self, name: str, *, is_copy: bool) -> OpenTenant | None:
-        return self._node.tenant if self._node.has_copy else None
+    def acquire_if_open(self, name: str, *, is_replica: bool) -> OpenTenant | None:
+        return self._node.tenant if self._node.has_replica else None
 
     def release(self, name: str) -> None:
-        """Do nothing: what uses a copy does not wait."""
+        """Do nothing: what uses a replica does not wait."""
 
     def run_open(self, tenant: OpenTenant, action: Callable[[], None]) -> None:
         if not self._node.is_busy and self._node.tenant is tenant:
@@ -154,7 +154,7 @@ class NodeFiles:
         self._node.directory.mkdir()
 
     def purge_files(self, name: str) -> bool:
-        if self._node.is_busy or self._node.has_copy:
+        if self._node.is_busy or self._node.has_replica:
             return False
         self._node.is_busy = True
         tenant = self._node.open_tenant()
@@ -190,17 +190,17 @@ class SimulatedNode:
         self._tenants = ClusterTenants(self.network, KEYS, self._membership, self.clock, storage, SETTINGS)
         self.is_busy = False
         """Whether a task uses the tenant, or its files."""
-        self.is_opening_copy = False
-        """Whether that is so because it opens a copy."""
+        self.is_opening_replica = False
+        """Whether that is so because it opens a replica."""
         files = cast(TenantRegistry, NodeFiles(self))
-        self.copies = OpenCopies(self._tenants, files)
-        handover = TenantHandover(self._tenants, files, self.copies)
+        self.replicas = OpenReplicas(self._tenants, files)
+        handover = TenantHandover(self._tenants, files, self.replicas)
         for interval, action in (
             (LEASE_SECONDS / 4, self._membership.renew),
             (None, self._membership.update),
             (0.25, handover.open),
-            (0.5, self.copies.open_requested),
-            (0.1, self.copies.follow),
+            (0.5, self.replicas.open_requested),
+            (0.1, self.replicas.follow),
             (1.0, Archiver(self._tenants).run),
             (1.0, self._tenants.space.run),
             (0.5, Purger(self._tenants, files).run),
@@ -225,14 +225,15 @@ class SimulatedNode:
     # Requests
 
     @property
-    def has_copy(self) -> bool:
+    def has_replica(self) -> bool:
         """Whether the open tenant belongs to another node, or did until now."""
         return self.tenant is not None and self.tenant.log.is_follower
 
-    def read_copy(self, max_staleness: float) -> int | None:
-        """Return the oldest position that a read of this node's copy may show now; None if the owner has to respond."""
+    def read_replica(self, max_staleness: float) -> int | None:
+        """Return the oldest position that a read of this node's replica may show now; None if the owner has to
+        respond."""
         is_paused = self.process.is_killed or self._scheduler.time < self.process.paused_until
-        tenant = None if is_paused else self.copies.acquire(TENANT, max_staleness)
+        tenant = None if is_paused else self.replicas.acquire(TENANT, max_staleness)
         return tenant.readiness.min_position if tenant else None
 
     def request(self, command: Command | None, key: str | None = None) -> Receipt | Refusal | int | None:
@@ -245,7 +246,7 @@ class SimulatedNode:
         return reply.value if reply.wait(_CLIENT_TIMEOUT_SECONDS) else None
 
     def _accept(self, pending: PendingCommand | None, reply: Reply) -> None:
-        if pending is None and self.tenant and not self.has_copy:
+        if pending is None and self.tenant and not self.has_replica:
             self._read(self.tenant, reply)
         elif pending is None and self._membership.find_other_owner(0):
             reply.receive(NOT_OWNER)
@@ -260,12 +261,12 @@ class SimulatedNode:
                 self._wakeup = Reply(self._scheduler)
                 self._wakeup.wait()
             is_owner = self._membership.find_ownership(0) is not None
-            has_copy = self.has_copy or self.is_opening_copy
-            if is_owner if has_copy else self.is_busy:
+            has_replica = self.has_replica or self.is_opening_replica
+            if is_owner if has_replica else self.is_busy:
                 self._scheduler.sleep(0.01)
                 continue
             requests, self._queue = self._queue, []
-            if has_copy:
+            if has_replica:
                 for _, reply in requests:
                     reply.set(NOT_OWNER)
                 continue

@@ -113,8 +113,8 @@ class Simulation:
         self.clients = [Client(number, self.nodes, self.scheduler, Random(self.random.random())) for number in range(3)]
         self.reads: list[tuple[float, int]] = []
         """Start and position of each read."""
-        self.copy_reads: list[tuple[float, int]] = []
-        """The same for reads of copies. The start is earlier by the staleness that they accept."""
+        self.replica_reads: list[tuple[float, int]] = []
+        """The same for reads of replicas. The start is earlier by the staleness that they accept."""
         self._checked_files: set[tuple[str, int]] = set()
         """Files of the archive, with the number of erasures that were complete when they were checked."""
         process = Process()
@@ -149,20 +149,20 @@ class Simulation:
             position = node.request(None)
             if isinstance(position, int):
                 self.reads.append((started_at, position))
-            self._read_copy(node)
+            self._read_replica(node)
             self._check_purged_archive()
             self.scheduler.sleep(0.15)
 
-    def _read_copy(self, node: SimulatedNode) -> None:
-        """Read the copy of a node. It must not have what was erased, as soon as the erasure is complete."""
+    def _read_replica(self, node: SimulatedNode) -> None:
+        """Read the replica of a node. It must not have what was erased, as soon as the erasure is complete."""
         max_staleness = self.random.choice((0.5, 1, 3))
-        position = node.read_copy(max_staleness)
+        position = node.read_replica(max_staleness)
         if position is not None:
             # Clocks may differ in speed by ten per cent.
-            self.copy_reads.append((self.scheduler.time - 1.1 * max_staleness, position))
+            self.replica_reads.append((self.scheduler.time - 1.1 * max_staleness, position))
             erasures = [erasure for client in self.clients for erasure in client.erasures]
             if erasures and position < max(erasures) and not self.twin.read_keys(KEYS.purges):
-                raise Violation(f"a copy at position {position} has what was erased at {max(erasures)}")
+                raise Violation(f"a replica at position {position} has what was erased at {max(erasures)}")
 
     def _check_purged_archive(self) -> None:
         """Once an erasure is complete, the archive must never have its content, or the key of earlier records."""
@@ -254,7 +254,7 @@ class Simulation:
             if wrong := client.refused & titles.keys():
                 raise Violation(f"refused, but written: {wrong}")
         self._check_reads(self.reads)
-        self._check_reads(self.copy_reads)
+        self._check_reads(self.replica_reads)
         self._check_erasures([record for _, record in records])
         self._check_archive([stored_record for stored_record, _ in records])
         for node in self.nodes:
@@ -344,7 +344,8 @@ class Simulation:
         acknowledged = sum(len(client.acknowledged) for client in self.clients)
         unknown = sum(len(client.unknown) for client in self.clients)
         writes = f"{acknowledged} acknowledged, {unknown} unknown"
-        return f"{self.scheduler.step_count} steps, {writes}, {len(self.reads)} reads, {len(self.copy_reads)} of copies"
+        reads = f"{len(self.reads)} reads, {len(self.replica_reads)} of replicas"
+        return f"{self.scheduler.step_count} steps, {writes}, {reads}"
 
 
 def simulate(seed: int, control: str | None = None) -> Simulation:

@@ -7,7 +7,7 @@ import pytest
 from server.config.request_limits import RequestLimits
 from server.graphql.execution.documents import document_id
 from tests.harness.clients.typed_api import TYPES, TypedApi, codes
-from tests.server.conftest import HAS_COPIES
+from tests.server.conftest import HAS_REPLICAS
 
 INFER = "{ typedefs { inferred } }"
 
@@ -79,7 +79,7 @@ async def test_change_says_what_it_breaks_and_can_be_previewed_and_undone(api):
     preview = await api.apply(renamed, dryRun=True)
     assert preview["additions"] == ["Tool.pledge"]
     assert "Tool.deposit was removed." in [each.removeprefix("Field ") for each in preview["breakingChanges"]]
-    known = [] if HAS_COPIES else ["query Deposits"]  # The owner doesn't know what was read from a copy.
+    known = [] if HAS_REPLICAS else ["query Deposits"]  # The owner doesn't know what was read from a copy.
     assert [each.partition(":")[0] for each in preview["brokenOperations"]] == known
     assert set(codes(await api.try_types(renamed))) == {"BREAKING_CHANGE"}
     first = await api.apply(renamed, force=True)

@@ -1,4 +1,4 @@
-"""Report to the owner of a tenant which items the searches of its copies have found. Otherwise, retention rules would
+"""Report to the owner of a tenant which items the searches of its replicas have found. Otherwise, retention rules would
 forget what is only read by way of other nodes. The report also has the numbers of searches, for analytics.
 
 A node writes its counts to etcd. The owner deletes them there, and adds them to its own. As on a single server, the

@@ -1,9 +1,9 @@
-"""Both sides of a handover. The next owner of a shard opens copies of its tenants while the present one still serves
+"""Both sides of a handover. The next owner of a shard opens replicas of its tenants while the present one still serves
 them, so that requests need not wait for it."""
 
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
-from server.cluster.copies.open_copies import OpenCopies
+from server.cluster.replicas.open_replicas import OpenReplicas
 from server.cluster.tenants import ClusterTenants
 
 _EARLY_TENANTS = 16
@@ -13,10 +13,10 @@ _EARLY_TENANTS = 16
 class TenantHandover:
     """The tenants that this node gives away or gets. `open` must be called all the time."""
 
-    def __init__(self, tenants: ClusterTenants, registry: TenantRegistry, copies: OpenCopies) -> None:
+    def __init__(self, tenants: ClusterTenants, registry: TenantRegistry, replicas: OpenReplicas) -> None:
         self._tenants = tenants
         self._registry = registry
-        self._copies = copies
+        self._replicas = replicas
         tenants.membership.list_open_tenants = self._list_open_tenants
         tenants.membership.is_in_use = self._is_in_use
 
@@ -36,6 +36,6 @@ class TenantHandover:
         membership = self._tenants.membership
         for shard, handover in membership.handovers.items():
             if handover.successor == membership.node and not handover.is_ready:
-                is_open = [self._copies.open(name) for name in handover.tenants]
-                if all(is_open) and all(map(self._copies.build_stores, handover.tenants)):
+                is_open = [self._replicas.open(name) for name in handover.tenants]
+                if all(is_open) and all(map(self._replicas.build_stores, handover.tenants)):
                     membership.report_ready(shard, handover)

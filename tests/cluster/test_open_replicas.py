@@ -1,4 +1,4 @@
-"""Copies of tenants that another node owns, and that answer reads of older data."""
+"""Replicas of tenants that another node owns, and that answer reads of older data."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -12,8 +12,8 @@ from engine.model.commands import EraseItem, Remember
 from engine.model.record_format import Receipt
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
-from server.cluster.copies.usage_reports import UsageReports
 from server.cluster.etcd import Condition, Delete, Get, Operation, TransactionResult
+from server.cluster.replicas.usage_reports import UsageReports
 from tests.cluster.etcd_twin import EtcdTwin
 from tests.harness.fake_clock import SkippingClock
 from tests.harness.ledger import ME
@@ -45,20 +45,20 @@ class Pair:
         self.owner.update()
         self.other.update()
 
-    def acquire_copy(self) -> Tenant | None:
-        copy = self.other.copies.acquire("t", MAX_STALENESS)
-        if copy:
+    def acquire_replica(self) -> Tenant | None:
+        replica = self.other.replicas.acquire("t", MAX_STALENESS)
+        if replica:
             self.other.registry.release("t")
-        return copy
+        return replica
 
-    def open_copy(self) -> Tenant:
-        """Return the copy. The first read requests it."""
-        assert self.acquire_copy() is None
+    def open_replica(self) -> Tenant:
+        """Return the replica. The first read requests it."""
+        assert self.acquire_replica() is None
         for _ in range(3):
             self.follow()
-        copy = self.acquire_copy()
-        assert copy
-        return copy
+        replica = self.acquire_replica()
+        assert replica
+        return replica
 
 
 @pytest.fixture
@@ -77,53 +77,53 @@ def code_of(result: object) -> str:
     return result.problems[0].code
 
 
-def test_copy_shows_data_of_limited_age(pair: Pair, clock: SkippingClock) -> None:
+def test_replica_shows_data_of_limited_age(pair: Pair, clock: SkippingClock) -> None:
     """Also what its stores find. A node that does not learn from etcd whether there is more does not respond."""
-    copy = pair.open_copy()
-    assert read(copy, TEXTS) == read(copy, SEARCH) == ["note 1"]
+    replica = pair.open_replica()
+    assert read(replica, TEXTS) == read(replica, SEARCH) == ["note 1"]
     pair.write("note 2")
-    assert read(copy, TEXTS) == ["note 1"]
+    assert read(replica, TEXTS) == ["note 1"]
     pair.follow()
     pair.follow()
-    assert read(copy, TEXTS) == read(copy, SEARCH) == ["note 1", "note 2"]
-    assert pair.acquire_copy() is copy
+    assert read(replica, TEXTS) == read(replica, SEARCH) == ["note 1", "note 2"]
+    assert pair.acquire_replica() is replica
     clock.skipped_seconds += MAX_STALENESS
-    assert pair.acquire_copy() is None
+    assert pair.acquire_replica() is None
     pair.follow()
     pair.follow()
-    assert pair.acquire_copy() is copy
+    assert pair.acquire_replica() is replica
 
 
-def test_copy_leaves_everything_else_to_the_owner(pair: Pair, clock: SkippingClock) -> None:
+def test_replica_leaves_everything_else_to_the_owner(pair: Pair, clock: SkippingClock) -> None:
     """Reads of the current data, writes, and reads AS OF a time for which records may still arrive."""
-    copy = pair.open_copy()
+    replica = pair.open_replica()
     assert code_of(pair.other.registry.acquire("t")) == "NOT_OWNER"
     assert pair.other.registry.acquire_if_open("t") is None
-    assert code_of(copy.write_sync(Remember(text="two"), ME)) == "NOT_OWNER"
-    assert code_of(copy.preview(Remember(text="two"), ME)) == "NOT_OWNER"
-    last_time = copy.journal.last_recorded_at
-    assert copy.read_sync(lambda view: view.count(), ME, ReadOptions(as_of_time=last_time)) == 1
-    assert code_of(copy.read_sync(lambda view: view.count(), ME, ReadOptions(as_of_time=clock.now()))) == "NOT_OWNER"
+    assert code_of(replica.write_sync(Remember(text="two"), ME)) == "NOT_OWNER"
+    assert code_of(replica.preview(Remember(text="two"), ME)) == "NOT_OWNER"
+    last_time = replica.journal.last_recorded_at
+    assert replica.read_sync(lambda view: view.count(), ME, ReadOptions(as_of_time=last_time)) == 1
+    assert code_of(replica.read_sync(lambda view: view.count(), ME, ReadOptions(as_of_time=clock.now()))) == "NOT_OWNER"
 
 
-def test_next_owner_continues_with_its_copy(pair: Pair) -> None:
-    """A read that has begun on the copy is finished."""
-    copy = pair.other.copies.acquire("t", MAX_STALENESS) or pair.open_copy()
-    assert pair.other.copies.acquire("t", MAX_STALENESS) is copy
+def test_next_owner_continues_with_its_replica(pair: Pair) -> None:
+    """A read that has begun on the replica is finished."""
+    replica = pair.other.replicas.acquire("t", MAX_STALENESS) or pair.open_replica()
+    assert pair.other.replicas.acquire("t", MAX_STALENESS) is replica
     pair.write("note 2")
     pair.owner.membership.leave()
     pair.other.update()
     pair.other.update()
-    assert pair.other.open() is copy
-    assert isinstance(copy.write_sync(Remember(text="note 3"), ME), Receipt)
-    assert read(copy, TEXTS) == ["note 1", "note 2", "note 3"]
+    assert pair.other.open() is replica
+    assert isinstance(replica.write_sync(Remember(text="note 3"), ME), Receipt)
+    assert read(replica, TEXTS) == ["note 1", "note 2", "note 3"]
     pair.other.registry.release("t")
     pair.other.registry.release("t")
 
 
-def test_erased_content_leaves_a_copy_that_is_read(pair: Pair, tmp_path: Path) -> None:
-    """The copy is closed, deleted, and opened again."""
-    copy = pair.open_copy()
+def test_erased_content_leaves_a_replica_that_is_read(pair: Pair, tmp_path: Path) -> None:
+    """The replica is closed, deleted, and opened again."""
+    replica = pair.open_replica()
     assert find_in_files(tmp_path / "b", "note 1")
     assert isinstance(pair.tenant.write_sync(EraseItem(id=pair.first_id), ME), Receipt)
     pair.write("note 2")
@@ -132,63 +132,65 @@ def test_erased_content_leaves_a_copy_that_is_read(pair: Pair, tmp_path: Path) -
     pair.other.purger.run()
     pair.owner.purger.run()
     assert pair.tenant.find_unpurged_places() == ()
-    assert copy.journal.is_closed
-    assert read(pair.open_copy(), TEXTS) == ["note 2"]
+    assert replica.journal.is_closed
+    assert read(pair.open_replica(), TEXTS) == ["note 2"]
     assert not find_in_files(tmp_path, "note 1")
 
 
-def test_copy_is_closed_when_nobody_reads_it(pair: Pair) -> None:
-    copy = pair.open_copy()
+def test_replica_is_closed_when_nobody_reads_it(pair: Pair) -> None:
+    replica = pair.open_replica()
     for _ in range(5):
         pair.follow(30)
     pair.follow()
-    assert pair.acquire_copy() is copy
+    assert pair.acquire_replica() is replica
     for _ in range(12):
         pair.follow(30)
-    assert copy.journal.is_closed
+    assert replica.journal.is_closed
     assert not pair.other.registry.is_open("t")
 
 
-def test_copy_of_a_deleted_tenant_is_closed(pair: Pair) -> None:
-    copy = pair.open_copy()
-    deletions = Delete(KEYS.tenants + b"t"), Delete(KEYS.trim_mark(copy.journal.uid))
+def test_replica_of_a_deleted_tenant_is_closed(pair: Pair) -> None:
+    replica = pair.open_replica()
+    deletions = Delete(KEYS.tenants + b"t"), Delete(KEYS.trim_mark(replica.journal.uid))
     pair.other.tenants.etcd.transact((), deletions)
     pair.follow()
     pair.follow()
-    assert copy.journal.is_closed
+    assert replica.journal.is_closed
 
 
-def test_owner_learns_what_searches_of_copies_find(pair: Pair) -> None:
+def test_owner_learns_what_searches_of_replicas_find(pair: Pair) -> None:
     """Retention rules look at it."""
-    copy = pair.open_copy()
-    copy.count_use([pair.first_id, pair.first_id])
+    replica = pair.open_replica()
+    replica.count_use([pair.first_id, pair.first_id])
     for node in (pair.other, pair.owner, pair.other):
         UsageReports(node.tenants, node.registry).run()
-    assert copy.take_use_counts() == {}
+    assert replica.take_use_counts() == {}
     assert pair.tenant.take_use_counts() == {pair.first_id: 2}
 
 
-def test_owner_learns_the_numbers_of_searches_of_copies(pair: Pair) -> None:
+def test_owner_learns_the_numbers_of_searches_of_replicas(pair: Pair) -> None:
     """Except those of a principal that was erased while they were on their way."""
-    copy = pair.open_copy()
+    replica = pair.open_replica()
     for principal, is_empty in (("ann b", False), ("ann b", True), ("bob", False)):
-        copy.count_search(principal, is_empty=is_empty)
+        replica.count_search(principal, is_empty=is_empty)
     UsageReports(pair.other.tenants, pair.other.registry).run()
     pair.tenant.search_counts.erase("bob")
     UsageReports(pair.owner.tenants, pair.owner.registry).run()
-    assert copy.search_counts.take() == []
+    assert replica.search_counts.take() == []
     assert pair.tenant.take_use_counts() == {}
     totals = pair.tenant.search_counts.read(None, 0, 2**62)
     assert (totals.by_principal, sum(empty for _, _, empty in totals.by_time)) == ({"ann b": 2}, 1)
 
 
-def test_copies_ask_together_for_new_records(pair: Pair, clock: SkippingClock, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_replicas_ask_together_for_new_records(
+    pair: Pair, clock: SkippingClock, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """In a way that does not make etcd read all records of their logs."""
     for name in ("t2", "t3"):
         assert isinstance(pair.owner.registry.acquire(name), Tenant)
         pair.owner.registry.release(name)
     pair.follow()
-    assert all(pair.other.copies.open(name) for name in ("t", "t2", "t3"))
+    assert all(pair.other.replicas.open(name) for name in ("t", "t2", "t3"))
     pair.follow()
     requests, transact = list[tuple[Operation, ...]](), EtcdTwin.transact
 
@@ -200,7 +202,7 @@ def test_copies_ask_together_for_new_records(pair: Pair, clock: SkippingClock, m
 
     monkeypatch.setattr(EtcdTwin, "transact", record_request)
     clock.skipped_seconds += 1
-    pair.other.copies.follow()
+    pair.other.replicas.follow()
     (operations,) = requests
     assert len(operations) == 2 * 3
     assert not any(isinstance(operation, Get) and operation.descending for operation in operations)

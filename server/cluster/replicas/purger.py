@@ -5,9 +5,9 @@ by the owner of the tenant when nothing is left:
 
 - The owner archives the records up to the erasure. The archive then has neither files with the content, nor the keys of
   the records that etcd had until then.
-- Other nodes that have a copy of the tenant delete it. They get another one if they own the tenant again.
-- A former owner may still be archiving older records. It counts as a node with a copy, which it deletes only when it
-  has finished. So the owner deletes the unused files of the archive again when no copy is left.
+- Other nodes that have a replica of the tenant delete it. They get another one if they own the tenant again.
+- A former owner may still be archiving older records. It counts as a node with a replica, which it deletes only when it
+  has finished. So the owner deletes the unused files of the archive again when no replica is left.
 """
 
 from engine.database.journal.salvage import find_uid
@@ -55,32 +55,36 @@ class Purger:
     def _purge(self, uid: bytes, purge: KeyValue) -> dict[str, tuple[str, ...]]:
         """Do what this node can do for one tenant. If it is the owner, return the name of the tenant with the places
         that are left."""
-        tenants, prefix = self._tenants, self._tenants.keys.copies(uid)
-        # First the ownership: a previous owner could add its copy until it has ended.
+        tenants, prefix = self._tenants, self._tenants.keys.replicas(uid)
+        # First the ownership: a previous owner could add its replica until it has ended.
         is_deleted, tail = purge.value == DELETED, tenants.open_tail(uid)
-        copies = {
+        replicas = {
             pair.key.removeprefix(prefix).decode(): pair
             for pair in tenants.etcd.transact((), (Get(prefix, prefix_end(prefix)),)).responses[0]
         }
-        own_copy = copies.pop(tenants.membership.node, None)
-        if own_copy and (is_deleted or self._has_other_owner(uid)) and not self._delete_copy(uid, own_copy, is_deleted):
+        own_replica = replicas.pop(tenants.membership.node, None)
+        if (
+            own_replica
+            and (is_deleted or self._has_other_owner(uid))
+            and not self._delete_replica(uid, own_replica, is_deleted)
+        ):
             return {}
         if tail is None:
             return {}
-        name = own_copy.value.decode() if own_copy else uid.hex()
+        name = own_replica.value.decode() if own_replica else uid.hex()
         is_completed = (uid, purge.changed) in self._completed
-        if not is_completed or not copies:
+        if not is_completed or not replicas:
             if is_deleted:
                 logs = tenants.keys.log(uid), tenants.keys.log_parts(uid)
                 tenants.etcd.transact((), tuple(Delete(each, prefix_end(each)) for each in logs))
                 tenants.archive.delete(uid)
             else:
                 _purge_archive(tail, tenants.membership.node, int(purge.value, 16))
-                if own_copy and not is_completed and not self._registry.purge_files(name):
-                    return {name: (tenants.membership.node, *copies)}
+                if own_replica and not is_completed and not self._registry.purge_files(name):
+                    return {name: (tenants.membership.node, *replicas)}
             self._completed.add((uid, purge.changed))
-        if copies:
-            return {name: tuple(copies)}
+        if replicas:
+            return {name: tuple(replicas)}
         conditions = (
             Condition(purge.key, purge.changed, "changed"),
             tail.ownership.condition,
@@ -91,9 +95,9 @@ class Purger:
     def _has_other_owner(self, uid: bytes) -> bool:
         return bool(self._tenants.membership.find_other_owner(self._tenants.keys.shard_of(uid)))
 
-    def _delete_copy(self, uid: bytes, copy: KeyValue, is_deleted: bool) -> bool:
+    def _delete_replica(self, uid: bytes, replica: KeyValue, is_deleted: bool) -> bool:
         """Delete the files of a tenant on this node. Return False if it is busy, or has become the owner."""
-        name = copy.value.decode()
+        name = replica.value.decode()
         directory = self._registry.directory(name)
         if find_uid(directory) in (uid, None):  # else another tenant has this name now
             with self._registry.maintain(name) as refusal:
@@ -101,7 +105,7 @@ class Purger:
                     return False
                 if directory.exists() and find_uid(directory) in (uid, None):
                     self._registry.delete_closed(name)
-        self._tenants.etcd.transact((Condition(copy.key, copy.changed, "changed"),), (Delete(copy.key),))
+        self._tenants.etcd.transact((Condition(replica.key, replica.changed, "changed"),), (Delete(replica.key),))
         return True
 
 

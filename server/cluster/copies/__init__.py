@@ -1,1 +1,0 @@
-"""The copies of tenants on the nodes that do not own them."""

@@ -1,0 +1,1 @@
+"""The replicas of tenants on the nodes that do not own them."""
