@@ -66,6 +66,8 @@ def test_typed_read_of_one_journal_is_answered(busy_shop):
         "MATCH (o:Order) WITH count(o) AS n CREATE (:Product {sku: 9, n: n, domain: 'organization'})",
         "MATCH (s:Supplier) WHERE EXISTS { (s)-[*2]-(:Order) } SET s.n = 1",
         "MATCH (s:Supplier) WHERE EXISTS { (s) (()--()){2} (:Order) } SET s.n = 1",
+        "MATCH (a:Order|Product) WITH count(a) AS n, collect(a) AS found MATCH (p:Product) SET p.n = n",
+        "MATCH (p:Product) CALL (p) { MATCH (p)<--(o:Order) RETURN count(o) AS n } SET p.n = n",
         "MATCH (p:Product {sku: 1}) SET p.n = 7 RETURN COUNT { (p)<--(:Order) }",
     ],
 )
@@ -149,3 +151,26 @@ def test_creation_of_an_ordered_product_is_not_undone(shop, caller):
         assert shop.undo(caller, product).code == "IN_USE"
         assert shop.undo(user, order).code is None
     assert shop.undo(caller, product).code is None
+
+
+def test_read_of_the_past_counts_deleted_orders(shop):
+    shop.order(ANN, 1, 1)
+    now = shop.db.user(ANN).query("RETURN toString(datetime()) AS now")[0]["now"]
+    shop.mutate(ANN, "deleteOrder(number: 1)")
+    assert shop.typed(ADMIN, "{ product(sku: 1) { sold } }").value == {"sold": 0}
+    assert shop.typed(ADMIN, f'{{ product(sku: 1, asOf: {{time: "{now}"}}) {{ sold }} }}').code == "PARTITION_REQUIRED"
+    assert shop.typed(ADMIN, f'{{ order(number: 1, asOf: {{time: "{now}"}}) {{ size }} }}').value == {"size": 1}
+
+
+def test_private_node_of_a_shared_type_is_not_overlooked(shop):
+    assert shop.execute(ANN, "CREATE (:Product {sku: 77, domain: 'user'})").code is None
+    assert shop.typed(ADMIN, "{ products { totalCount } }").code == "PARTITION_REQUIRED"
+    assert shop.typed(ADMIN, "{ product(sku: 77) { _owner } }").value == {"_owner": ANN}
+
+
+def test_verbs_are_checked_like_updating_clauses(shop):
+    for domain in ("user", "organization"):
+        shop.execute(SERVICE, f"CREATE (:Memory {{text: 'of the {domain}', domain: '{domain}'}})")
+    correction = "MATCH (m:Memory {text: 'of the organization'}) CORRECT m SET m.category ="
+    assert shop.execute(SERVICE, f"{correction} toString(COUNT {{ (:Memory) }})").code == "SPANS_PARTITIONS"
+    assert shop.execute(SERVICE, f"{correction} 'note'").code is None
