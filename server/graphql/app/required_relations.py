@@ -91,9 +91,13 @@ class RequiredRelations:
             rows = self._reader.follow(field, versions)
             dependents = np.delete(versions, rows.lists[rows.versions != state.dense])
             if len(dependents):
-                message = f"a `{node.name}` needs this node as its `{field.name}`"
-                hint = f"first give each such `{node.name}` another `{field.name}`, or delete it"
-                raise RefusedError(invalid("MISSING", message, place, hint))
+                raise refuse_deletion(node, field, place)
+
+
+def refuse_deletion(node: NodeType, field: RelationField, place: str) -> RefusedError:
+    message = f"a `{node.name}` needs this node as its `{field.name}`"
+    hint = f"first give each such `{node.name}` another `{field.name}`, or delete it"
+    return RefusedError(invalid("MISSING", message, place, hint))
 
 
 def _list_required(node: NodeType) -> list[RelationField]:
