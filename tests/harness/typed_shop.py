@@ -25,6 +25,7 @@ type Product @node(domain: ORGANIZATION) {
   n: Int
   supplier: Supplier @relationship(type: "SUPPLIES", direction: IN)
   orders: [Order!]! @relationship(type: "CONTAINS", direction: IN)
+  units: BigInt @cypher(statement: "RETURN COUNT { (this)<--(:Order) } AS n", columnName: "n")
   sold: Int @cypher(statement: "MATCH (this)<-[:CONTAINS]-(o) RETURN sum(o.n) AS sold", columnName: "sold")
 }
 type Supplier @node(domain: ORGANIZATION) {
@@ -32,6 +33,7 @@ type Supplier @node(domain: ORGANIZATION) {
   products: [Product!]! @relationship(type: "SUPPLIES", direction: OUT)
   range: Int @cypher(statement: "MATCH (this)-[:SUPPLIES]->(p) RETURN count(p) AS n", columnName: "n")
 }
+type Review @node { product: Product! @relationship(type: "RATES", direction: OUT) }
 type Order @node {
   number: Int! @unique
   n: Int

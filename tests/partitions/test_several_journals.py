@@ -36,6 +36,7 @@ def busy_shop(memql_server):
         "products(where: {not: {or: [{sold: {gt: 0}}]}}) { totalCount }",
         "products(orderBy: [{field: ORDERS_COUNT}]) { nodes { sku } }",
         "products { aggregate { sold { sum } } }",
+        "products { aggregate { unitsExact { sum } } }",
         "products { aggregate { groups(by: [SOLD]) { totalCount } } }",
         "suppliers { edges { node { products(where: {orders: {some: {}}}) { totalCount } } } }",
         "order(number: 1) { products { nodes { orders { totalCount } } } }",
@@ -174,3 +175,18 @@ def test_verbs_are_checked_like_updating_clauses(shop):
     correction = "MATCH (m:Memory {text: 'of the organization'}) CORRECT m SET m.category ="
     assert shop.execute(SERVICE, f"{correction} toString(COUNT {{ (:Memory) }})").code == "SPANS_PARTITIONS"
     assert shop.execute(SERVICE, f"{correction} 'note'").code is None
+
+
+def test_product_that_a_private_node_requires_is_not_deleted(shop):
+    assert shop.mutate(ANN, "createReview(input: {product: {connect: {sku: 1}}})").code is None
+    for journal in (None, "home"):
+        outcome = shop.send(ADMIN, "mutation { deleteProduct(sku: 1) { __typename } }", journal, "/graphql/app")
+        assert outcome.code == "MISSING"
+    assert shop.mutate(ADMIN, "deleteProduct(sku: 2)").code is None
+
+
+def test_key_of_a_new_node_is_not_looked_for_elsewhere(shop):
+    for user in (ANN, BEN):
+        shop.order(user, 1, 1)
+    orders = "[{number: 1}, {number: 2, repeats: {connect: {number: 1}}}]"
+    assert shop.mutate(ADMIN, f"createOrders(input: {orders})").code is None

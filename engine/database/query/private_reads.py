@@ -25,8 +25,7 @@ from memql.ir import Expression, Variable, updates
 from memql.ir.visitor import conjuncts, free_variables, subexpressions, walk_ir
 from memql.ir.write_steps import WriteStep
 from memql.syntax.ast import Direction
-
-_OPPOSITE: Mapping[Direction, Direction] = {"out": "in", "in": "out"}
+from memql.syntax.ast.expressions import OPPOSITE_DIRECTIONS
 
 
 @dataclass(frozen=True, slots=True)
@@ -164,7 +163,7 @@ class _EntryFinder:
     def _describe_end(self, step: ir.RelationStep, node: Variable) -> Entry:
         if node == step.left:
             return Entry(self._find_match(node), self._find_match(step.right), step.direction, step.kinds)
-        direction = _OPPOSITE.get(step.direction, step.direction)
+        direction = OPPOSITE_DIRECTIONS[step.direction]
         return Entry(self._find_match(node), self._find_match(step.left), direction, step.kinds)
 
     def _find_match(self, variable: Variable) -> NodeMatch:

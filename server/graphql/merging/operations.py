@@ -190,7 +190,7 @@ TYPED_RULES: Mapping[tuple[str, bool], Rule] = {
     ("page", False): Rule(refuse, "A list of another type is refused."),
     ("node", True): _BY_KEYS,
     ("node", False): _BY_KEYS,
-    ("write", True): replace(_BY_KEYS, is_for_all=True),
+    ("write", True): replace(_BY_KEYS, is_for_all=True, check_home=typed_fields.check_deletion),
     ("write", False): _BY_KEYS,
     ("changes", True): _CHANGES,
     ("changes", False): _CHANGES,

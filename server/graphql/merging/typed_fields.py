@@ -5,6 +5,7 @@ import asyncio
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import replace
+from itertools import product
 from typing import Any
 
 from graphql import GraphQLResolveInfo
@@ -21,7 +22,9 @@ from engine.tenant.tenant import Tenant
 from memql import ir
 from memql.catalog.partitions import HOME, Partition, describe_partition
 from memql.errors import Refusal, conflict, invalid
+from memql.syntax.quoting import quote_member
 from server.graphql.app.inputs import ID
+from server.graphql.app.required_relations import refuse_deletion
 from server.graphql.app.rows import RowReader
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context
@@ -29,9 +32,10 @@ from server.graphql.journal_calls.calls import decode_principal, encode_principa
 from server.graphql.merging.feeds import follow_all
 from server.graphql.merging.places import has_request, locate
 from server.graphql.merging.root_field import Answer, RootField, check_answers, require_partition
-from server.graphql.merging.typed_reads import THIS, TypedReads
+from server.graphql.merging.typed_reads import THIS, TypedReads, format_arrow
 from server.graphql.queries.arguments import read_options
 from server.graphql.types.errors import error_of
+from server.routing.routes import PARTITION_REQUIRED
 from server.typedefs.definitions import NodeType
 
 _OWN, _SHARED, _OF_ANOTHER = range(3)
@@ -41,17 +45,48 @@ _OWN, _SHARED, _OF_ANOTHER = range(3)
 async def run_field(field: RootField) -> Answer:
     reads = TypedReads(field.info)
 
-    async def check_reads(journal: Partition) -> None:
-        call = {
-            "principal": encode_principal(field.context.principal),
-            "queries": reads.queries,
-            "reads_past": reads.reads_past,
-            "memories_field": reads.memories_field,
-        }
-        others = [partition for partition in field.journals[1:] if partition != journal and reads.queries]
-        await gather(lambda partition: field.call(partition, "check_reads", call), others)
+    async def check(journal: Partition) -> None:
+        await _check_queries(field, journal, reads.queries, reads.memories_field, reads_past=reads.reads_past)
+        if journal == HOME and reads.is_deletion:
+            await check_deletion(field)
 
-    return await field.run_alone(await _find_journal(field, reads), check_reads)
+    return await field.run_alone(await _find_journal(field, reads), check)
+
+
+async def _check_queries(
+    field: RootField, journal: Partition, queries: Mapping[str, str], memories_field: str | None, *, reads_past: bool
+) -> None:
+    call = {
+        "principal": encode_principal(field.context.principal),
+        "queries": queries,
+        "reads_past": reads_past,
+        "memories_field": memories_field,
+    }
+    others = [partition for partition in field.journals[1:] if partition != journal and queries]
+    await gather(lambda partition: field.call(partition, "check_reads", call), others)
+
+
+async def check_deletion(field: RootField) -> None:
+    """Raise `RefusedError` if a mutation at home deletes a node to which a private one has a required relation."""
+    reads = TypedReads(field.info)
+    dependents = [
+        (node, relation)
+        for node in reads.api.types.nodes.values()
+        for relation in node.relations
+        if relation.type.name == reads.node.name and relation.type.is_required and not relation.type.is_list
+    ]
+    if not (reads.is_deletion and reads.own_key and dependents) or await has_request(field, HOME, "idempotencyKey"):
+        return
+    (answer,) = check_answers([await field.inspect(HOME, "find_keys")])
+    for (_, _, id_), (node, relation) in product(answer.notes["matches"][0], dependents):
+        pattern = f"(:{quote_member(node.label)}){format_arrow(relation)}({THIS})"
+        query = f"MATCH {pattern} WHERE id({THIS}) = '{id_}' RETURN 1"
+        try:
+            await _check_queries(field, HOME, {relation.name: query}, None, reads_past=False)
+        except RefusedError as error:
+            if error.refusal.problems[0].code != PARTITION_REQUIRED:
+                raise
+            raise refuse_deletion(node, relation, "") from None
 
 
 async def _find_journal(field: RootField, reads: TypedReads) -> Partition:
@@ -92,9 +127,11 @@ async def _locate_keys(field: RootField, reads: TypedReads) -> set[Partition]:
     journals: set[Partition] = set()
     for index, (node, key) in enumerate(reads.keys):
         matches = [match for answer in answers for match in answer.notes["matches"][index]]
-        if not matches:  # The field fails here, before it comes to the other keys.
+        if not matches and key is reads.own_key:  # The field fails before it comes to the other keys.
             break
-        rank, journal = min(matches, key=lambda match: match[0])
+        if not matches:
+            continue
+        rank, journal, _ = min(matches, key=lambda match: match[0])
         if rank == _OF_ANOTHER and len(matches) > 1:
             message = f"several owners have a `{node.name}` with this `{next(iter(key))}`"
             raise RefusedError(conflict("AMBIGUOUS", message, "", f"name it by `{ID}`, or act for its owner"))
@@ -103,19 +140,19 @@ async def _locate_keys(field: RootField, reads: TypedReads) -> set[Partition]:
 
 
 async def find_keys_here(context: Context, info: GraphQLResolveInfo[Any]) -> dict[str, Any]:
-    """Return for each key of a field the rank and the journal of the nodes that this partition would choose from."""
+    """Return for each key of a field the rank, journal and ID of the nodes that this journal would choose from."""
     reads = TypedReads(info)
     partition = context.route.partition
 
-    def find(reader: RowReader, node: NodeType, key: Mapping[str, Any]) -> Sequence[tuple[int, Partition]]:
+    def find(reader: RowReader, node: NodeType, key: Mapping[str, Any]) -> Sequence[tuple[int, Partition, str]]:
         state = run_or_refuse(lambda: reader.find_by_key(node, key, ""))
         if isinstance(state, Refusal) and state.problems[0].code == "AMBIGUOUS":
-            return [(_OF_ANOTHER, partition)] * 2
+            return [(_OF_ANOTHER, partition, "")] * 2
         if (item := unwrap(state)) is None:
             return []
         if is_shared(item):
-            return [(_SHARED, HOME)]
-        return [(_OWN if item.owner == context.principal.id else _OF_ANOTHER, partition)]
+            return [(_SHARED, HOME, item.id)]
+        return [(_OWN if item.owner == context.principal.id else _OF_ANOTHER, partition, item.id)]
 
     def find_all(builder: ResponseBuilder) -> dict[str, Any]:
         reader = RowReader(reads.api, builder.view, builder.limits)

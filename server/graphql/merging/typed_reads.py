@@ -11,7 +11,7 @@ from memql.syntax.quoting import quote_member
 from server.graphql.app.classes import read_input
 from server.graphql.app.inputs import read_key_arguments
 from server.graphql.app.memories import MEMORIES
-from server.graphql.app.objects import ApiClasses, name_own_field
+from server.graphql.app.objects import ApiClasses, find_measures, name_own_field
 from server.graphql.execution.selection import RequestedField, convert_field_arguments, requested_fields
 from server.routing.routes import TYPED_FIELD
 from server.typedefs.definitions import ComputedField, Field, NodeType, RelationField
@@ -34,23 +34,29 @@ class TypedReads:
         self.keys: list[tuple[NodeType, Mapping[str, Any]]] = []
         self.reads_past = any(self.arguments.get(name) is not None for name in ("as_of", "valid_at"))
         self.memories_field: str | None = None
+        self._new_keys: set[tuple[NodeType, str]] = set()
         self._origins: dict[type, Any] = {class_: origin for origin, class_ in api.classes.items()}
         """The suffix and the types from which each class was generated."""
 
         if kind == "page":
             self.queries[node.plural] = f"MATCH (:{quote_member(node.label)}) RETURN 1"
-        if key := read_key_arguments(node, self.arguments):
-            self.keys.append((node, key))
         self._add_value(list(self.arguments.values()))
         self._add_selection(node, requested_fields(info))
+
+        # A mutation finds the nodes that it creates before all others.
+        self.keys = [(type_, key) for type_, key in self.keys if (type_, repr(key)) not in self._new_keys]
+        self.own_key = read_key_arguments(node, self.arguments)
+        if self.own_key:
+            self.keys.insert(0, (node, self.own_key))
+        self.is_deletion = kind == "write" and "input_" not in self.arguments
 
     def _add_selection(self, node: NodeType, fields: Sequence[RequestedField], *, is_aggregate: bool = False) -> None:
         for field in fields:
             self._add_value(list(field.arguments.values()))
             definition = _find_field(node, field.name)
             if node.name not in field.type_names:  # It belongs to a page, an edge, an aggregate or a payload.
-                if is_aggregate and isinstance(definition, ComputedField):
-                    self._add_field(node, definition)
+                if is_aggregate:
+                    self._add_field(node, find_measures(node).get(field.name))
                 self._add_selection(node, field.inner, is_aggregate=is_aggregate or field.name == "aggregate")
             elif definition:
                 self._add_field(node, definition)
@@ -78,6 +84,9 @@ class TypedReads:
             case ("Filter", NodeType() as node):
                 for name in read_input(value):
                     self._add_field(node, _find_field(node, name))
+            case ("CreateInput", NodeType() as node):
+                values = read_input(value)
+                self._new_keys.update((node, repr({key.name: values.get(key.name)})) for key in node.keys)
             case ("UpdateInput", NodeType() as node):
                 # A single relation replaces the one that there is.
                 for relation in node.relations:
@@ -90,13 +99,16 @@ class TypedReads:
         if isinstance(field, ComputedField):
             self._add_query(node, field.name, f"CALL ({THIS}) {{\n{field.statement.rstrip().removesuffix(';')}\n}}")
         elif isinstance(field, RelationField):
-            relation = f"-[:{quote_member(field.relation_type)}]-"
-            arrow = f"{relation}>" if field.direction == "out" else f"<{relation}"
             label = quote_member(self.api.types.nodes[field.type.name].label)
-            self._add_query(node, field.name, f"MATCH ({THIS}){arrow}(:{label})")
+            self._add_query(node, field.name, f"MATCH ({THIS}){format_arrow(field)}(:{label})")
 
     def _add_query(self, node: NodeType, name: str, clause: str) -> None:
         self.queries[f"{node.name}.{name}"] = f"MATCH ({THIS}:{quote_member(node.label)}) {clause} RETURN 1"
+
+
+def format_arrow(field: RelationField) -> str:
+    relation = f"-[:{quote_member(field.relation_type)}]-"
+    return f"{relation}>" if field.direction == "out" else f"<{relation}"
 
 
 def _find_field(node: NodeType, name: str) -> Field | None:
