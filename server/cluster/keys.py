@@ -2,7 +2,9 @@
 
 | key | value |
 |---|---|
-| `format` | version of all these keys and values; release 0.1.0 wrote the first version without this key |
+| `format` | version of the cluster; release 0.1.0 wrote the first version without this key |
+| `known/<node>` | the newest version that the node knew when it last joined |
+| `joined` | the node that has joined last |
 | `node/<node>` | URL of the node; with its lease |
 | `report/<node>` | what the node last reported about itself; it stays when the node is gone |
 | `drain/<node>` | empty: the node gives its shards to the others; with its lease if it only stops |
@@ -17,7 +19,7 @@
 | `archive` | the id of the archive |
 | `copy/<uid>/<node>` | name of the tenant: the node has files of it |
 | `purge/<uid>` | position of an erasure whose content may be left somewhere; `deleted` for a deleted tenant |
-| `use/<uid>/<node>` | how often searches of a copy on the node have found each item |
+| `use/<uid>/<node>` | how often searches of a replica on the node have found each item |
 | `webhook/<uid>/<name>` | the webhooks of a tenant with their progress, in a format with a number of its own |
 | `deadline/<uid>/<name>` | empty: the owner opens the tenant for its retention rules |
 | `credential/<table>/<id>` | an API key, an account, a login or a session, as the nodes have them in their files |
@@ -47,6 +49,15 @@ class ClusterKeys:
     @cached_property
     def format(self) -> bytes:
         return self._key("format")
+
+    @cached_property
+    def known_versions(self) -> bytes:
+        """The common prefix of the newest versions that the nodes know."""
+        return self._key("known", "")
+
+    @cached_property
+    def last_join(self) -> bytes:
+        return self._key("joined")
 
     @cached_property
     def nodes(self) -> bytes:
@@ -129,17 +140,17 @@ class ClusterKeys:
         return self._key("archive")
 
     @cached_property
-    def all_copies(self) -> bytes:
+    def all_replicas(self) -> bytes:
         """The common prefix of the nodes that have files of tenants."""
         return self._key("copy", "")
 
-    def copies(self, uid: bytes) -> bytes:
+    def replicas(self, uid: bytes) -> bytes:
         """Return the common prefix of the nodes that have files of a tenant."""
         return self._key("copy", uid.hex(), "")
 
     @cached_property
     def all_use_reports(self) -> bytes:
-        """The common prefix of what the nodes report about searches of their copies."""
+        """The common prefix of what the nodes report about searches of their replicas."""
         return self._key("use", "")
 
     def use_reports(self, uid: bytes) -> bytes:

@@ -36,7 +36,7 @@ from server.graphql.policy.permissions import check_scopes
 from server.graphql.subscriptions.operation_stream import Operation, StreamContext
 from server.graphql.types.directives import FOR_MODEL, FOR_PROMPT
 from server.graphql.types.scalars import parse_position
-from server.partitions.routing import EACH
+from server.routing.routes import EACH
 
 CHARACTERS_PER_COST_UNIT = 10
 """Characters of an uncached document that cost as much as reading one object."""
@@ -281,7 +281,7 @@ _STREAM_REQUIRED = GraphQLError(
     "graphql-transport-ws",
     extensions={"code": "NEEDS_A_STREAM"},
 )
-_OWNER_REQUIRED = GraphQLError("a copy of the tenant can't run this operation")
+_OWNER_REQUIRED = GraphQLError("a replica of the tenant can't run this operation")
 """Nobody gets this error: the owner of the tenant runs the operation."""
 _INTROSPECTION_FORBIDDEN = GraphQLError(
     "you may not query the schema (`requests.introspection`); it is published as `schema.graphql`",

@@ -8,7 +8,7 @@ from typing import Any, TypeAlias, TypeVar
 
 from graphql import DocumentNode, GraphQLError
 
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_journal_name, check_tenant_name
@@ -22,9 +22,9 @@ from server.config.import_limits import ImportLimits
 from server.config.request_limits import RequestLimits
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.context_queue import LOCAL_CONCURRENCY, ContextQueue
-from server.partitions.copier import HomeCopier
-from server.partitions.peers import Peers
 from server.processes.server_process import ProcessEndedError, ServerProcess
+from server.routing.copier import HomeCopier
+from server.routing.peers import Peers
 from server.webhooks.dispatcher import WebhookDispatcher
 
 T = TypeVar("T")
@@ -95,12 +95,12 @@ class TenantAccess:
             self.open_failures[name] = tenant
         return tenant
 
-    def acquire_copy(self, name: str, max_staleness: float) -> Tenant | None:
-        """Return this node's copy of a tenant that another one owns, if it is at most that many seconds behind. It
+    def acquire_replica(self, name: str, max_staleness: float) -> Tenant | None:
+        """Return this node's replica of a tenant that another one owns, if it is at most that many seconds behind. It
         stays open until `release`."""
         if self.cluster is None or self.registry.is_owned(name):
             return None
-        return self.cluster.acquire_copy(name, max_staleness)
+        return self.cluster.acquire_replica(name, max_staleness)
 
     async def find_owner(self, name: str) -> str | None:
         """Return the URL of the node of the cluster that has the tenant, if it is another one. Empty if none has it

@@ -33,7 +33,7 @@ from strawberry.types.graphql import OperationType
 from engine.runtime import tracing
 from engine.runtime.cancellation import Cancellation, current_cancellation
 from engine.runtime.refusals import unwrap
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.tenant_source import check_tenant_name
 from memql.catalog.partitions import HOME
 from memql.errors import Problem, Reason, Refusal
@@ -49,14 +49,16 @@ from server.graphql.context import Context
 from server.graphql.context_queue import OVERLOADED
 from server.graphql.executable_schema import NO_SUCH_OPERATION, Schema, format_errors
 from server.graphql.execution.documents import resolve_document_id
-from server.graphql.journals.answers import find_outdated_here
-from server.graphql.journals.calls import list_relation_names_here
-from server.graphql.journals.change_cursors import find_end, find_split
+from server.graphql.journal_calls.answers import find_outdated_here
+from server.graphql.journal_calls.calls import list_relation_names_here
+from server.graphql.journal_calls.change_cursors import find_end, find_split
+from server.graphql.merging.dispatch import prepare_dispatch
+from server.graphql.merging.home_checks import check_statement_here, check_undo_here, list_undone_here
+from server.graphql.merging.merges import count_events
+from server.graphql.merging.parts import answer_call
+from server.graphql.merging.places import has_request_here, locate_here
+from server.graphql.merging.typed_fields import check_reads_here, find_keys_here
 from server.graphql.mutations.divided_proposals import write_proposed
-from server.graphql.partitions.dispatch import prepare_dispatch
-from server.graphql.partitions.merges import count_events
-from server.graphql.partitions.parts import answer_call
-from server.graphql.partitions.places import locate_here
 from server.graphql.policy.cost_rates import WINDOW_SECONDS
 from server.graphql.schema import make_schema
 from server.graphql.subscriptions.cluster import watches_cluster
@@ -85,7 +87,7 @@ from server.http.graphql_ws import Connection
 from server.http.request_body import BodyLimiter, BodyLimitError, RequestBody
 from server.http.responses import InvalidRequestError, error_response, refusal_response
 from server.json_errors import find_json_problem
-from server.partitions.routing import PARTITION_HEADER, Route, choose_route
+from server.routing.routes import PARTITION_HEADER, Route, choose_route
 
 GRAPHQL_JSON = "application/graphql-response+json"
 _MOVE_SECONDS = 0.02
@@ -128,6 +130,12 @@ class Endpoint(GraphQL[Context, None]):
         tenants.prepare_dispatch = prepare_dispatch
         tenants.peers.handlers |= {
             "field": partial(answer_call, self._create_part_context, self._execute_part),
+            "find_keys": partial(answer_call, self._create_part_context, self._execute_part, inspect=find_keys_here),
+            "check_reads": check_reads_here,
+            "check_statement": check_statement_here,
+            "check_undo": check_undo_here,
+            "list_undone": list_undone_here,
+            "has_request": has_request_here,
             "locate": locate_here,
             "list_relation_names": list_relation_names_here,
             "find_end": find_end,
@@ -217,11 +225,11 @@ class Endpoint(GraphQL[Context, None]):
             raise InvalidRequestError(405, "GET_NOT_ALLOWED", message)
         if not addressee and await self._expects_events(request, identity):
             return await self._stream_events(request, identity, tenant)
-        copy = self.forwarder.acquire_copy(request, route.journal)
-        while copy or (response := await self.forwarder.forward(request, identity, route, addressee)) is None:
-            if not copy and await self._expects_events(request, identity):
+        replica = self.forwarder.acquire_replica(request, route.journal)
+        while replica or (response := await self.forwarder.forward(request, identity, route, addressee)) is None:
+            if not replica and await self._expects_events(request, identity):
                 return await self._stream_events(request, identity, tenant)
-            context = Context(self._tenants, tenant, identity, self._limits, self._rankings, copy, route)
+            context = Context(self._tenants, tenant, identity, self._limits, self._rankings, replica, route)
             try:
                 response = await self._run_operation(request, context)
             except asyncio.CancelledError:
@@ -237,9 +245,9 @@ class Endpoint(GraphQL[Context, None]):
                 return response
             if context.next_route != route:  # Whichever node has sent the request here, this one sends it on.
                 route, addressee = context.next_route, None
-            elif not copy:
+            elif not replica:
                 await asyncio.sleep(_MOVE_SECONDS)
-            copy = None
+            replica = None
         return response
 
     async def _find_route(self, identity: Identity, tenant: str, partition: str | None) -> Route | Refusal:
@@ -458,7 +466,7 @@ class Endpoint(GraphQL[Context, None]):
         operation = await self._parse_operation(request)
         schema = await self._find_schema(context, find_endpoint(request))
         if isinstance(schema, Refusal):
-            context.needs_owner(is_read_only=False)  # A copy may lack the types only because it is behind.
+            context.needs_owner(is_read_only=False)  # A replica may lack the types only because it is behind.
             return self._create_response(request, PreExecutionError(None, [RefusalError(schema)]))
         try:
             result = await schema.execute(

@@ -18,12 +18,12 @@ from starlette.responses import Response
 
 from engine.runtime.priorities import Priority
 from engine.runtime.worker import WorkerPhase
-from engine.tenant.partition_journals import parse_journal_name
+from engine.tenant.partitions.journals import parse_journal_name
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.auth.identity import Identity
 from server.auth.metrics_token import has_metrics_token
-from server.backup_schedule import find_unprotected_seconds
+from server.backup.schedule import find_unprotected_seconds
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.graphql.tenant_access import TenantAccess
 from server.http.responses import refusal_response
@@ -207,7 +207,7 @@ class MetricsEndpoint:
             ("nodes", "Running nodes, as this one sees them.", len(status["nodes"])),
             ("owned_shards", "Shards that this node owns.", status["owned_shards"]),
             ("unowned_shards", "Shards without an owner, as this node sees them.", status["unowned_shards"]),
-            ("open_copies", "Tenants of other nodes that this one reads from its copies.", status["open_copies"]),
+            ("open_copies", "Tenants of other nodes that this one reads from its replicas.", status["open_copies"]),
             ("has_lease", "1 if this node has a lease in etcd.", status["has_lease"]),
             ("longest_renewal_seconds", "Longest time between two renewals.", status["longest_renewal_interval"]),
         ):

@@ -17,7 +17,7 @@ import uvicorn
 from engine.runtime.clock import SystemClock
 from engine.tenant.closed_tenants import ClosedTenantVisitor
 from server import __version__
-from server.backup_schedule import BackupSchedule
+from server.backup.schedule import BackupSchedule
 from server.config.embedder_choice import create_embedder, install_missing_model, warm_up
 from server.config.listener import trusted_proxy_networks
 from server.config.settings import LoadedSettings, Settings
@@ -141,6 +141,7 @@ def serve(
         process.state = app.state
     elif node:
         node.start(app.state.tenants.registry)
+        background.callback(node.close)
     app.state.tenants.settings = loaded_settings
 
     def on_listening(is_running: RunningCheck) -> None:
@@ -175,5 +176,4 @@ def serve(
     try:
         Server(config, app.state.streams, on_listening, peers, background).run(sockets=[listener])
     finally:
-        if node:
-            node.close()
+        background.close()

@@ -1,7 +1,7 @@
 """The log that decides which records a tenant has, and in which order.
 
 Without a cluster, the journal itself is the log. In a cluster, all nodes share a log, and the journal of each node is a
-copy: no journal has a record that the log does not have.
+replica: no journal has a record that the log does not have.
 """
 
 from collections.abc import Sequence
@@ -36,6 +36,10 @@ class RecordLog(Protocol):
 
     def check_space(self) -> Refusal | None:
         """Return a refusal if the log accepts no more records for now."""
+        ...
+
+    def check_version(self, record_version: int) -> Refusal | None:
+        """Return a refusal unless every process that shares the log can read records of this version."""
         ...
 
     def append(self, batch: Sequence[StoredRecord]) -> AppendOutcome | Refusal:
