@@ -5,20 +5,25 @@ if it has one finite vector of the right width for each text.
 
 APIs differ in how many texts they take at once, from ten to thousands. If a request is rejected or times out although
 a probe with one short text succeeds, its texts are sent in halves. A text that is rejected alone is the cause itself.
+They also differ in the encodings of vectors that they offer. If the probe is rejected too, it is sent with the other.
 """
 
+import base64
+import math
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from functools import partial
 from hashlib import sha256
+from typing import Literal
 
 import numpy as np
 import orjson
 import structlog
 
 from engine.embedding.calibration import REFERENCE, Calibration, Vectors, measure_calibration
-from engine.embedding.contract import trace_embedding
+from engine.embedding.contract import Embedder, trace_embedding
+from engine.embedding.late_calls import LateCalls, TimedCall
 from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
 from engine.runtime import tracing
@@ -40,6 +45,8 @@ EMPTY_TEXT = "."
 SMALLER_BATCH_SECONDS = 3_600
 """Time for which the size of batches stays at one that the API has accepted after it rejected a larger one. It isn't
 kept forever, since the cause may have been the length of those texts."""
+_TEXTS_PER_WAIT = 16
+"""A query that searches for many texts waits `read_seconds` for each so many."""
 _NAMES = ApiNames(
     title="embedding API",
     code_prefix="EMBEDDER",
@@ -47,6 +54,8 @@ _NAMES = ApiNames(
     key_variable="MEMQL_EMBEDDING_KEY",
     rejection_hint="check `embedding.model`, `embedding.dimensions` and `embedding.text_characters`",
 )
+
+_Encoding = Literal["float", "base64"]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -63,6 +72,7 @@ class EmbeddingApiOptions(ApiOptions):
     spend: float
     query_prefix: str = ""
     document_prefix: str = ""
+    read_seconds: float = 2.0
 
 
 class RemoteEmbedder:
@@ -88,6 +98,9 @@ class RemoteEmbedder:
         """A number of texts below `batch_texts` that the API accepts, and until when it is used."""
         self._calibration: Calibration | None = None
         self._calibration_lock = threading.Lock()
+        self._calibration_call: TimedCall[Calibration] | None = None
+        self._late_calls = LateCalls(clock, options.read_seconds)
+        self._encoding: _Encoding = "float"
 
     @property
     def spent(self) -> float:
@@ -102,6 +115,11 @@ class RemoteEmbedder:
     def problem(self) -> Refusal | None:
         """Why no requests are sent at the moment, or None."""
         return self._client.problem
+
+    @property
+    def is_stalled(self) -> bool:
+        """Whether texts that are being stored have waited for the API much longer than a read would."""
+        return self._late_calls.is_stalled
 
     def warm(self) -> Refusal | None:
         """Load the client. This sends no request, since that would cost money."""
@@ -118,7 +136,8 @@ class RemoteEmbedder:
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
         """Return the vectors of all texts or of none. What was embedded before a failure is discarded, but billed. If
         the API works and rejects one of the texts, the reason of the refusal is `INVALID`."""
-        return self._embed(self._options.document_prefix, texts)
+        with self._late_calls.watch(sum(map(len, texts))):
+            return self._embed(self._options.document_prefix, texts)
 
     def embed_queries(self, texts: Sequence[str]) -> Vectors | Refusal:
         return self._embed(self._options.query_prefix, texts)
@@ -140,21 +159,50 @@ class RemoteEmbedder:
                 self._calibration = result
             return self._calibration
 
+    def embed_in_time(self, texts: Sequence[str], *, are_queries: bool) -> Vectors | Refusal:
+        """Return vectors for a read, or a refusal if they take longer than `read_seconds`."""
+        self.warm()  # Importing the client takes a second or two, which is not the API's delay.
+        prefix = self._options.query_prefix if are_queries else self._options.document_prefix
+        turns = math.ceil(len(texts) / _TEXTS_PER_WAIT) if are_queries else 1
+        call: TimedCall[Vectors] = self._late_calls.start(partial(self._embed, prefix, texts), turns)
+        return self._late_calls.wait(call)
+
+    def calibrate_in_time(self) -> Calibration | Refusal:
+        """Return the calibration for a read. All reads together wait `read_seconds` for one measurement."""
+        if self._calibration is not None:
+            return self._calibration
+        if self._calibration_call is None or self._calibration_call.future.done():
+            self._calibration_call = self._late_calls.start(self.calibrate)
+        return self._late_calls.wait(self._calibration_call)
+
     def _embed(self, prefix: str, texts: Sequence[str]) -> Vectors | Refusal:
         rows: list[Vectors] = []
         for batch in self._batches([prefix + clean_text(text).text for text in texts]):
             with trace_embedding(self.model, len(batch), is_remote=True):
-                result = self._client.retry(partial(self._embed_batch, batch))
-                parts = self._recover(batch, result) if isinstance(result, Failure) else [result]
+                encoding = self._encoding
+                result = self._client.retry(partial(self._embed_batch, batch, encoding))
+                parts = self._recover(batch, result, encoding) if isinstance(result, Failure) else [result]
                 if isinstance(parts, Failure):
                     tracing.mark_failure(parts.problem.code)
                     return parts.refusal
             rows += parts
         return np.concatenate(rows) if rows else np.empty((0, self.width), np.float32)
 
-    def _recover(self, batch: list[str], failure: Failure) -> list[Vectors] | Failure:
-        """Return the vectors of a batch that has failed, in parts, if it was too large. Else return the cause."""
-        parts = self._embed_halves(batch, failure)
+    def _recover(self, batch: list[str], failure: Failure, encoding: _Encoding) -> list[Vectors] | Failure:
+        """Return the vectors of a batch that has failed, if it was too large or asked for the wrong encoding. Else
+        return the cause."""
+        parts = self._embed_halves(batch, failure, encoding)
+        is_probe_rejected = isinstance(parts, Failure) and parts.is_text_fault and parts.reason is not Reason.INVALID
+        if is_probe_rejected:
+            encoding = "base64" if encoding == "float" else "float"
+            if isinstance(self._probe(encoding), Failure):
+                return parts
+            self._encoding = encoding
+            result = self._client.retry(partial(self._embed_batch, batch, encoding))
+            if not isinstance(result, Failure):
+                return [result]
+            parts = self._embed_halves(batch, result, encoding)
+
         if not isinstance(parts, Failure):
             size = max(map(len, parts))
             self._smaller_batch = size, self._clock.monotonic() + SMALLER_BATCH_SECONDS
@@ -162,11 +210,14 @@ class RemoteEmbedder:
             log.warning("embedding batch too large", texts=len(batch), problem=failure.problem.message, hint=hint)
         return parts
 
-    def _embed_halves(self, batch: list[str], failure: Failure) -> list[Vectors] | Failure:
+    def _probe(self, encoding: _Encoding) -> Vectors | Failure:
+        return self._client.retry(partial(self._embed_batch, [EMPTY_TEXT], encoding, is_probe=True))
+
+    def _embed_halves(self, batch: list[str], failure: Failure, encoding: _Encoding) -> list[Vectors] | Failure:
         if not _may_depend_on_texts(failure, batch):
             return failure
         # After each failure, since several in a row would open the circuit breaker.
-        probe = self._client.retry(partial(self._embed_batch, [EMPTY_TEXT], is_probe=True))
+        probe = self._probe(encoding)
         if isinstance(probe, Failure):
             return probe
         if len(batch) == 1:
@@ -176,8 +227,8 @@ class RemoteEmbedder:
         parts: list[Vectors] = []
         size, start = (len(batch) + 1) // 2, 0
         while part := batch[start : start + size]:
-            result = self._client.retry(partial(self._embed_batch, part))
-            smaller_parts = self._embed_halves(part, result) if isinstance(result, Failure) else [result]
+            result = self._client.retry(partial(self._embed_batch, part, encoding))
+            smaller_parts = self._embed_halves(part, result, encoding) if isinstance(result, Failure) else [result]
             if isinstance(smaller_parts, Failure):
                 return smaller_parts
             parts += smaller_parts
@@ -204,7 +255,7 @@ class RemoteEmbedder:
         if batch:
             yield batch
 
-    def _embed_batch(self, batch: list[str], *, is_probe: bool = False) -> Vectors | Failure:
+    def _embed_batch(self, batch: list[str], encoding: _Encoding, *, is_probe: bool = False) -> Vectors | Failure:
         """Return the vectors of one batch, from one request."""
         options = self._options
         estimate = sum(map(len, batch)) // CHARACTERS_PER_TOKEN + len(batch)
@@ -214,7 +265,7 @@ class RemoteEmbedder:
             lambda client, headers: client.embeddings.with_streaming_response.create(
                 input=batch,
                 model=options.model,
-                encoding_format="float",
+                encoding_format=encoding,
                 extra_body={"dimensions": options.dimensions} if options.ask_dimensions else None,
                 extra_headers=headers,
             ),
@@ -228,6 +279,18 @@ class RemoteEmbedder:
         vectors, tokens = result
         self._budget.settle(estimate, tokens)
         return vectors
+
+
+def embed_for_read(embedder: Embedder, texts: Sequence[str], *, are_queries: bool) -> Vectors | Refusal:
+    """Return vectors of any embedder for a read, which can do without them if an API is late."""
+    if isinstance(embedder, RemoteEmbedder):
+        return embedder.embed_in_time(texts, are_queries=are_queries)
+    return embedder.embed_queries(texts) if are_queries else embedder.embed(texts)
+
+
+def calibrate_for_read(embedder: Embedder) -> Calibration | Refusal:
+    """Return the calibration of any embedder for a read, which can do without it if an API is late."""
+    return embedder.calibrate_in_time() if isinstance(embedder, RemoteEmbedder) else embedder.calibrate()
 
 
 def _may_depend_on_texts(failure: Failure, batch: Sequence[str]) -> bool:
@@ -277,10 +340,10 @@ def _parse_response(body: bytes, count: int, width: int, estimate: int) -> tuple
     if len(data) != count:
         return _invalid_response(f"has {len(data):,} vectors for {count:,} texts")
     positions = [item.get("index", position) for position, item in enumerate(data)]
-    rows = [item.get("embedding") for item in data]
+    rows = [_decode_vector(item.get("embedding")) for item in data]
     if sorted(position for position in positions if isinstance(position, int)) != list(range(count)):
         return _invalid_response("does not say which vector belongs to which text")
-    if invalid := next((row for row in rows if not isinstance(row, list) or len(row) != width), None):
+    for invalid in (row for row in rows if not isinstance(row, list) or len(row) != width):
         description = f"of {len(invalid):,} numbers" if isinstance(invalid, list) else "that are not lists"
         return _invalid_response(
             f"has vectors {description} instead of {width:,}", "set `embedding.dimensions` to the width of the model"
@@ -298,6 +361,16 @@ def _parse_response(body: bytes, count: int, width: int, estimate: int) -> tuple
     usage = response.get("usage")
     tokens = usage.get("total_tokens") if isinstance(usage, dict) else None
     return vectors, tokens if isinstance(tokens, int) and tokens >= 0 else estimate
+
+
+def _decode_vector(value: object) -> object:
+    """Return the numbers of a vector in base64, which has floats of 32 bits, and any other value as it is."""
+    if not isinstance(value, str):
+        return value
+    try:
+        return np.frombuffer(base64.b64decode(value, validate=True), "<f4").tolist()
+    except ValueError:
+        return value
 
 
 def _invalid_response(

@@ -101,6 +101,9 @@ class Embedding(BaseModel):
     """Maximum total length of the texts in a request: some 100,000 tokens, of the 300,000 that OpenAI accepts."""
     timeout_seconds: float = Field(30, gt=0)
     """Timeout of a request."""
+    read_seconds: float = Field(2, gt=0, le=3_600)
+    """Time for which a search or a context waits for the vector of its text, before it uses words alone. Raise it for
+    a slow API, such as a large model without a graphics card."""
     attempts: int = Field(4, ge=1, le=20)
     """Attempts per request while the API is busy, slow or failing. The wait doubles with each."""
     wait_seconds: float = Field(20, ge=0)

@@ -3,7 +3,7 @@
 Everybody sees the overall status; the details are only for administrators of the whole server.
 
 Only open tenants are checked. Stores that are behind, being rebuilt or still loading count as ready; damaged or failed
-ones do not, and the report says why.
+ones do not, and the report says why. A failure of an embedding API is only reported.
 """
 
 import asyncio
@@ -14,6 +14,7 @@ from starlette.datastructures import State
 from starlette.requests import Request
 from starlette.responses import Response
 
+from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.runtime.priorities import Priority
 from engine.runtime.worker import WorkerPhase, WorkerStatus
 from engine.tenant.tenant import Tenant
@@ -65,7 +66,8 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
     tenant_reports = {}
     reasons = [f"tenant `{name}`: {refusal}" for name, refusal in sorted(tenants.open_failures.items())]
     embedder = embedder_status(settings, tenants.registry.embedder)
-    if embedder.state == "failed":
+    # All nodes share an API, so its pause would take all of them off the network, although reads work without it.
+    if embedder.state == "failed" and not isinstance(tenants.registry.embedder, RemoteEmbedder):
         reasons.append(f"embedder `{embedder.model}`: {embedder.problem}")
     parser = tenants.registry.parser
     if parser and parser.problem:

@@ -12,6 +12,7 @@ from engine.database.projections.texts.terms import tokenize_query
 from engine.database.read.read_view import ReadView
 from engine.database.search.signals import Vector
 from engine.embedding.calibration import REFERENCE, Calibration
+from engine.embedding.openai_compatible import calibrate_for_read, embed_for_read
 from engine.embedding.recent_results import MAX_TEXTS, RecentResults
 from engine.runtime.refusals import RefusedError
 from engine.text.languages.detection import find_language
@@ -58,6 +59,7 @@ class QueryVectors:
             )
         self._is_disabled = bool(self.notices or given)
         self._sentence_count = 0
+        self._outage: Refusal | None = None
 
     @property
     def missing_count(self) -> int:
@@ -66,6 +68,11 @@ class QueryVectors:
 
     def _add_notice(self, notice: str) -> None:
         self.notices[notice] = None
+
+    def _note_outage(self, refusal: Refusal) -> None:
+        """Ask an unavailable embedder no more in this read: the waits would add up to its deadline."""
+        if refusal.reason is Reason.UNAVAILABLE:
+            self._outage = refusal
 
     def prepare(self, texts: Iterable[str]) -> None:
         """Embed the texts that have no vector yet, many in one call. Raise `RefusedError` at a limit."""
@@ -85,10 +92,11 @@ class QueryVectors:
         for start in range(0, len(new_texts), BATCH_TEXTS):
             self._view.check_deadline()
             batch = new_texts[start : start + BATCH_TEXTS]
-            embedded = embedder.embed_queries(batch)
+            embedded = self._outage or embed_for_read(embedder, batch, are_queries=True)
             if isinstance(embedded, Refusal):
                 self._add_notice(f"found by words alone: {embedded.problems[0].message}")
                 self._vectors.update(dict.fromkeys(batch))
+                self._note_outage(embedded)
                 continue
             for text, vector in zip(batch, embedded, strict=True):
                 self._vectors[text] = vector
@@ -102,8 +110,13 @@ class QueryVectors:
         self._sentence_count += len(sentences)
         if not sentences or view.embedder is None or self._sentence_count > view.limits.search_texts:
             return None
-        vectors = None if view.is_overdue() else view.embedder.embed(sentences)
-        return None if isinstance(vectors, Refusal) else vectors
+        if self._outage or view.is_overdue():
+            return None
+        vectors = embed_for_read(view.embedder, sentences, are_queries=False)
+        if isinstance(vectors, Refusal):
+            self._note_outage(vectors)
+            return None
+        return vectors
 
     def can_read(self, text: str) -> bool:
         """Return whether the model can read most words of a text. To MiniLM, all Korean texts look alike."""
@@ -121,7 +134,7 @@ class QueryVectors:
     @cached_property
     def calibration(self) -> Calibration:
         """What the cosines of the vectors of texts mean. If that can't be measured now, `notices` say so."""
-        calibration = self._view.embedder.calibrate() if self._view.embedder else REFERENCE
+        calibration = calibrate_for_read(self._view.embedder) if self._view.embedder else REFERENCE
         if isinstance(calibration, Refusal):
             self._add_notice(f"relevances are not calibrated for this model: {calibration.problems[0].message}")
             return REFERENCE

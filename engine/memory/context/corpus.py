@@ -12,6 +12,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery
 from engine.database.search.signals import Vector
 from engine.embedding.calibration import REFERENCE
+from engine.embedding.openai_compatible import calibrate_for_read
 from engine.memory.context.messages import Message, MessageReader, Sentence, read_sentence_vectors
 from engine.memory.reads.overrides import tell_erased_facts
 from engine.model.state import ItemState
@@ -27,7 +28,8 @@ class Corpus:
         self.messages = MessageReader(view)
         self.words = query.look_up_words(view)
         self.width = 0 if query.vector is None else len(query.vector)
-        calibration = view.embedder.calibrate() if view.embedder and view.embedder.model == query.model else REFERENCE
+        embedder = view.embedder
+        calibration = calibrate_for_read(embedder) if embedder and embedder.model == query.model else REFERENCE
         self.calibration = REFERENCE if isinstance(calibration, Refusal) else calibration
         self.copies: dict[int, list[ItemState]] = {}
         """For a section, those of other documents that say the same, and aren't quoted."""

@@ -12,6 +12,7 @@ import numpy as np
 import pytest
 
 from engine.embedding.calibration import REFERENCE
+from engine.embedding.late_calls import MAX_ABANDONED_CALLS
 from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.openai_api.client import OPENAI_URL
 from memql.errors import Reason, Refusal
@@ -412,3 +413,21 @@ def test_key_and_texts_are_not_printed_or_logged(
     output = repr(remote) + str(remote._options) + caplog.text
     assert KEY not in output
     assert "Ada" not in output
+
+
+def test_reads_leave_a_limited_number_of_calls_to_a_silent_api(create_embedder: EmbedderFactory, api: Api) -> None:
+    """They share one measurement of the calibration, which goes on without them."""
+    may_respond = threading.Event()
+    api.default = lambda handler: may_respond.wait(20) and valid_response(handler)
+    remote = create_embedder(read_seconds=0.001, batch_texts=256, batch_characters=100_000)
+    earlier_threads = set(threading.enumerate())
+    for _ in range(2 * MAX_ABANDONED_CALLS):
+        assert expect_refusal(remote.embed_in_time(["a"], are_queries=True)) == "EMBEDDER_LATE"
+        assert expect_refusal(remote.calibrate_in_time()) == "EMBEDDER_LATE"
+    calls = [thread for thread in set(threading.enumerate()) - earlier_threads if "for a read" in thread.name]
+    assert len(calls) == MAX_ABANDONED_CALLS
+
+    may_respond.set()
+    for thread in calls:
+        thread.join()
+    assert remote.calibrate_in_time() == REFERENCE

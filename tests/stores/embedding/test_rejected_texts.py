@@ -1,5 +1,6 @@
 """An embedding API that takes fewer texts than it is sent, or rejects one of them, stops no memory."""
 
+import base64
 import time
 
 import numpy as np
@@ -9,7 +10,7 @@ from structlog.testing import capture_logs
 from engine.embedding.openai_compatible import SMALLER_BATCH_SECONDS
 from engine.model.commands import Remember
 from memql.errors import Reason
-from tests.harness.embedding_api import status_response, valid_response, vector
+from tests.harness.embedding_api import status_response, valid_response, vector, vector_response
 from tests.harness.remote_embedder import api, clock, create_embedder
 from tests.harness.worlds.consolidation import World
 from tests.harness.worlds.memory_vectors import find_vectors, use_embedder, wait_for_vectors
@@ -46,12 +47,12 @@ def test_batch_that_is_too_large_is_sent_in_halves(create_embedder, api, clock, 
     assert len(api.requests[-1].texts) == 10
 
 
-@pytest.mark.parametrize(("status", "code"), [(400, "EMBEDDER_REFUSED"), (403, "EMBEDDER_KEY")])
-def test_api_that_rejects_everything_is_unavailable(create_embedder, api, status, code):
-    """No text is blamed, so the events wait until the settings are corrected."""
+@pytest.mark.parametrize(("status", "code", "count"), [(400, "EMBEDDER_REFUSED", 3), (403, "EMBEDDER_KEY", 2)])
+def test_api_that_rejects_everything_is_unavailable(create_embedder, api, status, code, count):
+    """No text is blamed, so the events wait until the settings are corrected. A 400 may mean the other encoding."""
     api.default = status_response(status)
     refusal = create_embedder().embed(TEXTS)
-    assert (refusal.reason, refusal.problems[0].code, len(api.requests)) == (Reason.UNAVAILABLE, code, 2)
+    assert (refusal.reason, refusal.problems[0].code, len(api.requests)) == (Reason.UNAVAILABLE, code, count)
 
 
 @pytest.mark.parametrize("status", [400, 403])
@@ -77,3 +78,22 @@ def test_rejected_text_alone_has_no_vector(create_embedder, api, tmp_path, statu
         ]  # fmt: skip
     finally:
         world.tenant.close()
+
+
+@pytest.mark.parametrize("count", [1, 8])
+def test_api_that_offers_only_base64_is_asked_for_that(create_embedder, api, count):
+    """It also takes only four texts at once."""
+
+    def respond(handler):
+        request = handler.recorded_request
+        rows = [base64.b64encode(np.array(vector(text), "<f4").tobytes()).decode() for text in request.texts]
+        is_valid = request.body["encoding_format"] == "base64" and len(rows) <= 4
+        (vector_response(*rows) if is_valid else status_response(400))(handler)
+
+    api.default = respond
+    embedder = create_embedder()
+    np.testing.assert_array_equal(embedder.embed(TEXTS[:count]) * 3, [vector(text) for text in TEXTS[:count]])
+
+    api.requests.clear()
+    embedder.embed(TEXTS[:4])
+    assert len(api.requests) == 1

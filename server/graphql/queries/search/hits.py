@@ -1,5 +1,6 @@
 """The field `search`: the items that match a text best, how each score was computed, and the events they come from."""
 
+import asyncio
 import hashlib
 import math
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
@@ -27,6 +28,7 @@ from engine.database.search.ranking import MIN_BEST_RELEVANCE, ZSUM, Fusion, Ran
 from engine.database.search.search import SearchSession, SearchSignal
 from engine.database.search.signals import SIGNAL_NAMES
 from engine.database.search.ways import DescribedWay, describe_way
+from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.memory.lifecycle.insights.groups import find_repeating_items
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.errors import Refusal, invalid, over_limit
@@ -52,6 +54,9 @@ from server.graphql.types.items import Fact
 from server.graphql.types.nodes import Event, Item, Passage
 from server.graphql.types.paging import After, PageInfo
 from server.graphql.types.scalars import Position, member
+
+_STALL_POLL_SECONDS = 0.5
+"""Time between two looks at the embedding API while a search waits for memories."""
 
 
 @strawberry.enum(description="A signal or boost that contributes to the score of a hit.")
@@ -225,6 +230,7 @@ async def prepare_read(
     moment for the memories of the caller's last events. If they take longer, the search doesn't wait for the events
     either, unless it may refer to them."""
     waits = input_.wait_for_memories is True
+    embedder = context.tenants.registry.embedder
     notices: list[str] = []
     options = read_options(context, input_.as_of, input_.valid_at, input_.at_least, waits, cursor)
     options = replace(options, skips_mentions=True)  # An import of nodes must not hold up a chat.
@@ -232,7 +238,28 @@ async def prepare_read(
         options, notices = await context.wait_for_recent_memories(options)
         refers_to_events |= not (input_.kinds is None and input_.where is None and input_.near is None)
         options = replace(options, omits_events=bool(notices) and not refers_to_events)
+    elif waits and context.awaits_own_events and isinstance(embedder, RemoteEmbedder):
+        options, notices = await _wait_unless_stalled(context, options, embedder)
     return options, [*notices, *context.tenants.notices]
+
+
+async def _wait_unless_stalled(
+    context: Context, options: ReadOptions, embedder: RemoteEmbedder
+) -> tuple[ReadOptions, list[str]]:
+    """Wait for the memories of a chat's last turn, but not for a silent API: the next turn would get no context at all.
+    Return the options for the read, and a notice if memories are missing."""
+    waiting = asyncio.ensure_future(context.wait_for_memories(options))
+    try:
+        while not (await asyncio.wait([waiting], timeout=_STALL_POLL_SECONDS))[0]:
+            if embedder.is_stalled:
+                context.lacks_recent_memories = True
+                notice = "the newest messages are no memories yet, since the embedding API doesn't respond"
+                return replace(options, wait_for_memories=False), [notice]
+    finally:
+        waiting.cancel()
+    if isinstance(result := waiting.result(), Refusal):
+        raise RefusalError(result)
+    return result, []
 
 
 def search_page(
