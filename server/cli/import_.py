@@ -126,7 +126,8 @@ def import_files(
     An export of [bold]memql export[/bold] makes a tenant of its own, with the same ids, times and history. It is
     imported completely or not at all, beside the data directory's server if one is running.
 
-    A GraphML file becomes plain nodes and relations. It is checked first, and each import of it creates new ones.
+    A GraphML file becomes plain nodes and relations. It is checked first, also against the types and keys of the
+    tenant, and each import of it creates new ones.
 
     Exit codes: 0 done · 1 the import was aborted · 2 a file is missing · 4 some lines had errors.
 

@@ -2,12 +2,16 @@
 
 GraphML has no labels, lists or times. Labels and lists are read as APOC and TinkerPop write them, and times as
 `writer.py` does.
+
+The file is parsed twice, first for its keys. Only one node or edge is a tree of elements at a time: the tree of a whole
+file would take twenty times its size.
 """
 
 import json
 import math
 import re
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
@@ -31,6 +35,8 @@ _BOOLEANS = {"true": True, "1": True, "false": False, "0": False}
 _INTEGERS, _FLOATS = ("int", "integer", "long", "short", "byte"), ("float", "double")
 _BUILT_IN_NAMES = ("owner", "domain", "external_key", "metadata")
 """Properties of a node that a file must not set by chance: the first two decide who sees it."""
+_RENAMED_LABELS = {"Event": "GraphmlEvent", "Stream": "GraphmlStream"}
+"""Kinds that only the recording of messages creates."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +46,13 @@ class GraphElement:
     line: int
     names: tuple[str, ...]
     ids: tuple[str, ...]
-    properties: dict[str, Value]
+    property_names: tuple[str, ...]
+    """Shared among elements, since a dictionary for each would double the memory."""
+    values: tuple[Value, ...]
+
+    @property
+    def properties(self) -> dict[str, Value]:
+        return dict(zip(self.property_names, self.values, strict=True))
 
 
 @dataclass(slots=True)
@@ -59,98 +71,180 @@ def read_graphml(data: bytes, file_name: str) -> GraphFile:
     return _Reader(file_name).read(data)
 
 
+_Handler = Callable[[Element, Element], None]
+"""Takes a complete element, and its parent without any children."""
+
+
+class _ElementStream:
+    """Passes the elements with certain tags to their handlers, and keeps none. If one is within another, it is no part
+    of that one's tree. `counts` has the number of elements by tag, and `root` is without its children."""
+
+    def __init__(self, parser: expat.XMLParserType, handlers: Mapping[str, _Handler]) -> None:
+        self._parser = parser
+        self._handlers = handlers
+        self.root = Element("")
+        self.counts = Counter[str]()
+        self._ancestors = [self.root]
+        self._builders: list[TreeBuilder] = []
+        parser.StartElementHandler = self._start
+        parser.EndElementHandler = self._end
+        parser.CharacterDataHandler = self._add_text
+
+    def _start(self, name: str, attributes: dict[str, str]) -> None:
+        tag = name.rpartition(" ")[2]
+        attributes[_LINE] = str(self._parser.CurrentLineNumber)
+        self._ancestors.append(Element(tag, attributes))
+        self.root = self._ancestors[1]
+        self.counts[tag] += 1
+        if tag in self._handlers:
+            self._builders.append(TreeBuilder())
+        if self._builders:
+            self._builders[-1].start(tag, attributes)
+
+    def _add_text(self, text: str) -> None:
+        if self._builders:
+            self._builders[-1].data(text)
+
+    def _end(self, _name: str) -> None:
+        tag = self._ancestors.pop().tag
+        if self._builders:
+            self._builders[-1].end(tag)
+        if tag in self._handlers:
+            self._handlers[tag](self._builders.pop().close(), self._ancestors[-1])
+
+
 class _Reader:
     def __init__(self, file_name: str) -> None:
         self._file_name, self._result = file_name, GraphFile()
         self._keys: dict[str, dict[str, Element]] = {"node": {}, "edge": {}}
         self._defaults: dict[str, list[tuple[str, Element]]] = {"node": [], "edge": []}
         self._has_labels = False
+        self._nodes: dict[str, GraphElement] = {}
+        self._shared_names: dict[tuple[str, ...], tuple[str, ...]] = {}
 
     def read(self, data: bytes) -> GraphFile:
-        root = self._parse_xml(data)
+        encoding = None
+        with suppress(UnicodeDecodeError):  # Editors change the encoding, but not the declaration that names it.
+            data = decode_text(data).encode()
+            encoding = "utf-8"
+
+        outline = self._parse_xml(data, encoding, {"key": self._add_key, "hyperedge": self._refuse_hyperedge})
+        root = outline.root
         if root.tag != "graphml":
             raise self._error(root, f"the file begins with <{root.tag[:80]}>", "GraphML begins with <graphml>")
-        for element in root.iter("hyperedge"):
-            raise self._error(element, "hyperedges can't be imported", "replace it with a node and an edge to each end")
-        for key in root.iter("key"):
-            for tag in self._keys if key.get("for", "all") == "all" else self._keys.keys() & {key.get("for")}:
-                self._keys[tag][key.get("id", "")] = key
-                self._defaults[tag] += [(key.get("id", ""), default) for default in key.findall("default")]
-        if sum(len(each) * len(list(root.iter(tag))) for tag, each in self._defaults.items()) > MAX_DEFAULT_VALUES:
+        if sum(len(defaults) * outline.counts[tag] for tag, defaults in self._defaults.items()) > MAX_DEFAULT_VALUES:
             message = f"the defaults of the keys add up to more than {MAX_DEFAULT_VALUES:,} values"
             raise self._error(root, message, "remove the defaults that you don't need")
-        graphs = list(root.iter("graph"))
-        nodes: dict[str, GraphElement] = {}
-        for graph, element in ((each, child) for each in graphs for child in each.findall("node")):
-            node = self._read_node(element, keeps_id=graph.get("memql.ids") != "built-in")
-            if (first := nodes.setdefault(node.ids[0], node)) is not node:
-                raise self._error(element, f"the node in line {first.line} has the same id", "give each its own id")
-        self._result.nodes += nodes.values()
-        for graph, element in ((each, child) for each in graphs for child in each.findall("edge")):
-            self._result.edges.append(self._read_edge(element, nodes))
-            if element.get("directed", graph.get("edgedefault")) in ("false", "undirected"):
-                notice = "an undirected edge is one relation: match it with -[]-, or the option direction: 'both'"
-                self._result.notices[notice] = None
+
+        self._parse_xml(data, encoding, {"node": self._add_node, "edge": self._add_edge})
+        self._result.nodes = sorted(self._nodes.values(), key=lambda node: node.line)
+        for index, edge in enumerate(self._result.edges):
+            self._result.edges[index] = self._complete_edge(edge)
         return self._result
 
-    def _parse_xml(self, data: bytes) -> Element:
-        parser, builder = expat.ParserCreate(namespace_separator=" "), TreeBuilder()
-
-        def start(name: str, attributes: dict[str, str]) -> None:
-            builder.start(name.rpartition(" ")[2], attributes | {_LINE: str(parser.CurrentLineNumber)})
+    def _parse_xml(self, data: bytes, encoding: str | None, handlers: Mapping[str, _Handler]) -> _ElementStream:
+        parser = expat.ParserCreate(encoding, namespace_separator=" ")
+        stream = _ElementStream(parser, handlers)
 
         def refuse_definitions(*_: object) -> None:
             # Entities can expand to gigabytes or name files, and default attributes multiply as well.
             message = "the file defines or uses entities or attributes of a DOCTYPE, which are not read"
             raise self._error(parser.CurrentLineNumber, message, "write their values into the text")
 
-        parser.StartElementHandler, parser.CharacterDataHandler = start, builder.data
-        parser.EndElementHandler = lambda name: builder.end(name.rpartition(" ")[2])
         parser.EntityDeclHandler = parser.AttlistDeclHandler = parser.SkippedEntityHandler = refuse_definitions
-        text: str | bytes = data
-        with suppress(UnicodeDecodeError):  # Editors change the encoding, but not the declaration that names it.
-            text = decode_text(data)
         try:
-            parser.Parse(text, True)
+            parser.Parse(data, True)
         except expat.ExpatError as error:
             hint = "check that the file is complete, is in UTF-8, and has &amp; and &lt; for & and <"
             raise self._error(error.lineno, f"this is not XML: {expat.ErrorString(error.code)}", hint) from None
         except (LookupError, ValueError):
             raise self._error(1, "the encoding of the file is not supported", "save it as UTF-8") from None
-        return builder.close()
+        return stream
 
-    def _read_node(self, element: Element, *, keeps_id: bool) -> GraphElement:
+    def _refuse_hyperedge(self, element: Element, _parent: Element) -> None:
+        raise self._error(element, "hyperedges can't be imported", "replace it with a node and an edge to each end")
+
+    def _add_key(self, key: Element, _parent: Element) -> None:
+        for tag in self._keys if key.get("for", "all") == "all" else self._keys.keys() & {key.get("for")}:
+            self._keys[tag][key.get("id", "")] = key
+            self._defaults[tag] += [(key.get("id", ""), default) for default in key.findall("default")]
+
+    def _add_node(self, element: Element, parent: Element) -> None:
+        if parent.tag != "graph":
+            return
         if (node_id := element.get("id")) is None:
             raise self._error(element, "the node has no id", 'write <node id="…">')
+        if first := self._nodes.get(node_id):
+            raise self._error(element, f"the node in line {first.line} has the same id", "give each its own id")
+
         labels = element.get("labels", "")
-        properties: dict[str, Value] = {"id": node_id} if keeps_id else {}
+        properties: dict[str, Value] = {} if parent.get("memql.ids") == "built-in" else {"id": node_id}
         for key_id, name, value in self._read_data(element):
-            is_labels = name == "labels" and str(value).startswith(":") and (not labels or key_id == "labels")
-            if is_labels or name == "labelV":
+            # Beside the attribute, a key that only has such a name is a property of the node's own.
+            role = key_id if "labels" in element.attrib else name
+            if role == "labelV" or (role == "labels" and str(value).startswith(":")):
                 labels = str(value)
             elif name in _BUILT_IN_NAMES and not (name == "metadata" and isinstance(value, dict)):
                 properties[f"graphml_{name}"] = value
-                self._result.notices[f"`{name}` has a meaning in MemQL, and is imported as `graphml_{name}`"] = None
+                self._note_renaming(name, f"graphml_{name}")
             else:
                 properties[name] = value
-        self._has_labels |= bool(labels)
-        names = tuple(dict.fromkeys(filter(None, labels.split(":"))))
-        return GraphElement(_line(element), names, (node_id,), properties)
 
-    def _read_edge(self, element: Element, nodes: Mapping[str, GraphElement]) -> GraphElement:
+        self._has_labels |= bool(labels)
+        names = [name for name in labels.split(":") if name]
+        for name in filter(_RENAMED_LABELS.__contains__, names):
+            self._note_renaming(name, _RENAMED_LABELS[name])
+        stored_names = tuple(dict.fromkeys(_RENAMED_LABELS.get(name, name) for name in names))
+        self._nodes[node_id] = self._create_element(_line(element), stored_names, (node_id,), properties)
+
+    def _note_renaming(self, name: str, new_name: str) -> None:
+        self._result.notices[f"`{name}` has a meaning in MemQL, and is imported as `{new_name}`"] = None
+
+    def _add_edge(self, element: Element, parent: Element) -> None:
+        if parent.tag != "graph":
+            return
         for end in ("source", "target"):
-            if element.get(end) not in nodes:
-                message = f"the {end} of the edge, {describe_value(element.get(end))}, is not the id of a node"
-                raise self._error(element, message, "add that node, or correct the id")
-        kind, properties = element.get("label", ""), {}
+            if end not in element.attrib:
+                raise self._error(element, f"the edge has no {end}", 'write <edge source="…" target="…">')
+        if element.get("directed", parent.get("edgedefault")) in ("false", "undirected"):
+            notice = "an undirected edge is one relation: match it with -[]-, or the option direction: 'both'"
+            self._result.notices[notice] = None
+
+        kind = element.get("label", "")
+        properties = {}
         for key_id, name, value in self._read_data(element):
-            # Where nodes have no labels, as in Gephi's files, that of an edge is a caption.
-            if name == "labelE" or (name == "label" and (key_id == "label" if kind else self._has_labels)):
+            is_type = key_id in ("label", "labelE") if element.get("label") else name == "labelE"
+            if is_type:
                 kind = str(value).removeprefix(":")
             else:
                 properties[name] = value
-        ids = (element.attrib["source"], element.attrib["target"])
-        return GraphElement(_line(element), (kind,) if kind else (), ids, properties)
+        ids = self._share_ids((element.attrib["source"], element.attrib["target"]))
+        self._result.edges.append(self._create_element(_line(element), (kind,) if kind else (), ids, properties))
+
+    def _complete_edge(self, edge: GraphElement) -> GraphElement:
+        """Check and settle what depends on all nodes, which may come after the edge."""
+        for end, node_id in zip(("source", "target"), edge.ids, strict=True):
+            if node_id not in self._nodes:
+                message = f"the {end} of the edge, {describe_value(node_id)}, is not the id of a node"
+                raise self._error(edge.line, message, "add that node, or correct the id")
+        # Where nodes have no labels, as in Gephi's files, that of an edge is a caption.
+        if edge.names or not self._has_labels or "label" not in edge.property_names:
+            return edge
+        properties = edge.properties
+        kind = str(properties.pop("label")).removeprefix(":")
+        return self._create_element(edge.line, (kind,) if kind else (), edge.ids, properties)
+
+    def _share_ids(self, ids: tuple[str, ...]) -> tuple[str, ...]:
+        """Return the nodes' own strings for these IDs, so that an edge needs no copies."""
+        return tuple(self._nodes[id_].ids[0] if id_ in self._nodes else id_ for id_ in ids)
+
+    def _create_element(
+        self, line: int, names: tuple[str, ...], ids: tuple[str, ...], properties: Mapping[str, Value]
+    ) -> GraphElement:
+        share = self._shared_names.setdefault
+        property_names = tuple(properties)
+        values = tuple(properties.values())
+        return GraphElement(line, share(names, names), ids, share(property_names, property_names), values)
 
     def _read_data(self, element: Element) -> Iterator[tuple[str, str, Value]]:
         """Yield the ID of the key, the name and the value of each property, the defaults first."""
@@ -163,8 +257,10 @@ class _Reader:
                 if caption := next(filter(None, ((each.get("Text") or each.text or "").strip() for each in parts)), ""):
                     yield key_id, "label", caption
                 continue
-            type_name = key.get("memql.type") or key.get("attr.type", "string").lower()
-            member_type, text = key.get("attr.list"), data.text or ""
+            declaration = data if data.get("memql.type") or data.get("memql.list") else key
+            type_name = declaration.get("memql.type") or declaration.get("attr.type", "string").lower()
+            member_type = declaration.get("memql.list") or declaration.get("attr.list")
+            text = data.text or ""
             try:
                 value = _parse_list(text, member_type) if member_type else _parse_value(text, type_name)
             except (ValueError, KeyError, RecursionError):

@@ -2,6 +2,7 @@
 
 import subprocess
 
+import igraph
 import networkx as nx
 import pytest
 
@@ -49,13 +50,27 @@ def test_algorithms_agree_with_networkx(ann):
 
 def test_graphml_comes_back_as_it_was(memql_server, tmp_path):
     graph = nx.MultiDiGraph()
-    graph.add_nodes_from([("a & b", {"count": 2**40, "open": False}), ("é", {"count": "many", "area": 1.0})])
+    graph.add_nodes_from(
+        [("a & b", {"count": 2**40, "size": 2**40, "open": False}), ("é", {"count": "many", "area": 1.0})]
+    )
     graph.add_edges_from([("a & b", "é", {"weight": 0.1}), ("a & b", "é", {"note": "<b>"}), ("é", "é", {})])
     nx.write_graphml(graph, path := tmp_path / "graph.graphml")
     for command in ("import", "export"):
         subprocess.run([*find_program(), command, path, "--data", memql_server.path], check=True)
     nx.set_node_attributes(graph, ":Node", "labels")
     nx.set_edge_attributes(graph, "EDGE", "label")
+    nx.set_node_attributes(graph, {node: node for node in graph}, "id")
+    graph.nodes["a & b"]["count"] = str(2**40)  # A name has one key, and the other node has a string.
     result = nx.read_graphml(path)
     assert dict(result.nodes(data=True)) == dict(graph.nodes(data=True))
     assert list(result.edges(data=True)) == list(graph.edges(data=True))
+
+
+def test_igraph_reads_an_export_with_mixed_types(memql_server, tmp_path):
+    path = tmp_path / "teas.graphml"
+    create = "CREATE (:Tea {price: 5, labels: 'own'})-[:LIKE {label: 'own'}]->(:Tea {price: 4.5})"
+    for command in (("query", create), ("export", path)):
+        subprocess.run([*find_program(), *command, "--data", memql_server.path, "--tenant", "teas"], check=True)
+    graph = igraph.Graph.Read_GraphML(str(path))
+    assert graph.vs["price"] == [5, 4.5]
+    assert (graph.es["label"], graph.es["label_"]) == (["own"], ["LIKE"])

@@ -61,7 +61,7 @@ SUITES = {
     "sdk_messages": Suite(("langchain-core", "anthropic", "google-genai"), ("sdk_messages",)),
     "mem0": Suite(("mem0ai>=2.2.1",), ("mem0",)),
     "data_frames": Suite(
-        ("pandas", "pyarrow", "polars", "networkx", "scipy"), ("data_frames", "graph_analysis", "networkx")
+        ("pandas", "pyarrow", "polars", "networkx", "igraph", "scipy"), ("data_frames", "graph_analysis", "networkx")
     ),
     # It conflicts with the server's packages, which is why the client can be installed alone.
     "google_adk": Suite(

@@ -1,34 +1,40 @@
-"""Import a GraphML file: its nodes and edges become plain nodes and relations."""
+"""Import a GraphML file: its nodes and edges become plain nodes and relations.
+
+A large file takes many records, so everything is checked before the first is written. The server previews each batch,
+and `TenantRules` finds the conflicts between batches.
+"""
 
 import shlex
+import tempfile
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import islice
 from typing import Any
 
 from engine.database.query.parameters import TYPES_KEY
 from engine.database.query.result import find_time_types
 from engine.runtime.clock import SystemClock
-from engine.runtime.refusals import RefusedError
-from memql.errors import Reason, invalid
-from memql.syntax.quoting import quote_member
-from memql.types.values import Value, to_plain_json
+from engine.runtime.refusals import RefusedError, unwrap
+from memql.errors import Reason, Refusal, invalid
+from memql.types.values import to_plain_json
 from server.cli.connection import Client
 from server.cli.data_directory import show_progress
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import print_note
 from server.cli.scripts.requests import RequestSender
 from server.graphml.reader import GraphElement, GraphFile, read_graphml
+from server.graphml.statements import GraphStatements, Statement
+from server.graphml.tenant_rules import RULES_QUERY, TenantRules
 from server.importers.sources import Source
 from server.importers.stored_items import find_principal
 
 BATCH_ROWS = 1_000
+MAX_LISTED_CONFLICTS = 20
+_NOTHING_IMPORTED = "nothing was imported"
 
-_CREATE_NODES = "UNWIND $rows AS row CREATE (n{} {{owner: $owner, domain: $domain}}) SET n += row[0] RETURN id(n)"
-_CREATE_RELATIONS = """UNWIND $rows AS row WITH row[0] AS data, row[1] AS source, row[2] AS target
-    MATCH (a) WHERE id(a) = source MATCH (b) WHERE id(b) = target
-    CREATE (a)-[r{}]->(b) SET r += data RETURN id(r)"""
-"""The IDs are variables, since a comparison with a member of a list is no lookup, and would scan all nodes."""
+_Batch = Sequence[GraphElement]
+_SendBatch = Callable[[_Batch], Awaitable[Refusal | None]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,70 +52,192 @@ class GraphImport:
         """Check the whole file, then write it, and return a row to print. Exit if either fails."""
         try:
             graph = self._read_file()
+            for notice in graph.notices:
+                print_note(f"{self.source.name}: {notice}")
+            if not self.connection.run("import", lambda client: self._import(client, graph, dry_run=dry_run)):
+                self._check_in_empty_tenant(graph)
         except RefusedError as error:
-            exit_with_problems([*error.refusal.problems, "nothing was imported"])
-        for notice in graph.notices:
-            print_note(f"{self.source.name}: {notice}")
-        if not dry_run:
-            self.connection.run("import", lambda client: self._write_graph(client, graph))
+            exit_with_problems([*error.refusal.problems, _NOTHING_IMPORTED])
         return {"file": self.source.name, "nodes": len(graph.nodes), "relations": len(graph.edges)}
 
     def _read_file(self) -> GraphFile:
         maximum = self.connection.settings.imports.document_bytes
         with self.source.open() as file:
             if len(data := file.read(maximum + 1)) > maximum:
-                message, hint = f"the file has more than {maximum:,} bytes", "raise `imports.document_bytes`"
-                raise RefusedError(invalid("TOO_LARGE", message, self.source.name, hint))
-        return read_graphml(data, self.source.name)
+                message = f"the file has more than {maximum:,} bytes"
+                raise RefusedError(invalid("TOO_LARGE", message, self.source.name, "raise `imports.document_bytes`"))
+        graph = read_graphml(data, self.source.name)
 
-    async def _write_graph(self, client: Client, graph: GraphFile) -> None:
-        if not self.connection.partition:  # The statement for edges reads, and so needs the journal of the nodes.
-            owner = self.owner or await find_principal(client)
-            client.select_partition("home" if self.domain == "organization" else f"user:{owner}")
-        sender, stored_ids = RequestSender(client, SystemClock()), dict[str, str]()
-        groups: defaultdict[str, list[GraphElement]] = defaultdict(list)
-        for elements, statement, default in (
-            (graph.nodes, _CREATE_NODES, self.label), (graph.edges, _CREATE_RELATIONS, self.relation_type),
-        ):  # fmt: skip
-            for element in elements:
-                names = "".join(f":{quote_member(name)}" for name in element.names or [default])
-                groups[statement.format(names)].append(element)
+        for elements, default_names in ((graph.nodes, (self.label,)), (graph.edges, (self.relation_type,))):
+            for index, element in enumerate(elements):
+                if not element.names:
+                    elements[index] = replace(element, names=default_names)
+        return graph
+
+    def _check_in_empty_tenant(self, graph: GraphFile) -> None:
+        print_note("the tenant doesn't exist yet, so the file is checked in an empty one, with this machine's settings")
+        with tempfile.TemporaryDirectory(prefix="memql-dry-run-") as folder:
+            connection = replace(self.connection, data=folder, url=None, tenant=None, partition=None)
+            connection.run("import", lambda client: self._import(client, graph, dry_run=True, is_temporary=True))
+
+    async def _import(self, client: Client, graph: GraphFile, *, dry_run: bool, is_temporary: bool = False) -> bool:
+        """Return False if it is a dry run that would have to create the tenant."""
+        sender = RequestSender(client, SystemClock())
+        response = await client.execute(RULES_QUERY)
+        if isinstance(response, Refusal) and response.reason is Reason.NOT_FOUND:
+            if dry_run and not is_temporary:
+                return False
+            # Any statement that is sent as a write creates the tenant.
+            unwrap(await sender.send("EXPLAIN CREATE ()", {}, wait_for_memories=False, is_write=True))
+            response = await client.execute(RULES_QUERY)
+
+        rules = TenantRules(unwrap(response)["catalog"], graph, self.source.name)
+        if conflicts := tuple(islice(rules.find_conflicts(), MAX_LISTED_CONFLICTS)):
+            raise RefusedError(Refusal(Reason.CONFLICT, conflicts))
+        self._print_domains(rules, graph)
+
+        batches = _BatchSender(self, sender, rules, self.owner or unwrap(await find_principal(client)))
+        await batches.check(graph)
+        if not dry_run:
+            await batches.write(graph)
+        return True
+
+    def _print_domains(self, rules: TenantRules, graph: GraphFile) -> None:
+        """Say which nodes their types show to more or fewer users than the options suggest."""
+        for labels in dict.fromkeys(node.names for node in graph.nodes):
+            is_shared = rules.choose_domain(labels, self.domain) == "organization"
+            subject = f"{self.source.name}: the type of `{':'.join(labels)}`"
+            if is_shared and not self.domain:
+                print_note(f"{subject} shows its nodes to all users; --domain user keeps them private")
+            elif not is_shared and self.domain == "organization":
+                print_note(f"{subject} is private, so its nodes stay private to their owner")
+
+
+class _BatchSender:
+    """Sends the batches of one import. With partitions, each goes to the home or to the journal of `owner`."""
+
+    def __init__(self, options: GraphImport, sender: RequestSender, rules: TenantRules, owner: str) -> None:
+        self._options = options
+        self._sender = sender
+        self._client = sender.client
+        self._rules = rules
+        self._owner = owner
+        self._statements = GraphStatements(rules, options.owner, options.domain)
+        self._stored_ids: dict[str, str] = {}
+        self._positions: defaultdict[str | None, list[int]] = defaultdict(list)
+        """Those of the written records, by their journal."""
+
+    async def check(self, graph: GraphFile) -> None:
+        """Raise `RefusedError` if the server would refuse a batch."""
+        edge_groups = _group(graph.edges, lambda edge: tuple(self._rules.nodes[end].names for end in edge.ids))
+        # Edges without properties are all alike, if their types and the labels of their ends are.
+        samples = [
+            list({index if edge.values else -1: edge for index, edge in enumerate(group)}.values())
+            for group in edge_groups
+        ]
+        await self._send_all("checking", [*_group(graph.nodes, self._find_journal), *samples], self._check_batch)
+
+    async def write(self, graph: GraphFile) -> None:
+        """Write all batches. If one is refused after all, as when another writer takes its key, undo the others."""
+        groups = [*_group(graph.nodes, self._find_journal), *_group(graph.edges, self._find_journal)]
         try:
-            with show_progress("importing") as on_progress:
-                count = 0
-                for text, elements in groups.items():
-                    for start in range(0, len(elements), BATCH_ROWS):
-                        await self._write_batch(sender, text, batch := elements[start : start + BATCH_ROWS], stored_ids)
-                        on_progress(count := count + len(batch), len(graph.nodes) + len(graph.edges))
+            await self._send_all("importing", groups, self._write_batch)
         except RefusedError as error:
-            doubts = ["the last request was not confirmed, and may be written too"] if sender.is_in_doubt else []
-            code = ExitCode.PARTLY if sender.positions else ExitCode.FAILED
+            is_in_doubt = self._sender.is_in_doubt
+            if not is_in_doubt and error.refusal.reason is not Reason.UNAVAILABLE:
+                await self._undo()
+            if not (is_in_doubt or self._positions):
+                raise
+            doubts = ["the last request was not confirmed, and may be written too"] if is_in_doubt else []
+            code = ExitCode.PARTLY if self._positions else ExitCode.FAILED
             exit_with_problems([*error.refusal.problems, *doubts], code)
         finally:
-            if positions := sender.positions:
+            for journal, positions in self._list_records():
                 command = ["memql", "undo", str(positions[0]), "--through", str(positions[-1])]
-                arguments = replace(self.connection, partition=client.last_partition).arguments
+                arguments = replace(self._options.connection, partition=journal).arguments
                 print_note(f"to take this import back: {shlex.join([*command, *arguments])}")
 
-    async def _write_batch(
-        self, sender: RequestSender, text: str, batch: Sequence[GraphElement], stored_ids: dict[str, str]
-    ) -> None:
-        """Write nodes, whose IDs are added to `stored_ids`, or edges. A refused batch has written nothing, and is
-        halved until it is within the server's limits, or is the element at fault."""
-        is_edge = len(batch[0].ids) == 2
-        rows: Value = [[each.properties, *(stored_ids[end] for end in each.ids if is_edge)] for each in batch]
-        params = {"rows": to_plain_json(rows), "owner": self.owner, "domain": self.domain}
-        result = await sender.send(text, params | {TYPES_KEY: {"rows": find_time_types(rows)}}, wait_for_memories=False)
-        place = f"{self.source.name}:{batch[0].line}"
-        if isinstance(result, Mapping):
-            if len(result["rows"]) < len(batch):
-                message = "a node was deleted before its edges were written"
-                raise RefusedError(invalid("NOT_FOUND", message, place, "take the import back, and repeat it"))
-            if not is_edge:
-                stored_ids.update((each.ids[0], id_) for each, (id_,) in zip(batch, result["rows"], strict=True))
-        elif len(batch) == 1 or result.reason is Reason.UNAVAILABLE or sender.is_in_doubt:
-            problems = tuple(replace(problem, place=place, span=None) for problem in result.problems)
-            raise RefusedError(replace(result, problems=problems))
+    def _list_records(self) -> list[tuple[str | None, list[int]]]:
+        """Return the journals with their positions. The home is last, since others have relations to its nodes."""
+        return sorted(self._positions.items(), key=lambda entry: entry[0] == "home")
+
+    async def _undo(self) -> None:
+        """Undo the records until one is refused. A range would include what the caller has written between them."""
+        for journal, positions in self._list_records():
+            self._client.select_partition(journal)
+            while positions:
+                input_ = {"position": positions[-1], "reason": "the rest of its import was refused"}
+                if isinstance(await self._client.mutate("undo", "... on UndoPayload { position }", input_), Refusal):
+                    return
+                positions.pop()
+            del self._positions[journal]
+
+    def _find_journal(self, element: GraphElement) -> str:
+        domains = {self._statements.choose_domain(self._rules.nodes[id_]) for id_ in element.ids}
+        return self._options.connection.partition or ("home" if domains == {"organization"} else f"user:{self._owner}")
+
+    async def _send_all(self, activity: str, groups: Sequence[_Batch], send: _SendBatch) -> None:
+        count = 0
+        total = sum(map(len, groups))
+        with show_progress(activity) as on_progress:
+            for group in groups:
+                self._client.select_partition(self._find_journal(group[0]))
+                for start in range(0, len(group), BATCH_ROWS):
+                    batch = group[start : start + BATCH_ROWS]
+                    await self._send_in_halves(batch, send)
+                    count += len(batch)
+                    on_progress(count, total)
+
+    async def _send_in_halves(self, batch: _Batch, send: _SendBatch) -> None:
+        """Halve a refused batch until it is within the server's limits, or is the element at fault."""
+        refusal = await send(batch)
+        if refusal is None:
+            return
+        if len(batch) == 1 or refusal.reason is Reason.UNAVAILABLE or self._sender.is_in_doubt:
+            problems = tuple(replace(problem, place=self._locate(batch), span=None) for problem in refusal.problems)
+            raise RefusedError(replace(refusal, problems=problems))
+        await self._send_in_halves(batch[: len(batch) // 2], send)
+        await self._send_in_halves(batch[len(batch) // 2 :], send)
+
+    async def _check_batch(self, batch: _Batch) -> Refusal | None:
+        build = self._statements.check_edges if _has_edges(batch) else self._statements.check_nodes
+        result = await self._send(build(batch))
+        return result if isinstance(result, Refusal) else None
+
+    async def _write_batch(self, batch: _Batch) -> Refusal | None:
+        if _has_edges(batch):
+            result = await self._send(self._statements.create_edges(batch, self._stored_ids))
         else:
-            await self._write_batch(sender, text, batch[: len(batch) // 2], stored_ids)
-            await self._write_batch(sender, text, batch[len(batch) // 2 :], stored_ids)
+            result = await self._send(self._statements.create_nodes(batch))
+        if isinstance(result, Refusal):
+            return result
+
+        if self._sender.positions:
+            self._positions[self._client.last_partition].append(self._sender.positions.pop())
+        if len(result["rows"]) < len(batch):
+            message = "a node was deleted before its edges were written"
+            raise RefusedError(invalid("NOT_FOUND", message, self._locate(batch), "repeat the import"))
+        if not _has_edges(batch):
+            self._stored_ids.update((node.ids[0], id_) for node, (id_,) in zip(batch, result["rows"], strict=True))
+        return None
+
+    async def _send(self, statement: Statement) -> Mapping[str, Any] | Refusal:
+        parameters = {name: to_plain_json(value) for name, value in statement.parameters.items()}
+        parameters[TYPES_KEY] = find_time_types(statement.parameters)
+        # A preview is sent as a write too, so that it needs the same rights.
+        return await self._sender.send(statement.text, parameters, wait_for_memories=False, is_write=True)
+
+    def _locate(self, batch: _Batch) -> str:
+        return f"{self._options.source.name}:{batch[0].line}"
+
+
+def _has_edges(batch: _Batch) -> bool:
+    return len(batch[0].ids) == 2
+
+
+def _group(elements: Iterable[GraphElement], find_key: Callable[[GraphElement], object]) -> list[_Batch]:
+    """Return the elements in groups that have the same labels or type, and the same key."""
+    groups = defaultdict(list)
+    for element in elements:
+        groups[element.names, find_key(element)].append(element)
+    return list(groups.values())

@@ -39,10 +39,14 @@ class RequestSender:
     _has_connected: bool = False
     _last_write: str = ""
 
-    async def send(self, text: str, params: Mapping[str, Any], *, wait_for_memories: bool) -> dict[str, Any] | Refusal:
-        """Run a statement and return its `MemqlResult`."""
+    async def send(
+        self, text: str, params: Mapping[str, Any], *, wait_for_memories: bool, is_write: bool = False
+    ) -> dict[str, Any] | Refusal:
+        """Run a statement and return its `MemqlResult`. With `is_write`, it isn't tried as a query first."""
         if self._is_stopping:
             return _INTERRUPTED
+        if is_write:
+            self._last_write = text
         request = asyncio.ensure_future(self._send_with_retries(text, params, wait_for_memories))
         try:
             result = await asyncio.shield(request)

@@ -10,7 +10,7 @@ from memql.types.plain_nodes import PlainNames
 from server.graphql.context import ResolverInfo
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
-from server.graphql.types.scalars import PropertyType
+from server.graphql.types.scalars import Domain, PropertyType
 
 
 @strawberry.type(description="A property that a kind of item or relation declares.")
@@ -59,6 +59,27 @@ class CatalogPlainNames:
     relation_properties: list[str] = field("The properties of their relations, in alphabetical order.")
 
 
+@strawberry.type(description="Properties whose values no two nodes with a label may share.")
+class CatalogUniqueKey:
+    label: str = field("Label of the nodes.")
+    properties: list[str] = field("The properties that together are the key.")
+
+
+@strawberry.type(description="A label that has a type in the type definitions.")
+class CatalogNodeType:
+    label: str = field("The label.")
+    domain: Domain = field("Domain of its new nodes.")
+
+
+@strawberry.type(description="Relations of which the type definitions allow a node only one.")
+class CatalogSingleRelation:
+    name: str = field("The field of the type definitions, such as `Boat.home`.")
+    type: str = field("Type of the relations.")
+    source: str = field("Label of their sources.")
+    target: str = field("Label of their targets.")
+    is_outgoing: bool = field("Whether each source has at most one; otherwise each target has.")
+
+
 @strawberry.type(description="The settings of a tenant, which `configureTenant` changes.")
 class TenantSettings:
     activation_half_life_days: int | None = field(
@@ -83,6 +104,9 @@ class Catalog:
     labels: list[str] = field("The declared labels, in alphabetical order.")
     relations: list[CatalogRelation] = field("The kinds of relations, built-in ones first.")
     predicates: list[CatalogPredicate] = field("The predicates of facts, built-in ones first.")
+    unique_keys: list[CatalogUniqueKey] = field("The keys of constraints and of the type definitions.")
+    node_types: list[CatalogNodeType] = field("The labels that have a type.")
+    single_relations: list[CatalogSingleRelation] = field("The relations of the types that lead to a single node.")
     plain_names: CatalogPlainNames | None = field(
         "The names of nodes without a kind; null if the caller neither sees nor may create any."
     )
@@ -130,6 +154,16 @@ def _to_graphql(catalog: TenantCatalog) -> Catalog:
                 description=each.description,
             )
             for each in catalog.predicates.values()
+        ],
+        unique_keys=[CatalogUniqueKey(label=key.label, properties=list(key.keys)) for key in catalog.constraints],
+        node_types=[CatalogNodeType(label=node.label, domain=Domain(node.domain)) for node in catalog.types.nodes],
+        single_relations=[
+            CatalogSingleRelation(
+                name=rule.field, type=rule.type, source=rule.source, target=rule.target,
+                is_outgoing=rule.single_end == "source",
+            )
+            for rule in catalog.types.relations
+            if rule.single_end
         ],
         plain_names=_plain_names(catalog.plain_names) if catalog.plain_names else None,
     )  # fmt: skip

@@ -2,11 +2,15 @@
 
 import json
 import shlex
+import tracemalloc
+from datetime import date
+from xml.etree import ElementTree
 
 import pytest
 from typer.testing import CliRunner
 
 from engine.runtime.refusals import RefusedError
+from server.cli.importers.graphml_file import BATCH_ROWS
 from server.cli.main import app
 from server.cli.options import ExitCode
 from server.graphml.reader import is_graphml, read_graphml
@@ -68,16 +72,159 @@ def test_batches_shrink_to_the_limits_and_find_ends_without_a_scan(memql: Comman
     assert query_rows(memql, "MATCH (a)-[:EDGE]->({id: '0'}) RETURN count(DISTINCT a)") == [[300]]
 
 
-def test_a_node_that_the_server_refuses_is_named_and_the_rest_is_undone(memql: CommandLine) -> None:
-    query_rows(memql, "CREATE CONSTRAINT FOR (n:Node) REQUIRE n.seats IS UNIQUE")
-    path = memql.write_file("a.xml", write_file('<node id="a"/>\n<node id="b"/>'))
-    assert memql.import_files(path, "--dry-run")[0]["nodes"] == 2
-    result = memql.run("import", path)
-    assert result.exit_code == ExitCode.PARTLY
-    assert "a.xml:7" in result.output
-    undo = CliRunner().invoke(app, shlex.split(result.output.partition("back: memql ")[2].splitlines()[0]))
-    assert undo.exit_code == ExitCode.OK, undo.output
-    assert query_rows(memql, "MATCH (n) RETURN count(n)") == [[0]]
+TYPES = """
+type Port @node(domain: ORGANIZATION) { name: String @unique  next: Port @relationship(type: "NEXT", direction: OUT) }
+type Boat @node { name: String!  home: Port @relationship(type: "HOME", direction: OUT, properties: "Home") }
+type Home @relationshipProperties { berth: Int }
+"""
+
+
+def node(id_: str, label: str, name: str = "", key: str = "name") -> str:
+    return f'<node id="{id_}" labels=":{label}"><data key="{key}">{name or id_}</data></node>'
+
+
+def edge(source: str, type_: str, target: str, data: str = "") -> str:
+    return f'<edge source="{source}" target="{target}" label="{type_}">{data}</edge>'
+
+
+def apply_types(memql: CommandLine) -> None:
+    result = memql.run("typedefs", "apply", memql.write_file("types.graphql", TYPES))
+    assert result.exit_code == ExitCode.OK, result.output
+
+
+@pytest.mark.slow
+def test_a_dry_run_refuses_what_the_import_does_and_neither_writes(memql: CommandLine) -> None:
+    apply_types(memql)
+    query_rows(memql, "CREATE (:Port {name: 'Stored'})")
+    query_rows(memql, "CREATE CONSTRAINT FOR (n:Buoy) REQUIRE n.name IS UNIQUE")
+    state = ("query", "MATCH (n) RETURN count(n)", "--format", "json")
+    before = memql.run(*state).stdout
+    valid = node("a", "Port") + node("b", "Port") + node("t", "Boat") + node("u", "Boat") + edge("t", "HOME", "a")
+    whole_batch = "".join(node(str(number), "Buoy") for number in range(BATCH_ROWS))
+    faults = [
+        (node("c", "Port", "a"), "NOT_UNIQUE"),
+        (node("c", "Port", "Stored"), "NOT_UNIQUE"),
+        (whole_batch + node("c", "Buoy", "0"), "NOT_UNIQUE"),
+        (node("c", "Boat", key="colour"), "Boat.name"),
+        (node("c", "Task"), "MyTask"),
+        (edge("t", "HOME", "b"), "Boat.home"),
+        (edge("a", "HOME", "b"), "don't allow"),
+        (edge("u", "HOME", "a", '<data key="berth">north</data>'), "Home.berth"),
+    ]
+    for fault, message in faults:
+        path = memql.write_file("a.xml", write_file(f"{valid}\n{fault}", "\n"))
+        for options in (["--dry-run"], []):
+            result = memql.run("import", path, *options)
+            assert result.exit_code == ExitCode.FAILED, result.output
+            assert all(part in result.output for part in ("a.xml:7", message, "nothing was imported")), result.output
+    assert memql.run(*state).stdout == before, "it has the position of the journal too"
+
+
+@pytest.mark.slow
+def test_a_cycle_of_tasks_is_refused_but_not_one_of_plain_nodes(memql: CommandLine) -> None:
+    for label, code in (("Task", ExitCode.FAILED), ("Step", ExitCode.OK)):
+        body = "".join(node(id_, label, key="title") + edge(id_, "DEPENDS_ON", to) for id_, to in ("ab", "bc", "ca"))
+        text = write_file(body, "").replace("<graph ", '<graph memql.ids="built-in" ')
+        result = memql.run("import", memql.write_file("a.xml", text), "--dry-run")
+        assert (result.exit_code, "CYCLE" in result.output) == (code, label == "Task"), result.output
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_partitioned", [False, True])
+def test_a_private_type_stays_private_and_the_import_can_be_undone(memql: CommandLine, is_partitioned: bool) -> None:
+    apply_types(memql)
+    if is_partitioned:
+        split = memql.run("tenants", "split", "default", "--partitions", "2")
+        assert split.exit_code == ExitCode.OK, split.output
+    note = '<data key="note">new</data>'
+    body = node("a", "Port") + node("b", "Port") + node("t", "Boat") + node("u", "Boat")
+    body += edge("t", "HOME", "a", note) + edge("u", "HOME", "a", note)
+    body += edge("a", "NEXT", "b", note) + edge("b", "NEXT", "a", note)
+    path = memql.write_file("a.xml", write_file(body, ""))
+    assert "`Port` shows its nodes to all users" in memql.run("import", path, "--owner", "ann", "--dry-run").output
+
+    result = memql.run("import", path, "--owner", "ann", "--domain", "organization")
+    assert result.exit_code == ExitCode.OK, result.output
+    assert "`Boat` is private" in result.output
+    assert query_rows(memql, "MATCH (n) RETURN n.name ORDER BY n.name", "--as", "bob") == [["a"], ["b"]]
+    assert query_rows(memql, "MATCH ()-->() RETURN count(*)", "--as", "ann") == [[4]]
+
+    for command in result.output.split("back: memql ")[1:]:
+        undo = CliRunner().invoke(app, shlex.split(command.splitlines()[0]))
+        assert undo.exit_code == ExitCode.OK, undo.output
+    assert query_rows(memql, "MATCH (n) RETURN count(n)", "--as", "ann") == [[0]]
+
+
+@pytest.mark.slow
+def test_a_write_that_is_refused_after_the_check_undoes_the_earlier_ones(memql: CommandLine) -> None:
+    """The search for a cycle exceeds its limit only among stored relations."""
+    body = "".join(node(id_, "Task", key="title") for id_ in "abcdef")
+    body += "".join(edge(source, "DEPENDS_ON", target) for source, target in ("ab", "cd", "de", "ef", "bc"))
+    text = write_file(body, "").replace("<graph ", '<graph memql.ids="built-in" ')
+    result = memql.run("import", memql.write_file("a.xml", text), "--set", "limits.dependency_steps=2")
+    assert (result.exit_code, "dependency_steps" in result.output) == (ExitCode.FAILED, True), result.output
+    assert query_rows(memql, "MATCH (n:Task) RETURN count(n)") == [[0]]
+
+
+@pytest.mark.slow
+def test_events_get_another_label_and_only_a_real_run_creates_the_tenant(memql: CommandLine) -> None:
+    refused = memql.write_file("b.xml", write_file(node("a", "Task")))
+    assert "MyTask" in memql.run("import", refused, "--tenant", "new", "--dry-run").output
+    path = memql.write_file("a.xml", write_file(node("t", "Boat") + node("r", "Event") + edge("t", "SAILS_IN", "r")))
+    memql.import_files(path, "--tenant", "new", "--dry-run")
+    assert not (memql.data / "tenants" / "new").exists()
+
+    assert "imported as `GraphmlEvent`" in memql.run("import", path, "--tenant", "new").output
+    assert query_rows(memql, "MATCH (:Boat)-[:SAILS_IN]->(e:GraphmlEvent) RETURN e.name", "--tenant", "new") == [["r"]]
+
+
+@pytest.mark.slow
+def test_an_export_has_one_key_for_a_name_and_comes_back_whole(memql: CommandLine) -> None:
+    first = "{id: 'a', price: 9007199254740993, sizes: [1], days: [date('2026-01-01')], any: [true], labelV: 'own'}"
+    second = "{id: 'b', price: 4.5, sizes: [1.5], days: [], any: date('2026-01-01'), labels: ':own'}"
+    query_rows(memql, f"CREATE (:Tea {first})-[:LIKE {{label: 'x', labelE: 'y'}}]->(:Tea {second})")
+    path = memql.folder / "teas.graphml"
+    memql.run("export", path)
+    keys = ElementTree.parse(path).findall("{*}key")
+    types = {key.get("attr.name"): (key.get("attr.type"), key.get("attr.list")) for key in keys}
+    assert len(types) == len(keys)
+    assert types["id"] == types["any"] == ("string", None)
+    assert types["price"] == ("double", None)
+    assert (types["sizes"], types["days"]) == (("string", "double"), ("string", "string"))
+
+    query = (
+        "MATCH (a:Tea)-[r:LIKE]->(b:Tea) RETURN properties(a), properties(r), properties(b), a.days[0].year, b.any.day"
+    )
+    before = query_rows(memql, query)
+    memql.data = memql.folder / "other"
+    memql.import_files(path)
+    assert json.dumps(query_rows(memql, query), sort_keys=True) == json.dumps(before, sort_keys=True)
+
+
+def test_keys_are_read_as_version_0_6_wrote_them() -> None:
+    keys = """<key id="labels" for="node" attr.name="labels" attr.type="string"/>
+        <key id="d0" for="node" attr.name="v" attr.type="long"/>
+        <key id="d1" for="node" attr.name="v" attr.type="string" attr.list="date"/>
+        <key id="d2" for="node" attr.name="labels" attr.type="string"/>"""
+    body = node("a", "A", "5", "d0") + node("b", "A", '["2026-01-02"]', "d1") + node("c", "A", ":own", "d2")
+    graph = read_graphml(write_file(body, keys).encode(), "f")
+    assert [element.properties for element in graph.nodes] == [
+        {"id": "a", "v": 5},
+        {"id": "b", "v": [date(2026, 1, 2)]},
+        {"id": "c", "labels": ":own"},
+    ]
+
+
+def test_reading_takes_less_than_ten_times_the_size_of_the_file() -> None:
+    body = "\n".join(node(f"n{number}", "Port") + edge(f"n{number}", "TO", "n0") for number in range(1_000))
+    data = write_file(body).encode()
+    tracemalloc.start()
+    try:
+        read_graphml(data, "f")
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert peak < 10 * len(data)
 
 
 def test_labels_lists_captions_and_groups_are_read_as_other_programs_write_them() -> None:
