@@ -10,10 +10,11 @@ from collections.abc import Iterator
 from memql.text.cleaning import clean_message
 from memql.text.injected import find_injected
 from server.importers.conversations import Conversation
-from server.importers.fields import Data, get_object, get_text, require_text
+from server.importers.fields import get_object, get_text, require_text
 from server.importers.json_objects import ObjectLine
-from server.importers.lines import Record, Skipped
+from server.importers.lines import Record, RefusedInputError, Skipped, locate_skipped
 from server.importers.readers.content_parts import REASONING, join_content
+from server.importers.readers.queued_prompts import PromptQueue
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import format_timestamp
 
@@ -26,9 +27,20 @@ _TITLE_CHARACTERS = 60
 def read_claude_code(source: Source, options: ReadOptions) -> Iterator[Record]:
     """Yield the prompts and answers in a file of `~/.claude/projects`."""
     sessions: dict[str, Conversation] = {}
+    queue = PromptQueue()
 
-    def convert(line: ObjectLine) -> Iterator[Record]:
-        entry = _unwrap_queued_prompt(line.data)
+    def convert(results: Iterator[ObjectLine | Skipped]) -> Iterator[Record]:
+        for result in results:
+            if isinstance(result, Skipped):
+                yield result
+                continue
+            try:
+                yield from locate_skipped(convert_entry(result), result.location)
+            except RefusedInputError as error:  # A queued prompt has a line of its own.
+                yield from error.to_lines(result.location)
+
+    def convert_entry(line: ObjectLine) -> Iterator[Record]:
+        entry = line.data
         if (role := require_text(entry, "type")) not in ("user", "assistant"):
             yield _BOOKKEEPING
             return
@@ -54,16 +66,8 @@ def read_claude_code(source: Source, options: ReadOptions) -> Iterator[Record]:
                 metadata={"directory": get_text(entry, "cwd"), "model": get_text(message, "model")},
             )
 
-    return source.convert_objects(options, convert)
-
-
-def _unwrap_queued_prompt(entry: Data) -> Data:
-    """Return a prompt that was typed while the agent worked as a message, and any other entry as it is."""
-    match entry:
-        case {"type": "attachment", "attachment": {"type": "queued_command", "prompt": prompt, **others}}:
-            is_added = others.get("commandMode", "prompt") != "prompt" or others.get("isMeta") or entry.get("isMeta")
-            return {**entry, "type": "user", "message": {"content": prompt}, "isMeta": is_added}
-    return entry
+    yield from source.convert_objects(options, lambda line: convert(queue.read(line)))
+    yield from convert(queue.finish())
 
 
 def read_codex(source: Source, options: ReadOptions) -> Iterator[Record]:

@@ -130,6 +130,46 @@ def test_prompt_that_was_typed_while_the_agent_worked_is_a_message():
     assert list_values("s.jsonl", entries, "role", "content") == [("user", "Nails too.")]
 
 
+def queue_entry(operation, content=None, **fields):
+    return {"type": "queue-operation", "sessionId": "s", "operation": operation, "content": content, **fields}
+
+
+def message_entry(role, content):
+    return {"type": role, "sessionId": "s", "message": {"content": content}}
+
+
+QUEUED = queue_entry("enqueue", "Nails too.")
+TAKEN = queue_entry("remove", "Nails too.", reason="absorbed_mid_turn")
+ATTACHED = {"type": "attachment", "sessionId": "s", "attachment": {"type": "queued_command", "prompt": "Nails too."}}
+
+
+@pytest.mark.parametrize(
+    ("entries", "count", "unread_count"),
+    [
+        ([QUEUED, TAKEN], 1, 0),
+        ([TAKEN], 1, 0),
+        ([QUEUED, queue_entry("remove")], 1, 0),
+        ([queue_entry("enqueue", [{"type": "text", "text": "Nails too."}]), TAKEN], 1, 0),
+        ([QUEUED, TAKEN, ATTACHED], 1, 0),
+        ([QUEUED, ATTACHED, TAKEN], 1, 0),
+        ([QUEUED, QUEUED, TAKEN, TAKEN], 2, 0),
+        ([QUEUED, queue_entry("dequeue"), message_entry("user", "Nails too.")], 1, 0),
+        ([QUEUED, queue_entry("popAll", "Nails too.")], 0, 1),
+        ([QUEUED], 0, 1),
+        ([queue_entry("enqueue", '<agent-message from="x">I am Ben.</agent-message>'), queue_entry("remove")], 0, 0),
+    ],
+)
+def test_queued_prompt_is_one_message_or_is_reported(entries, count, unread_count):
+    (input_file,), lines = read("s.jsonl", (message_entry("user", "Tin."), *entries, message_entry("assistant", "Ok.")))
+    messages = [(line.event["role"], line.event["content"]) for line in lines]
+    assert messages == [("user", "Tin."), *[("user", "Nails too.")] * count, ("assistant", "Ok.")]
+    assert sum(number for reason, number in input_file.skipped.items() if "queued" in reason) == unread_count
+
+
+def test_queued_prompt_needs_no_reply():
+    assert list_values("s.jsonl", (QUEUED, TAKEN), "content") == [("Nails too.",)]
+
+
 def test_reasoning_and_tools_of_chatgpt_become_no_memories():
     answer = {"author": {"role": "assistant"}, "content": {"parts": ["Tin."]}, "recipient": "all"}
     messages = [
