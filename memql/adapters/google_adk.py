@@ -16,6 +16,7 @@ from datetime import UTC, datetime, timedelta, timezone
 from functools import partial
 from typing import Any
 
+from google import adk
 from google.adk.events import Event
 from google.adk.memory.base_memory_service import BaseMemoryService, SearchMemoryResponse
 from google.adk.memory.memory_entry import MemoryEntry
@@ -32,6 +33,7 @@ from memql.client.tool_definitions import DEFAULT_NAMES, Tool, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 from memql.text.cleaning import clean_message, clean_text
 
+from .private_names import check_private_names
 from .prompts import (
     CITATION_REQUEST,
     MISSING_CONTEXT,
@@ -42,6 +44,14 @@ from .prompts import (
     quote,
     read_in_time,
     to_question,
+)
+
+check_private_names(
+    adk,
+    "agents/*.py",
+    "_invocation_cost_manager",
+    "_number_of_llm_calls",
+    consequence="a message that a callback has blocked becomes a memory",
 )
 
 _TURN_AGE = timedelta(minutes=30)

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Unpack, cast
 
+import agents
 from agents import FunctionTool, TResponseInputItem, get_current_span, get_current_trace
 from agents.memory import SessionABC, SessionSettings
 from agents.run_config import CallModelData, ModelInputData
@@ -23,6 +24,7 @@ from memql.client.messages import Message, read_messages
 from memql.client.tool_definitions import Tool, ToolOptions, select_tools
 
 from .compacted_history import is_compaction, read_history, to_compaction
+from .private_names import check_private_names
 from .prompts import (
     ContextOptions,
     PendingRecalls,
@@ -34,6 +36,8 @@ from .prompts import (
     split_at_question,
 )
 from .turns import withdraw_event
+
+check_private_names(agents, "memory/**/*.py", "_atomic_replace_items", consequence="a compaction forgets memories")
 
 _RECALLS = PendingRecalls()
 _INPUT_PREFIX = "run-input/"

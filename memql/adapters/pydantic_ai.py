@@ -14,6 +14,7 @@ from datetime import datetime
 from itertools import takewhile
 from typing import Any, Self, Unpack
 
+import pydantic_ai
 from pydantic_ai import AgentRunResult, RunContext, Tool
 from pydantic_ai.capabilities import AbstractCapability
 from pydantic_ai.messages import (
@@ -33,6 +34,7 @@ from memql.client.messages import read_messages
 from memql.client.tool_definitions import ToolOptions, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
+from .private_names import check_private_names
 from .prompts import (
     ContextOptions,
     Placement,
@@ -45,6 +47,14 @@ from .prompts import (
     split_at_question,
 )
 from .turns import record_turn
+
+check_private_names(
+    pydantic_ai,
+    "ui/**/*.py",
+    "__pydantic_ai__",
+    "ui_message_id",
+    consequence="a web chat's message that follows a tool's result is not recorded",
+)
 
 _Prompt = str | Sequence[UserContent] | None
 
