@@ -1,4 +1,4 @@
-# MemQL with its web console, both models, and the extras cluster, documents, mcp and otel. In the root of a clone:
+# MemQL with its web console, both models, and the extras cluster, documents, ladybug, mcp and otel. In the root of a clone:
 #
 #   docker build -f deploy/Dockerfile -t memql .
 

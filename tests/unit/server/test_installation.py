@@ -81,6 +81,13 @@ def test_environment_without_pip_gets_a_command_of_uv(monkeypatch):
     assert "uv pip install --python" in find_missing_extra("mcp", "MCP").hint
 
 
+def test_ladybug_is_pinned_and_in_the_lock_file_of_the_image():
+    """A machine with large memory pages is told to use it."""
+    (requirement,) = EXTRAS["ladybug"].values()
+    assert "==" in requirement
+    assert f"\n{requirement} " in (ROOT / "requirements.lock").read_text("utf-8")
+
+
 def test_extras_are_those_of_the_package():
     extras = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]["optional-dependencies"]
     assert EXTRAS.keys() == extras.keys()
