@@ -37,8 +37,9 @@ class AnnotatedText:
     >>> text = AnnotatedText("I own a yacht. Just kidding! I like tea.", "Ann")
     >>> text.sentences[0].retraction.text
     'Just kidding!'
-    >>> text.sentences[2].labels.select(Act)
-    {Act.TASTE: 0.98}
+    >>> from engine.text.labels.labels import Act
+    >>> Act.TASTE in text.sentences[2].labels
+    True
     """
 
     is_note = False

@@ -187,6 +187,7 @@ class AsyncQueries:
 
         >>> for table in db.live("MATCH (f:Fact) RETURN f.text AS text"):
         ...     print(table.added)
+        ...     break  # Otherwise it waits for the next change.
         """
         variables = {
             "query": text if _LIVE.match(text) else f"LIVE {text}",

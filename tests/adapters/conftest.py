@@ -1,5 +1,9 @@
 """Fixtures of the adapters' tests. `memql_db` comes from the installed client, by its entry point."""
 
+import ast
+import asyncio
+import doctest
+import importlib
 import json
 import re
 import runpy
@@ -39,6 +43,25 @@ def run_example(capsys):
     def run(name):
         runpy.run_path(str(ROOT / "examples" / name), run_name="__main__")
         return capsys.readouterr().out
+
+    return run
+
+
+@pytest.fixture
+def run_docstrings(memql_db, ann):
+    """Run the examples in the docstrings of a module, with `db`, `ann` and further names. Return all names."""
+
+    def run(module_name, containing="", **names):
+        module = importlib.import_module(module_name)
+        scope = {**vars(module), "db": memql_db, "ann": ann, **names}
+        examples = [example for test in doctest.DocTestFinder().find(module) for example in test.examples]
+        examples = [example for example in examples if containing in example.source]
+        assert examples
+        for example in examples:
+            code = compile(example.source, module_name, "exec", ast.PyCF_ALLOW_TOP_LEVEL_AWAIT)
+            if coroutine := eval(code, scope):  # noqa: S307 - our own examples
+                asyncio.run(coroutine)
+        return scope
 
     return run
 

@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 import pandas
 import polars as pl
 import pyarrow
+import pytest
 
 from memql.client import Table
 
@@ -48,3 +49,9 @@ def test_data_frames_are_parameters(ann):
         assert [each["row"] for each in ann.query(query, rows=rows)] == [[1, 1.5, 2026, "tea"], [2, None, None, None]]
     values = [frame.id.max(), frame.price, frame.name.unique(), pandas.NA, pandas.NaT]
     assert ann.query("RETURN $x AS x", x=values)[0]["x"] == [2, [1.5, None], ["tea", None], None, None]
+
+
+@pytest.mark.parametrize("module", ["memql.client.queries_sync", "memql.client.table"])
+def test_docstring_examples_with_other_packages(run_docstrings, memql_db, module):
+    memql_db.execute("CREATE (:Airport {code: 'OPO'})-[:ROUTE {km: 274}]->(:Airport {code: 'LIS'})")
+    run_docstrings(module, containing=").to_")

@@ -239,3 +239,11 @@ def test_profile_is_the_first_entry(memql_db, ann):
     search = MemQLMemoryService(memql_db, profile=True).search_memory(app_name="a", user_id="ann", query="dinner")
     (entry,) = asyncio.run(search).memories
     assert entry.content.parts[0].text.startswith("Profile of Ann\n[P1] Ann is allergic to peanuts")
+
+
+def test_docstring_example(run_docstrings):
+    model = ScriptedModel(model="scripted", answers=[], prompts=[])
+    names = run_docstrings(
+        "memql.adapters.google_adk", Agent=Agent, Runner=Runner, model=model, sessions=InMemorySessionService()
+    )
+    assert names["runner"].memory_service is names["memory"]

@@ -154,3 +154,8 @@ def test_a_message_is_kept_out_of_memory_with_its_reply(ann):
     agent = create_agent(script("Gout can be treated."), middleware=[MemQLMiddleware(ann)])
     agent.invoke({"messages": [{"role": "user", "content": "I have gout.", "consolidate": False}]})
     assert (ann.memories(), len(ann.conversation().messages())) == ([], 2)
+
+
+def test_docstring_example(run_docstrings, ann):
+    run_docstrings("memql.adapters.langchain", create_agent=create_agent, model=script("Noted."))
+    assert ann.conversations()

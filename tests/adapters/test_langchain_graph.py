@@ -144,3 +144,9 @@ def test_user_adds_a_large_document_for_themselves(memql_db, ann):
     MemQLGraph(ann, allow_writes=True).add_graph_documents([GraphDocument(nodes=nodes, relationships=links)])
     query = "MATCH (:Stop {id: 0})-[r]->() RETURN count(r)"
     assert (read_values(ann, query), read_values(memql_db.user("bob"), query)) == ([(1_199,)], [(0,)])
+
+
+def test_docstring_example(run_docstrings):
+    model = ScriptedModel(messages=iter(["MATCH (f:Fact) RETURN f.text", "Nothing."]), prompts=[])
+    run_docstrings("memql.adapters.langchain_graph", GraphCypherQAChain=GraphCypherQAChain, model=model)
+    assert len(model.prompts) == 2

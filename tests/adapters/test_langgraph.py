@@ -132,3 +132,9 @@ def test_mistakes_and_failures_are_raised(ann, memql_db, refused_db):
         MemQLStore(memql_db).get(("a",), "k")
     with pytest.raises(AuthenticationError):
         MemQLStore(refused_db.user("ann")).delete(("a",), "k")
+
+
+def test_docstring_example(run_docstrings):
+    builder = StateGraph(dict).add_node("idle", lambda state: state).add_edge(START, "idle")
+    names = run_docstrings("memql.adapters.langgraph", builder=builder)
+    assert names["store"].get(("notes",), "seat")

@@ -180,3 +180,8 @@ def test_model_uses_the_tools_of_its_user(tool_run):
 def test_a_message_is_kept_out_of_memory(ann):
     MemQLMemory.from_user(ann, "c1").put(ChatMessage("I have gout.", additional_kwargs={"consolidate": False}))
     assert (ann.memories(), len(ann.conversation("c1").messages())) == ([], 1)
+
+
+def test_docstring_example(run_docstrings, ann):
+    run_docstrings("memql.adapters.llama_index", agent=FunctionAgent(llm=script(["Rice."], [])))
+    assert ann.conversations()

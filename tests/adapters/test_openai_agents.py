@@ -127,3 +127,9 @@ def test_model_uses_the_tools_of_its_user(memql_db, tool_run):
         [(tool.name, tool.description, tool.params_json_schema) for tool in model.last_call.tools],
         [item["output"] for item in model.last_call.input if "output" in item],
     )
+
+
+def test_docstring_example(run_docstrings, ann):
+    agent = Agent("cook", model=ScriptedModel([[assistant_message("Rice.")]]))
+    run_docstrings("memql.adapters.openai_agents", RunConfig=RunConfig, Runner=Runner, agent=agent)
+    assert ann.conversations()

@@ -162,3 +162,8 @@ def test_model_uses_the_tools_of_its_user(memql_db, tool_run):
     agent = Agent(FunctionModel(answer), tools=create_tools(lambda ctx: memql_db.user(ctx.deps)))
     messages = agent.run_sync("Go.", deps="ann").all_messages()
     tool_run.check(definitions, [message.parts[0].content for message in messages[2::2]])
+
+
+def test_docstring_example(run_docstrings, ann):
+    run_docstrings("memql.adapters.pydantic_ai", Agent=Agent, model=TestModel())
+    assert ann.conversations()

@@ -104,8 +104,9 @@ def to_signal(probability: P) -> P:
 class Labels:
     """The probabilities of all `LABELS` for one sentence.
 
+    >>> labels = Labels(np.array([0.75 if label is Act.HEALTH else 0.0 for label in LABELS]))
     >>> Act.HEALTH in labels, labels[Act.HEALTH], labels.select(Subject)
-    (True, 0.97, {Subject.FOOD: 0.81})
+    (True, 0.75, {})
     """
 
     __slots__ = ("probabilities",)

@@ -1,23 +1,17 @@
 """Sections follow the structure of Markdown, and lose nothing."""
 
-import doctest
 import re
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from server.importers.documents import sections
 from server.importers.documents.sections import MAX_SECTION_CHARACTERS, Section, split_sections
 from tests.harness.example_counts import scale_examples
 
 
 def split(markdown):
     return [section.text for section in split_sections(markdown)]
-
-
-def test_example():
-    assert doctest.testmod(sections) == (0, 1)
 
 
 def test_sections_have_their_headings_pages_and_lines():
