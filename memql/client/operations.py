@@ -10,7 +10,7 @@ from dataclasses import replace
 from .core.protocol import Document, Resumption
 from .core.runtime import PROBLEMS
 
-_VERSION = "id kind version validFrom validTo recordedAt retiredAt properties"
+_VERSION = "id kind version validFrom validTo recordedAt retiredAt properties caption"
 _ITEM = f"{_VERSION} sharedBy ... on Event {{ stream {{ externalKey }} }}"
 _SOURCES = f"sources {{ {_ITEM} }}"
 _HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} {_SOURCES} facts {{ {_VERSION} }}"

@@ -51,6 +51,8 @@ class Item:
     """Its owner, if that is somebody who has shared it with this user."""
     possibly_outdated_by: tuple[LaterSentence, ...] = field(default=(), repr=False, compare=False)
     """The later sentences that may have outdated a fact, the newest first. Only `facts` loads them."""
+    caption: str = field(default="", repr=False, compare=False)
+    """What stands for it in a list, in one line. For a node of your own, its `@name`, a usual name, or else a key."""
 
     @classmethod
     def parse(cls, node: Mapping[str, Any]) -> Item:
@@ -74,6 +76,7 @@ class Item:
                 LaterSentence(later["text"], datetime.fromisoformat(later["saidAt"]), later["relationId"])
                 for later in node.get("possiblyOutdatedBy", ())
             ),
+            node.get("caption", ""),
         )
 
     @property

@@ -47,14 +47,6 @@ def join_texts(properties: Mapping[str, object]) -> str:
     return "\n".join(dict.fromkeys(each for each in members if each and isinstance(each, str)))[:_MAX_TEXT_CHARACTERS]
 
 
-def find_caption(properties: Mapping[str, object]) -> str:
-    """Return what stands for a plain node in a picture or a list: a name such as `companyName`, or else its first
-    text or number."""
-    names = (name for name in properties if name.lower().endswith(("name", "title")))
-    values = (properties.get(name) for name in ("name", "title", "text", *names, *properties))
-    return next((str(value) for value in values if type(value) in (str, int) and value != ""), "")
-
-
 def rename_hint(kind: str) -> str:
     """Return the hint for a label that was probably not meant to name a kind."""
     return f"`{kind}` is a kind with rules of its own; for nodes of your own use another label, such as `My{kind}`"

@@ -25,6 +25,7 @@ PREVIEW_FIELDS = """
         outcome reason origin lostValues
         node {
             __typename id ... on Item { kind validFrom properties ... on Event { stream { name } } }
+            ... on CustomItem { captionProperty }
             ... on Relation { kind }
         }
     }

@@ -17,7 +17,8 @@ PREVIEW_QUERY = f"""
         labelPreview(
             ignoredLabels: $ignoredLabels, pinnedLabels: $pinnedLabels, withheldLabels: $withheldLabels, first: $first
         ) {{
-            isCountExact {" ".join(f"{name} {{ itemCount items {{ id kind owner properties }} }}" for name in _EFFECTS)}
+            isCountExact
+            {" ".join(f"{name} {{ itemCount items {{ id kind owner properties caption }} }}" for name in _EFFECTS)}
         }}
     }}
 """
@@ -58,7 +59,7 @@ def preview_labels(
     rows = [
         {
             "effect": effect, "kind": item["kind"], "owner": item["owner"],
-            "text": next(filter(None, map(item["properties"].get, ("text", "title", "content"))), None),
+            "text": item["caption"],
         }
         for name, effect in _EFFECTS.items()
         for item in preview[name]["items"]

@@ -179,7 +179,8 @@ def create_progress_bar(*columns: "ProgressColumn") -> "Progress":
 def summarize_item(item: Mapping[str, Any]) -> dict[str, Any]:
     """Summarize an item in one line: its text, its author, and from when it is valid."""
     properties = item["properties"]
-    text = main_text(properties) or next((value for value in properties.values() if isinstance(value, str)), None)
+    text = main_text(properties, item.get("captionProperty"))
+    text = text or next((value for value in properties.values() if isinstance(value, str)), None)
     who = properties.get("author")
     if sharer := item.get("sharedBy"):
         who = f"shared by {sharer}: {who}" if who else f"shared by {sharer}"
@@ -194,8 +195,11 @@ def summarize_item(item: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def main_text(properties: Mapping[str, Any]) -> Any:
-    """Return the property that says most about an item, or None."""
+def main_text(properties: Mapping[str, Any], caption_property: str | None) -> Any:
+    """Return the caption that the server has chosen for a node of the tenant's own, or else the whole text of an item;
+    None if it has neither."""
+    if caption_property is not None and caption_property in properties:
+        return str(properties[caption_property])
     return next((properties[name] for name in ("content", "text", "title", "name") if properties.get(name)), None)
 
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from server.cli.options import ConnectionOptions
-from server.cli.output import FormatOption, format_time, print_json, print_note, print_rows
+from server.cli.output import FormatOption, format_time, main_text, print_json, print_note, print_rows
 
 if TYPE_CHECKING:
     from memql.errors import Refusal
@@ -24,11 +24,11 @@ TEMPLATES_QUERY = "{ retentionTemplates { name description query parameters { na
 PREVIEW_QUERY = """
     query ($rule: RetentionPreviewInput!, $first: Int!) {
         retentionPreview(rule: $rule, first: $first) {
-            query itemCount isCountExact derivedCount items { id kind owner validFrom properties }
+            query itemCount isCountExact derivedCount
+            items { id kind owner validFrom properties ... on CustomItem { captionProperty } }
         }
     }
 """
-_TEXT_PROPERTIES = ("text", "content", "title", "name")
 
 RuleName = Annotated[str, typer.Argument(metavar="NAME", help="Name or ID of the rule.")]
 RuleQuery = Annotated[
@@ -85,7 +85,7 @@ def preview_rule(
     rows = [
         {
             "kind": item["kind"], "when": format_time(item["validFrom"]), "owner": item["owner"],
-            "text": next(filter(None, map(item["properties"].get, _TEXT_PROPERTIES)), None), "id": item["id"],
+            "text": main_text(item["properties"], item.get("captionProperty")), "id": item["id"],
         }
         for item in preview["items"]
     ]  # fmt: skip

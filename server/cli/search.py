@@ -27,6 +27,7 @@ SEARCH_QUERY = """
     }
     fragment Brief on Item {
         __typename id kind sharedBy validFrom properties
+        ... on CustomItem { captionProperty }
         ... on Event { stream { name } }
     }
 """

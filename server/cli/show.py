@@ -45,7 +45,10 @@ FACT_RELATION = '{ kind: { eq: "SUBJECT" } other: { kind: { eq: "Fact" } } }'
 """The filter for relations from the facts about an entity, which are shown apart."""
 
 NODE_QUERY = f"""
-    fragment Line on Item {{ id kind sharedBy validFrom properties ... on Event {{ stream {{ name }} }} }}
+    fragment Line on Item {{
+        id kind sharedBy validFrom properties
+        ... on Event {{ stream {{ name }} }} ... on CustomItem {{ captionProperty }}
+    }}
     query ($id: ID!, $asOf: AsOf, $validAt: DateTime, $relations: Int!) {{
         position
         node(id: $id, asOf: $asOf, validAt: $validAt) {{

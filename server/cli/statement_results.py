@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 _OUTCOME_FIELDS = """
             __typename
             ... on MemqlResult {
-                columns { name type } rows position notices plan
+                columns { name type } rows captions position notices plan
                 planNodes {
                     parent role operator detail engine filtering searchVariables time visibility estimatedRows reason
                     storeQuery storeCalls { store reason query } rows ms totalMs
@@ -106,7 +106,10 @@ def print_result(result: Mapping[str, Any], output_format: OutputFormat) -> None
         columns, result = ["plan"], {**result, "rows": [[line] for line in result["plan"].splitlines()]}
     elif not result["rows"]:
         typer.echo("no rows", err=True)
-    rows_as_shown = [[_to_cell(value) for value in row] if output_format == "table" else row for row in result["rows"]]
+    captions = result.get("captions", {})
+    rows_as_shown = [
+        [_to_cell(value, captions) for value in row] if output_format == "table" else row for row in result["rows"]
+    ]
     print_rows([dict(zip(columns, row, strict=True)) for row in rows_as_shown], output_format, columns)
     if receipt := result["receipt"]:
         repetition = " by an earlier request with the same key" if receipt["repeated"] else ""
@@ -125,9 +128,12 @@ def _build_plan_tree(nodes: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
     return steps[0]
 
 
-def _to_cell(value: Any) -> Any:
+def _to_cell(value: Any, captions: Mapping[str, Any]) -> Any:
     """Return the value of a table cell. An item is shown by its kind or labels, its ID and its text."""
     if isinstance(value, dict) and "id" in value and "kind" in value:
         labels = value.get("labels") if value["kind"] == PLAIN_KIND else None
-        return f"{':'.join(labels) if labels else value['kind']} {value['id']} {main_text(value) or ''}".rstrip()
+        # A node whose own `id` or `kind` is hidden has its properties apart.
+        properties = value["properties"] if isinstance(value.get("properties"), dict) else value
+        text = main_text(properties, captions.get(str(value["id"]), {}).get("property"))
+        return f"{':'.join(labels) if labels else value['kind']} {value['id']} {text or ''}".rstrip()
     return value

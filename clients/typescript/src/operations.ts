@@ -2,7 +2,7 @@
 
 import type { Operation } from "./core/protocol.js";
 
-const VERSION = "id kind version validFrom validTo recordedAt retiredAt properties";
+const VERSION = "id kind version validFrom validTo recordedAt retiredAt properties caption";
 const ITEM = `${VERSION} sharedBy ... on Event { stream { externalKey } }`;
 const SOURCES = `sources { ${ITEM} }`;
 const HIT = `score relevance node { ${ITEM} } passage { text } ${SOURCES} facts { ${VERSION} }`;

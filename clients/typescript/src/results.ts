@@ -13,6 +13,8 @@ export interface Item {
   /** Such as Memory, Fact or Event. */
   readonly kind: string;
   readonly text: string;
+  /** What stands for it in a list, in one line. For a node of your own, its `@name`, a usual name, or else a key. */
+  readonly caption?: string;
   readonly version: number;
   /** From when it is true; for an event, when it happened. */
   readonly validFrom: DateTime;
@@ -144,7 +146,7 @@ export interface Erased {
 
 type Times = "validFrom" | "validTo" | "recordedAt" | "retiredAt";
 
-export interface ItemJson extends Pick<Item, "id" | "kind" | "version" | "properties" | Times> {
+export interface ItemJson extends Pick<Item, "id" | "kind" | "version" | "properties" | "caption" | Times> {
   readonly stream?: { readonly externalKey: string | null };
   readonly sharedBy?: string | null;
   readonly sources?: readonly ItemJson[];

@@ -10,6 +10,7 @@ from engine.database.query.write_summary import Change
 from engine.database.read.read_view import ReadView
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
+from memql.catalog.captions import find_caption
 from memql.catalog.catalog import Catalog
 from memql.compiler import CompiledQuery
 from memql.explain.plan_tree import PlanNode
@@ -141,6 +142,15 @@ def collect_items(rows: Sequence[Sequence[Any]]) -> list[ItemState]:
         if isinstance(state, ItemState):
             items.setdefault(state.id, state)
     return list(items.values())
+
+
+def find_captions(catalog: Catalog, rows: Sequence[Sequence[Any]]) -> Any:
+    """Return which property is the caption of each of the tenant's own nodes in the rows, as JSON by their IDs."""
+    nodes = (item for item in collect_items(rows) if catalog.is_own_kind(item.kind))
+    captions = ((node.id, find_caption(catalog, node.kind, node.labels, node.properties)) for node in nodes)
+    return {
+        id_: {"property": caption.property_name, "isKey": caption.is_key} for id_, caption in captions if caption.text
+    }
 
 
 def json_rows(view: ReadView, rows: Sequence[Sequence[Any]]) -> list[list[Any]]:

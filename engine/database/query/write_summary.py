@@ -8,10 +8,11 @@ from typing import Any
 from engine.database.read.read_view import ReadView
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.state import ItemState
+from memql.catalog.captions import find_caption
 from memql.catalog.catalog import Catalog
 from memql.functions.function import describe_value
 from memql.ir.write_steps import SUMMARY_COLUMNS
-from memql.types.plain_nodes import PLAIN_KIND, find_caption
+from memql.types.plain_nodes import PLAIN_KIND
 
 MAX_PREVIEWED_CHANGES = 10
 """Changes that a preview shows: enough to see whether the statement selects the right items."""
@@ -128,7 +129,9 @@ class _ItemNames:
             return "()"
         name, text = item.kind, self._catalog.text_of(item.kind, item.properties)
         if item.kind == PLAIN_KIND:
-            name, text = ":".join(item.labels) or name, find_caption(item.properties)
+            name = ":".join(item.labels) or name
+        if self._catalog.is_own_kind(item.kind):
+            text = find_caption(self._catalog, item.kind, item.labels, item.properties).text
         text = f"{text[:_MAX_TEXT_LENGTH]}…" if len(text) > _MAX_TEXT_LENGTH else text
         return f'({name} "{" ".join(text.split())}")' if text else f"({name} {item.id})"
 

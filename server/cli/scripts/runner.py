@@ -154,7 +154,8 @@ def _combine_results(results: Sequence[Mapping[str, Any]], *, adds_rows: bool) -
     rows = [row for result in results for row in result["rows"]]
     if adds_rows and len(results) > 1:
         rows = [[sum(column) for column in zip(*rows, strict=True)]]
-    return {**results[-1], "rows": rows, "receipt": None, "notices": []}
+    captions = {id_: caption for result in results for id_, caption in result.get("captions", {}).items()}
+    return {**results[-1], "rows": rows, "captions": captions, "receipt": None, "notices": []}
 
 
 def _describe_counts(summary: Mapping[str, Any]) -> str:

@@ -16,6 +16,7 @@ from engine.database.read.work_progress import compute_progress
 from engine.memory.forgetting.item_sentences import ItemSentences
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState
+from memql.catalog.captions import Caption, find_caption
 from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
 from server.graphql.connections import answers, grants, related
 from server.graphql.connections.doubts import load_doubts
@@ -37,6 +38,17 @@ def _history(builder: ResponseBuilder, parents: Sequence[ItemState], field: Requ
     for state, item in zip(states, builder.items(states, field.inner), strict=True):
         versions.setdefault(state.root, []).append(item)
     return lambda state: versions[state.root]
+
+
+def _captions(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
+    def find(state: ItemState) -> Caption:
+        return find_caption(builder.view.catalog, state.kind, state.labels, state.properties)
+
+    if field.name == "captionProperty":
+        return lambda state: find(state).property_name or None
+    if field.name == "isCaptionKey":
+        return lambda state: find(state).is_key
+    return lambda state: find(state).text
 
 
 def _streams(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
@@ -231,6 +243,9 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "retirement": _retirement,
     "awaitsAcceptance": grants.load_awaits_acceptance,
     "sentences": load_sentences,
+    "caption": _captions,
+    "captionProperty": _captions,
+    "isCaptionKey": _captions,
     "sharedBy": grants.load_shared_by,
     "sharedItems": grants.load_shared_items,
     "sharedStream": grants.load_shared_streams,

@@ -20,8 +20,9 @@ from engine.memory.lifecycle.insights.groups import find_themes
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
+from memql.catalog.captions import find_caption, shorten_line
 from memql.errors import Problem, Reason, Refusal, invalid, not_found
-from memql.types.plain_nodes import PLAIN_KIND, find_caption, list_labels
+from memql.types.plain_nodes import PLAIN_KIND
 from server.graphql.connections.filter_compiler import check_names
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -35,7 +36,6 @@ from server.graphql.types.scalars import Position
 
 DEFAULT_NODES, DEFAULT_RELATIONS = 1_500, 6_000
 _MAX_LABEL_LENGTH = 80
-_KEY_NAMES = ("id", "key", "number", "no", "code", "sku")
 _FREE = Cost(weight=0)
 
 
@@ -365,26 +365,8 @@ def _category(item: ItemState) -> str | None:
 
 
 def item_label(view: ReadView, item: ItemState) -> str:
-    """Return the beginning of the text of an item, or its name or the title of an insight, in one line."""
-    title = (
-        item.properties.get("title")
-        if item.kind == "Insight" and _category(item) not in ("amount", "statement")
-        else None
-    )
-    text = "" if item.kind == PLAIN_KIND else view.catalog.text_of(item.kind, item.properties)
-    is_own = item.kind == PLAIN_KIND or view.catalog.is_declared(item.kind)
-    text = str(title or text or (_own_caption(item) if is_own else item.properties.get("name")) or "")
-    if item.kind == "AgentAnswer":  # The catalog has no text for it, since it isn't searched.
-        text = str(item.properties.get("content") or "")
-    line = " ".join(text[: 4 * _MAX_LABEL_LENGTH].split())
-    return line if len(line) <= _MAX_LABEL_LENGTH else f"{line[: _MAX_LABEL_LENGTH - 1].rstrip()}…"
-
-
-def _own_caption(item: ItemState) -> str:
-    """Return the name of a tenant's own node, or else its key: `number` or `orderId` says more than `status`."""
-    label = next(iter(list_labels(item.kind, item.labels)), "").lower()
-    keys = [name for name in item.properties if name.lower().removeprefix(label).lstrip("_") in _KEY_NAMES]
-    return find_caption({name: item.properties[name] for name in (*keys, *item.properties)})
+    """Return the caption of an item, as short as a picture needs it."""
+    return shorten_line(find_caption(view.catalog, item.kind, item.labels, item.properties).text, _MAX_LABEL_LENGTH)
 
 
 def _fact_label(fact: ItemState, target: str) -> str:

@@ -17,7 +17,7 @@ from engine.database.query.queries import (
     open_result,
     refuse_writes,
 )
-from engine.database.query.result import find_time_types
+from engine.database.query.result import find_captions, find_time_types
 from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog
@@ -27,7 +27,7 @@ from memql.invalidation.own_graph import uses_only_own_graph
 from memql.text.cleaning import clean_value
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context, ResolverInfo
-from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
+from server.graphql.execution.selection import LOADED, RequestedField, nested_fields, requested_fields
 from server.graphql.policy.cost import Cost
 from server.graphql.queries.arguments import AsOfArgument, AtLeast, ValidAt, WaitForMemories, read_options
 from server.graphql.queries.plan import MemqlPlanNode, plan_nodes
@@ -71,6 +71,11 @@ class MemqlResult:
     time_types: JSON = field(
         "The types of the dates, times and durations in `rows`, by the indexes and keys that lead to them: "
         '`{"0": {"1": {"due": "date"}}}`.'
+    )
+    captions: JSON = strawberry.field(
+        description="Which property is the caption of each node of your own in `rows`, by its ID: "
+        '`{"item_…": {"property": "number", "isKey": true}}`.',
+        metadata=LOADED,
     )
     truncated: bool = field("Whether the query found more rows than `first` allows.")
     nodes: list[Node] = strawberry.field(
@@ -192,10 +197,12 @@ def build_result(
     returned_rows = rows.rows if first is None else rows.rows[:first]
     states = collect_items(returned_rows) if any(requested_field.name == "nodes" for requested_field in fields) else []
     nodes: list[Node] = [*builder.items(states, nested_fields(fields, "nodes"))]
+    has_captions = any(requested_field.name == "captions" for requested_field in fields)
     return MemqlResult(
         columns=columns_of(rows.columns),
         rows=json_rows(builder.view, returned_rows),
         time_types=find_time_types(returned_rows if any(each.name == "timeTypes" for each in fields) else ()),
+        captions=find_captions(builder.view.catalog, returned_rows if has_captions else ()),
         truncated=len(returned_rows) < len(rows.rows),
         nodes=nodes,
         position=Position(rows.position),

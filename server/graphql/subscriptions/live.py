@@ -17,6 +17,7 @@ from engine.database.live.delivery_queue import Delta, Resume, Snapshot
 from engine.database.live.row_diff import Row
 from engine.database.query.result import ids_by_root, plain_rows, relation_ends
 from engine.tenant.tenant import Tenant
+from memql.catalog.catalog import Catalog
 from memql.errors import Refusal, invalid
 from server.graphql.connections.cursors import format_cursor, parse_cursor
 from server.graphql.queries.memql import columns_of, to_outcome
@@ -104,24 +105,24 @@ async def _build_message(tenant: Tenant, stream: StreamContext, message: Snapsho
         return LiveDelta(
             cursor=cursor,
             position=position,
-            added=_rows(message.added, ids),
-            changed=_rows(message.changed, ids),
+            added=_rows(message.added, ids, tenant.catalog),
+            changed=_rows(message.changed, ids, tenant.catalog),
             removed=list(message.removed),
         )
     return LiveSnapshot(
         cursor=cursor,
         position=position,
         columns=columns_of(message.columns),
-        rows=_rows(message.rows, ids),
+        rows=_rows(message.rows, ids, tenant.catalog),
         ordered=message.is_ordered,
         notices=list(message.notices),
         reset_reason=message.reason or None,
     )
 
 
-def _rows(rows: Sequence[Row], ids: Any) -> list[LiveRow]:
+def _rows(rows: Sequence[Row], ids: Any, catalog: Catalog) -> list[LiveRow]:
     plain_values = plain_rows([row.values for row in rows], ids)
     return [
-        LiveRow(key=row.key, row=values, place=row.index, values=row.values)
+        LiveRow(key=row.key, row=values, place=row.index, values=row.values, catalog=catalog)
         for row, values in zip(rows, plain_values, strict=True)
     ]

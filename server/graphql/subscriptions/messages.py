@@ -8,7 +8,8 @@ import strawberry
 from graphql import GraphQLError
 from strawberry.scalars import JSON
 
-from engine.database.query.result import find_time_types
+from engine.database.query.result import find_captions, find_time_types
+from memql.catalog.catalog import Catalog
 from server.graphql.execution.field_access import ReportedValue
 from server.graphql.queries.audit import HOME_POSITION, PARTITION
 from server.graphql.queries.cluster import ClusterOverview
@@ -160,12 +161,20 @@ def _read_time_types(root: "LiveRow") -> JSON:
     return JSON(find_time_types(root.values))
 
 
+def _read_captions(root: Any) -> Any:
+    return find_captions(root.catalog, [root.values])
+
+
 @strawberry.type(description="A row of a live query, with a key that identifies it in later messages.")
 class LiveRow:
     key: str = field("The key of the row; it stays the same when the values change.")
     row: list[JSON | None] = field("The values in the order of the columns, in the same format as in `memql`.")
     place: int | None = field("The index of the row in the result, from 0; null if the query has no ORDER BY.")
     values: strawberry.Private[object]
+    catalog: strawberry.Private[Catalog]
+    captions: JSON = strawberry.field(
+        resolver=_read_captions, description="Which properties are the captions of the nodes in `row`, as in `memql`."
+    )
     time_types: JSON = strawberry.field(
         resolver=_read_time_types, description="The types of the dates, times and durations in `row`, as in `memql`."
     )

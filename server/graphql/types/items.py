@@ -12,7 +12,7 @@ from engine.database.read.tracked_items import is_derived
 from engine.model.state import ItemState
 from memql.catalog.catalog import is_lookalike
 from server.graphql.execution.field_access import SHARED, read_as
-from server.graphql.execution.selection import path_of
+from server.graphql.execution.selection import LOADED, path_of
 from server.graphql.policy.cost import Cost
 from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
@@ -445,7 +445,16 @@ class RetentionRule(Item):
 
 @strawberry.type(description="An item of a kind that the tenant declared. Its content is in `properties`.")
 class CustomItem(Item):
-    pass
+    caption_property: str | None = strawberry.field(
+        resolver=resolve_loaded,
+        description="The property that `caption` shows; null if that is empty.",
+        metadata=LOADED,
+    )
+    is_caption_key: bool = strawberry.field(
+        resolver=resolve_loaded,
+        description="Whether `caption` is a key, such as the number of an order, rather than a name.",
+        metadata=LOADED,
+    )
 
 
 ITEMS: Mapping[str, type[Item]] = {

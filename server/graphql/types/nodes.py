@@ -13,7 +13,7 @@ from strawberry.scalars import JSON
 from engine.model.state import ItemState, RelationState
 from memql.catalog.catalog import REJECTION_REASONS
 from server.graphql.execution.field_access import SHARED, read_as
-from server.graphql.execution.selection import Path, path_of
+from server.graphql.execution.selection import LOADED, Path, path_of
 from server.graphql.policy.cost import Cost
 from server.graphql.types.fields import Kinds, ResolverInfo, field, read_loaded_field, resolve_loaded, shared_field
 from server.graphql.types.filter_inputs import RelationFilter
@@ -148,6 +148,12 @@ class Item(Node):
     )
     properties: JSON = computed_field("All properties by name. Times are ISO 8601 text.", read_properties)
 
+    caption: str = strawberry.field(
+        resolver=resolve_loaded,
+        description="What stands for the item in a list, in one line of at most 200 characters; empty if nothing does. "
+        "For a node of your own, that is its `@name`, else a usual name such as `title`, else a key.",
+        metadata=LOADED,
+    )
     shared_by: str | None = strawberry.field(
         resolver=resolve_loaded,
         description="Its owner, if you see it only by a grant, and so can't change it; else null.",

@@ -101,31 +101,18 @@ export function privateOwner({ domain, owner, sharedBy }: ItemSummaryFragment): 
   return domain === "ORGANIZATION" || sharedBy || owner.startsWith("memql:") ? undefined : owner;
 }
 
-const NAME = /^(text|title|name)$/;
-const OTHER_NAME = /(name|title)$/i;
-const KEY = /^(id|key|number|no|code|sku)$/i;
 const UUID = /^([\da-f]{8})-[\da-f-]{27}$/i;
 
 type OwnItem = Extract<ItemSummaryFragment, { __typename: "CustomItem" }>;
 
-/** Return the property that says most about a node of the tenant's own: a name, a key, or else its first text. */
+/** Return the property that the server has chosen as the caption of a node of the tenant's own. */
 export function titleProperty(item: OwnItem): { name: string; value: string; isKey: boolean } | undefined {
-  const type = typeName(item).toLowerCase();
-  const candidates = Object.entries(item.properties as Record<string, unknown>)
-    .filter(([, value]) => (typeof value === "string" && value !== "") || typeof value === "number")
-    .map(([name, value]) => ({
-      name,
-      value: String(value),
-      isText: typeof value === "string",
-      // `orderId` is the key of an order, and `customerId` is not.
-      isKey: KEY.test(name.toLowerCase().replace(type, "").replace("_", "")),
-    }));
-  return (
-    candidates.find(({ name }) => NAME.test(name)) ??
-    candidates.find(({ name }) => OTHER_NAME.test(name)) ??
-    candidates.find(({ isKey }) => isKey) ??
-    candidates.find(({ isText }) => isText)
-  );
+  const { captionProperty: name, isCaptionKey: isKey } = item;
+  if (!name) return undefined;
+  const value = (item.properties as Record<string, unknown>)[name];
+  // Any other number would look like a key.
+  const isTitle = typeof value === "string" || (isKey && typeof value === "number");
+  return isTitle ? { name, value: String(value), isKey } : undefined;
 }
 
 /** Return `Chai` for a node with a name, `Order 10248` for one with a key, and else its type with the end of its ID. */

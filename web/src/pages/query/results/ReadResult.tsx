@@ -11,6 +11,7 @@ import { ResultView } from "./ResultView";
 import { Running, RunState } from "./RunState";
 import { text } from "./text";
 import { useRun } from "./useRun";
+import { withCaptions } from "./values";
 
 interface ReadResultProps {
   run: QueryRun;
@@ -35,8 +36,8 @@ export function ReadResult({ run, attempt, onSelectProblem }: ReadResultProps) {
   });
   const { data } = read;
   const rows = useMemo(
-    () => (data?.rows ?? []).map((values, index) => ({ key: String(index), values })),
-    [data?.rows],
+    () => withCaptions(data?.rows ?? [], data?.captions).map((values, index) => ({ key: String(index), values })),
+    [data?.rows, data?.captions],
   );
   return (
     <RunState run={read} renderError={(error) => <QueryProblems error={error} onSelect={onSelectProblem} />}>

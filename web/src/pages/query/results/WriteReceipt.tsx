@@ -11,13 +11,13 @@ import { ResultPicture } from "./ResultPicture";
 import { ResultTable } from "./ResultTable";
 import styles from "./results.module.css";
 import { text } from "./text";
-import { collectGraph } from "./values";
+import { collectGraph, withCaptions } from "./values";
 import type { WriteOutcome } from "./WriteResult";
 
 /** What was written and where, with the way back. */
 export function WriteReceipt({ outcome }: { outcome: WriteOutcome }) {
   const mayAudit = useScope("AUDIT");
-  const { receipt, rows, columns, notices } = outcome;
+  const { receipt, rows, captions, columns, notices } = outcome;
   // The server knows what it can undo: not a constraint or an index, for example.
   const undoable = useRead(
     CountUndoEffects,
@@ -31,7 +31,7 @@ export function WriteReceipt({ outcome }: { outcome: WriteOutcome }) {
   const undo = useMutation<{ position: number }, ApiError, number>({
     mutationFn: async (position) => unwrap((await write.mutateAsync({ input: { position } })).undo),
   });
-  const graph = useMemo(() => collectGraph(rows), [rows]);
+  const graph = useMemo(() => collectGraph(withCaptions(rows, captions)), [rows, captions]);
   const hasGraph = graph.ids.length > 0;
   const keyedRows = rows.map((values, index) => ({ key: String(index), values }));
   const table = <ResultTable columns={columns} rows={keyedRows} isNarrow={hasGraph} />;

@@ -33,17 +33,19 @@ function compare(left: unknown, right: unknown): number {
   return collator.compare(valueText(left), valueText(right));
 }
 
+type LiveRow = Omit<LiveRowValuesFragment, "captions">;
+
 /** Return the rows of a live query after an update. `update` is its number. */
 export function applyDelta(
   rows: readonly ResultRow[],
   delta: {
-    added: readonly LiveRowValuesFragment[];
-    changed: readonly LiveRowValuesFragment[];
+    added: readonly LiveRow[];
+    changed: readonly LiveRow[];
     removed: readonly string[];
   },
   update: number,
 ): readonly ResultRow[] {
-  const toRow = ({ key, row }: LiveRowValuesFragment): ResultRow => ({ key, values: row, update });
+  const toRow = ({ key, row }: LiveRow): ResultRow => ({ key, values: row, update });
   const written = [...delta.added, ...delta.changed];
   if (written.some(({ place }) => place === null)) {
     const changed = new Map(delta.changed.map((row) => [row.key, toRow(row)]));

@@ -2,7 +2,7 @@ import { useMemo } from "react";
 import { useRead } from "../../../api/hooks";
 import { ReadRows } from "../../../api/operations";
 import { useReadTime } from "../../../shell/useReadTime";
-import { collectGraph, type ResultGraph, type ResultNode } from "./values";
+import { collectGraph, withCaptions, type ResultGraph, type ResultNode } from "./values";
 
 /** Neighbours that expanding a node adds. */
 export const MAX_NEIGHBOURS = 25;
@@ -56,5 +56,5 @@ function useRows(query: string, ids: readonly string[]) {
   const result = data?.memql;
   return result && "message" in result
     ? { isPending, problem: result.message }
-    : { isPending, problem: error?.message, rows: result?.rows };
+    : { isPending, problem: error?.message, rows: withCaptions(result?.rows, result?.captions) };
 }

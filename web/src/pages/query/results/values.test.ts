@@ -8,6 +8,7 @@ import {
   MAX_NODES,
   nodeText,
   propertiesOf,
+  withCaptions,
 } from "./values";
 
 const memory = { id: "mem_01MAJ6R828QARZJ6B5W0R6YBQQ", kind: "Memory", text: "Tea." };
@@ -53,5 +54,6 @@ test("a graph is found at any depth, and cut at its limit", () => {
 test("a node's own `id` is a property, and its name is its caption", () => {
   const properties = { id: 7, boatName: "Petrel" };
   const boat = { ...entity, kind: "Plain node", labels: ["Boat"], properties };
+  withCaptions([[{ nodes: [boat] }]], { [boat.id]: { property: "boatName", isKey: false } });
   expect([propertiesOf(boat), nodeText(boat)]).toEqual([properties, "Petrel"]);
 });

@@ -53,17 +53,37 @@ export function propertiesOf(node: ResultNode): Record<string, unknown> {
   return Object.fromEntries(Object.entries(node).filter(([name]) => !fields.includes(name)));
 }
 
+interface CaptionChoice {
+  property: string;
+  isKey: boolean;
+}
+
+/** Kept beside the nodes, since the rows are shown and exported as the server has sent them. */
+const captionChoices = new WeakMap<ResultNode, CaptionChoice | undefined>();
+
+/** Note a result's `captions` for the nodes in its rows, so that `nodeText` finds them. Return the rows. */
+export function withCaptions<Rows>(rows: Rows, captions: unknown): Rows {
+  if (!isMap(captions)) return rows;
+  if (isNode(rows)) captionChoices.set(rows, captions[rows.id] as CaptionChoice | undefined);
+  else if (typeof rows === "object" && rows !== null)
+    for (const member of Object.values(rows)) withCaptions<unknown>(member, captions);
+  return rows;
+}
+
 /** Return the text that stands for an item, as on other pages. */
 export function nodeText(node: ResultNode): string {
   const { id, kind, labels } = node;
   if (!isOwnKind(kind))
     return valueText(node.text ?? node.content ?? node.name ?? node.title ?? node.external_key ?? id);
+  const choice = captionChoices.get(node);
   return itemText({
     __typename: "CustomItem",
     id,
     kind,
     labels,
     properties: propertiesOf(node),
+    captionProperty: choice?.property,
+    isCaptionKey: choice?.isKey,
   } as unknown as ItemSummaryFragment);
 }
 
