@@ -19,12 +19,13 @@ from engine.model.catalog_commands import DeclareTypes
 from engine.model.commands import CommandRequest, Curate, Principal
 from engine.model.events import ItemRecorded, RelationRecorded, TypesDeclared
 from engine.model.state import NEVER, ItemState, RelationState
+from memql.catalog.captions import find_caption
 from memql.catalog.catalog import Catalog
 from memql.catalog.type_constraints import PropertyConstraint, RelationConstraint, TypeConstraints
 from memql.errors import Problem, Reason, Refusal
 from memql.functions.function import describe_value
 from memql.types.graph_values import Node, Relation, entity_property
-from memql.types.plain_nodes import PLAIN_KIND, find_caption
+from memql.types.plain_nodes import PLAIN_KIND
 
 TYPE_VIOLATION, DATA_MISMATCH = "TYPE_VIOLATION", "DATA_MISMATCH"
 _ROWS_PER_READ = 2_000
@@ -219,13 +220,13 @@ def _find_violations(
         problems = list(checker.check_node(item))
         for label in find_typed_labels(view.catalog, types, item):
             problems += filter(None, (finder.add(item) for finder in finders[label]))
-        yield from ((_describe_item(item), problem) for problem in problems)
+        yield from ((_describe_item(view.catalog, item), problem) for problem in problems)
     for relations in _scan_relations(keys, adjacency, list(types.by_relation_type)):
         ends = keys.read_current({root for each in relations for root in _list_ends(each)})
         for relation in relations:
             source, target = ends[relation.source], ends[relation.target]
             for problem in checker.check_relation(relation, source, target):
-                yield f"from {_describe_item(source)} to {_describe_item(target)}", problem
+                yield f"from {_describe_item(view.catalog, source)} to {_describe_item(view.catalog, target)}", problem
 
 
 def _scan_relations(keys: GroupKeys, adjacency: Adjacency, kinds: Sequence[str]) -> Iterator[list[RelationState]]:
@@ -235,6 +236,6 @@ def _scan_relations(keys: GroupKeys, adjacency: Adjacency, kinds: Sequence[str])
         yield list(keys.index.relations(rows[start : start + _ROWS_PER_READ].tolist()).values())
 
 
-def _describe_item(item: ItemState) -> str:
-    caption = find_caption(item.properties)
+def _describe_item(catalog: Catalog, item: ItemState) -> str:
+    caption = find_caption(catalog, item.kind, item.labels, item.properties).text
     return f"`{item.id}` ({caption[:40]!r})" if caption else f"`{item.id}`"

@@ -47,15 +47,17 @@ async def _join_rows(field: RootField) -> MemqlResult:
     results: list[MemqlResult] = [each.value for each in answers]
     rows: list[Any] = [[str(each.partition), *row] for each in answers for row in each.value.rows]
     time_types: Any = {}
+    captions: Any = {}
     offset = 0
     for result in results:
+        captions |= result.captions
         types: Any = result.time_types
         time_types |= {str(int(n) + offset): {str(int(i) + 1): it for i, it in row.items()} for n, row in types.items()}
         offset += len(result.rows)
     kept = rows[:first]
     column = MemqlColumn(name="partition", type="string", nullable=False, full_type="string")
     return replace(
-        results[0], columns=[column, *results[0].columns], rows=kept,
+        results[0], columns=[column, *results[0].columns], rows=kept, captions=captions,
         time_types={n: each for n, each in time_types.items() if int(n) < len(kept)},  # type: ignore[arg-type]
         truncated=len(kept) < len(rows) or any(each.truncated for each in results),
         nodes=list({node.id: node for each in results for node in each.nodes}.values()),
