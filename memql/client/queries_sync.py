@@ -188,6 +188,7 @@ class Queries:
 
         >>> for table in db.live("MATCH (f:Fact) RETURN f.text AS text"):
         ...     print(table.added)
+        ...     break  # Otherwise it waits for the next change.
         """
         variables = {
             "query": text if _LIVE.match(text) else f"LIVE {text}",

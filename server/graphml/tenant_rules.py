@@ -11,11 +11,12 @@ from memql.catalog.catalog import Catalog
 from memql.errors import Problem
 from memql.functions.function import describe_value
 from memql.types.comparison import is_equal
+from memql.types.field_values import to_comparable
 from server.graphml.reader import GraphElement, GraphFile
 
 RULES_QUERY = """{
     catalog {
-        kinds { name } relations { name acyclic } uniqueKeys { label properties } nodeTypes { label domain }
+        kinds { name } relations { name acyclic } uniqueKeys { label properties scalar } nodeTypes { label domain }
         singleRelations { name type source target isOutgoing }
     }
 }"""
@@ -48,22 +49,28 @@ class TenantRules:
     def find_conflicts(self) -> Iterator[Problem]:
         """Yield a problem for each element that conflicts with others of the file."""
         for key in self._catalog["uniqueKeys"]:
-            yield from self._find_duplicates(key["label"], key["properties"])
+            yield from self._find_duplicates(key["label"], key["properties"], key["scalar"])
         for rule in self._catalog["singleRelations"]:
             yield from self._find_second_relations(rule)
         for relation in self._catalog["relations"]:
             if relation["acyclic"]:
                 yield from self._find_cycle(relation["name"])
 
-    def _find_duplicates(self, label: str, names: Sequence[str]) -> Iterator[Problem]:
+    def _find_duplicates(self, label: str, names: Sequence[str], scalar: str | None) -> Iterator[Problem]:
+        def have_equal_values(one: GraphElement, other: GraphElement) -> bool:
+            # Two spellings of a time share a hash key, but are different strings unless a type makes them times.
+            pairs = ((one.properties[name], other.properties[name]) for name in names)
+            if scalar:
+                return all(to_comparable(scalar, left) == to_comparable(scalar, right) for left, right in pairs)
+            return all(is_equal(left, right) is not False for left, right in pairs)
+
         holders: defaultdict[object, list[GraphElement]] = defaultdict(list)
         for node in (node for node in self._graph.nodes if label in node.names):
             values = list(map(node.properties.get, names))
             if None in values:
                 continue
-            # Two spellings of a time share a key, but are different strings.
             others = holders[create_key(values)]
-            equal = (other for other in others if is_equal(values, list(map(other.properties.get, names))) is not False)
+            equal = (other for other in others if have_equal_values(node, other))
             if first := next(equal, None):
                 key = " and ".join(f"`{name}` = {describe_value(node.properties[name])}" for name in names)
                 message = f"the `{label}` in line {first.line} also has {key}, which must be unique"

@@ -87,8 +87,8 @@ class GraphImport:
         if isinstance(response, Refusal) and response.reason is Reason.NOT_FOUND:
             if dry_run and not is_temporary:
                 return False
-            # Any statement that is sent as a write creates the tenant.
-            unwrap(await sender.send("EXPLAIN CREATE ()", {}, wait_for_memories=False, is_write=True))
+            # A write creates the tenant, even one without rows.
+            unwrap(await sender.send("UNWIND [] AS row CREATE ()", {}, wait_for_memories=False, is_write=True))
             response = await client.execute(RULES_QUERY)
 
         rules = TenantRules(unwrap(response)["catalog"], graph, self.source.name)

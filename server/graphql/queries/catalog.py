@@ -63,6 +63,7 @@ class CatalogPlainNames:
 class CatalogUniqueKey:
     label: str = field("Label of the nodes.")
     properties: list[str] = field("The properties that together are the key.")
+    scalar: str | None = field("The type as which the values of a `@unique` field are compared; null for a constraint.")
 
 
 @strawberry.type(description="A label that has a type in the type definitions.")
@@ -155,7 +156,10 @@ def _to_graphql(catalog: TenantCatalog) -> Catalog:
             )
             for each in catalog.predicates.values()
         ],
-        unique_keys=[CatalogUniqueKey(label=key.label, properties=list(key.keys)) for key in catalog.constraints],
+        unique_keys=[
+            CatalogUniqueKey(label=key.label, properties=list(key.keys), scalar=catalog.types.key_scalars.get(key))
+            for key in catalog.constraints
+        ],
         node_types=[CatalogNodeType(label=node.label, domain=Domain(node.domain)) for node in catalog.types.nodes],
         single_relations=[
             CatalogSingleRelation(

@@ -8,8 +8,8 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import Any
 
-from server.importers.fields import Data
 from server.importers.json_objects import ObjectLine
 from server.importers.lines import Skipped
 
@@ -85,7 +85,7 @@ class PromptQueue:
         return self._repeated[text] >= 0
 
 
-def _unwrap_attachment(entry: Data) -> Data:
+def _unwrap_attachment(entry: dict[str, Any]) -> dict[str, Any]:
     """Return the attachment of a queued prompt as a message, and any other entry as it is."""
     match entry:
         case {"type": "attachment", "attachment": {"type": "queued_command", "prompt": prompt, **others}}:
@@ -94,7 +94,7 @@ def _unwrap_attachment(entry: Data) -> Data:
     return entry
 
 
-def _to_message(entry: Data, content: object, is_added: bool) -> Data:
+def _to_message(entry: dict[str, Any], content: object, is_added: bool) -> dict[str, Any]:
     return {**entry, "type": "user", "message": {"content": content}, "isMeta": is_added}
 
 

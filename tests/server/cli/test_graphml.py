@@ -75,6 +75,7 @@ def test_batches_shrink_to_the_limits_and_find_ends_without_a_scan(memql: Comman
 TYPES = """
 type Port @node(domain: ORGANIZATION) { name: String @unique  next: Port @relationship(type: "NEXT", direction: OUT) }
 type Boat @node { name: String!  home: Port @relationship(type: "HOME", direction: OUT, properties: "Home") }
+type Trip @node { name: DateTime @unique }
 type Home @relationshipProperties { berth: Int }
 """
 
@@ -106,6 +107,8 @@ def test_a_dry_run_refuses_what_the_import_does_and_neither_writes(memql: Comman
         (node("c", "Port", "Stored"), "NOT_UNIQUE"),
         (whole_batch + node("c", "Buoy", "0"), "NOT_UNIQUE"),
         (node("c", "Boat", key="colour"), "Boat.name"),
+        (node("c", "Trip", "2026-03-02T05:00:00Z") + node("d", "Trip", "2026-03-02T00:00:00-05:00"), "NOT_UNIQUE"),
+        (node("c", "Trip", "soon") + node("d", "Trip", "later"), "Trip.name"),
         (node("c", "Task"), "MyTask"),
         (edge("t", "HOME", "b"), "Boat.home"),
         (edge("a", "HOME", "b"), "don't allow"),

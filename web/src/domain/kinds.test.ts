@@ -2,8 +2,19 @@ import { expect, test } from "vitest";
 import type { ItemSummaryFragment } from "../api/operations";
 import { itemText } from "./kinds";
 
-function customItem(properties: Record<string, unknown>, captionProperty: string, isCaptionKey = false): ItemSummaryFragment {
-  const item = { id: "recipe_01MB9Q", kind: "Recipe", erased: false, properties, captionProperty, isCaptionKey };
+function customItem(
+  properties: Record<string, unknown>,
+  captionProperty: string,
+  isCaptionKey = false,
+): ItemSummaryFragment {
+  const item = {
+    id: "recipe_01MB9Q",
+    kind: "Recipe",
+    erased: false,
+    properties,
+    captionProperty,
+    isCaptionKey,
+  };
   return { __typename: "CustomItem", ...item } as unknown as ItemSummaryFragment;
 }
 
@@ -14,7 +25,13 @@ test("an item of a declared kind is named by the text that the server has chosen
 });
 
 test("a node without a name is named by its type and its own key", () => {
-  expect(itemText(customItem({ status: "new", cookId: 3, recipe_id: 7 }, "recipe_id", true))).toBe("Recipe 7");
-  const order = { ...customItem({ status: "open", number: 10248 }, "number", true), kind: "Plain node", labels: ["Order"] };
+  expect(itemText(customItem({ status: "new", cookId: 3, recipe_id: 7 }, "recipe_id", true))).toBe(
+    "Recipe 7",
+  );
+  const order = {
+    ...customItem({ status: "open", number: 10248 }, "number", true),
+    kind: "Plain node",
+    labels: ["Order"],
+  };
   expect(itemText(order as ItemSummaryFragment)).toBe("Order 10248");
 });

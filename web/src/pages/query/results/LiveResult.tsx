@@ -23,15 +23,19 @@ export function LiveResult({ run }: { run: QueryRun }) {
   const [paused, setPaused] = useState<LiveRows>();
   const connection = useSubscription(LiveMemql, run, ({ memqlLive: message }) => {
     if (message.__typename === "LiveSnapshot") {
-      const rows = message.rows.map(({ key, row, captions }) => ({ key, values: withCaptions(row, captions) }));
+      const rows = message.rows.map(({ key, row, captions }) => ({
+        key,
+        values: withCaptions(row, captions),
+      }));
       setCurrent({ columns: message.columns, rows, notices: message.notices, updates: 0 });
     } else if (message.__typename === "LiveDelta") {
- for (const { row, captions } of [...message.added, ...message.changed]) withCaptions(row, captions);
+      for (const { row, captions } of [...message.added, ...message.changed]) withCaptions(row, captions);
       setCurrent((old) => {
         if (!old) return old;
         const updates = old.updates + 1;
         return { ...old, rows: applyDelta(old.rows, message, updates), updates };
-      });}
+      });
+    }
   });
   const shown = paused ?? current;
   if (connection.state === "failed") return <Empty title={connection.problem ?? ""} />;

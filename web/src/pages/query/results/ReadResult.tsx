@@ -36,7 +36,8 @@ export function ReadResult({ run, attempt, onSelectProblem }: ReadResultProps) {
   });
   const { data } = read;
   const rows = useMemo(
-    () => withCaptions(data?.rows ?? [], data?.captions).map((values, index) => ({ key: String(index), values })),
+    () =>
+      withCaptions(data?.rows ?? [], data?.captions).map((values, index) => ({ key: String(index), values })),
     [data?.rows, data?.captions],
   );
   return (
