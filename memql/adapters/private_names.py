@@ -12,13 +12,14 @@ class FrameworkChangedWarning(RuntimeWarning):
 
 
 def check_private_names(package: ModuleType, files: str, *names: str, consequence: str) -> None:
-    """Warn of each name that none of the package's `files`, a glob pattern, contains."""
+    """Warn of each name that none of the package's `files`, a glob pattern, contains. Put the name of a key
+    into single quotes, so that only a string counts."""
     path = Path(package.__file__ or "")
     if path.suffix != ".py" or not path.is_file():  # A frozen application has no sources.
         return
-    source = b"\n".join(file.read_bytes() for file in path.parent.glob(files))
+    source = b"\n".join(file.read_bytes() for file in path.parent.glob(files)).replace(b'"', b"'")
     for name in names:
-        if not re.search(rf"\b{name}\b".encode(), source):
+        if not re.search(rf"(?<!\w){name}(?!\w)".encode(), source):
             message = (
                 f"this version of `{package.__name__}` lacks `{name}`, so {consequence}: "
                 "upgrade MemQL's client, or install a version that docs/guides/adapters.md names"

@@ -48,13 +48,9 @@ from .prompts import (
 )
 from .turns import record_turn
 
-check_private_names(
-    pydantic_ai,
-    "ui/**/*.py",
-    "__pydantic_ai__",
-    "ui_message_id",
-    consequence="a web chat's message that follows a tool's result is not recorded",
-)
+_LOST_MESSAGE = "a web chat's message that follows a tool's result is not recorded"
+check_private_names(pydantic_ai, "messages.py", "'__pydantic_ai__'", consequence=_LOST_MESSAGE)
+check_private_names(pydantic_ai, "ui/*.py", "'ui_message_id'", consequence=_LOST_MESSAGE)
 
 _Prompt = str | Sequence[UserContent] | None
 

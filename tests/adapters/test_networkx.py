@@ -69,6 +69,7 @@ def test_graphml_comes_back_as_it_was(memql_server, tmp_path):
 def test_igraph_reads_an_export_with_mixed_types(memql_server, tmp_path):
     path = tmp_path / "teas.graphml"
     create = "CREATE (:Tea {price: 5, labels: 'own'})-[:LIKE {label: 'own'}]->(:Tea {price: 4.5})"
+    memql_server.graphql('mutation { createTenant(input: {name: "teas"}) { __typename } }')
     for command in (("query", create), ("export", path)):
         subprocess.run([*find_program(), *command, "--data", memql_server.path, "--tenant", "teas"], check=True)
     graph = igraph.Graph.Read_GraphML(str(path))

@@ -5,7 +5,6 @@ and `TenantRules` finds the conflicts between batches.
 """
 
 import shlex
-import tempfile
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -54,8 +53,7 @@ class GraphImport:
             graph = self._read_file()
             for notice in graph.notices:
                 print_note(f"{self.source.name}: {notice}")
-            if not self.connection.run("import", lambda client: self._import(client, graph, dry_run=dry_run)):
-                self._check_in_empty_tenant(graph)
+            self.connection.run("import", lambda client: self._import(client, graph, dry_run=dry_run))
         except RefusedError as error:
             exit_with_problems([*error.refusal.problems, _NOTHING_IMPORTED])
         return {"file": self.source.name, "nodes": len(graph.nodes), "relations": len(graph.edges)}
@@ -74,20 +72,11 @@ class GraphImport:
                     elements[index] = replace(element, names=default_names)
         return graph
 
-    def _check_in_empty_tenant(self, graph: GraphFile) -> None:
-        print_note("the tenant doesn't exist yet, so the file is checked in an empty one, with this machine's settings")
-        with tempfile.TemporaryDirectory(prefix="memql-dry-run-") as folder:
-            connection = replace(self.connection, data=folder, url=None, tenant=None, partition=None)
-            connection.run("import", lambda client: self._import(client, graph, dry_run=True, is_temporary=True))
-
-    async def _import(self, client: Client, graph: GraphFile, *, dry_run: bool, is_temporary: bool = False) -> bool:
-        """Return False if it is a dry run that would have to create the tenant."""
+    async def _import(self, client: Client, graph: GraphFile, *, dry_run: bool) -> None:
         sender = RequestSender(client, SystemClock())
         response = await client.execute(RULES_QUERY)
         if isinstance(response, Refusal) and response.reason is Reason.NOT_FOUND:
-            if dry_run and not is_temporary:
-                return False
-            # A write creates the tenant, even one without rows.
+            # Only a write tells whether the server has `create_tenants`. This one has no rows.
             unwrap(await sender.send("UNWIND [] AS row CREATE ()", {}, wait_for_memories=False, is_write=True))
             response = await client.execute(RULES_QUERY)
 
@@ -100,7 +89,6 @@ class GraphImport:
         await batches.check(graph)
         if not dry_run:
             await batches.write(graph)
-        return True
 
     def _print_domains(self, rules: TenantRules, graph: GraphFile) -> None:
         """Say which nodes their types show to more or fewer users than the options suggest."""

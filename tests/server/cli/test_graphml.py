@@ -170,14 +170,12 @@ def test_a_write_that_is_refused_after_the_check_undoes_the_earlier_ones(memql: 
 
 
 @pytest.mark.slow
-def test_events_get_another_label_and_only_a_real_run_creates_the_tenant(memql: CommandLine) -> None:
-    refused = memql.write_file("b.xml", write_file(node("a", "Task")))
-    assert "MyTask" in memql.run("import", refused, "--tenant", "new", "--dry-run").output
+def test_events_get_another_label_and_a_dry_run_needs_the_tenant(memql: CommandLine) -> None:
     path = memql.write_file("a.xml", write_file(node("t", "Boat") + node("r", "Event") + edge("t", "SAILS_IN", "r")))
-    memql.import_files(path, "--tenant", "new", "--dry-run")
-    assert not (memql.data / "tenants" / "new").exists()
+    assert "there is no tenant" in memql.run("import", path, "--tenant", "new", "--dry-run").output
 
-    assert "imported as `GraphmlEvent`" in memql.run("import", path, "--tenant", "new").output
+    result = memql.run("import", path, "--tenant", "new", "--set", "create_tenants=true")
+    assert "imported as `GraphmlEvent`" in result.output
     assert query_rows(memql, "MATCH (:Boat)-[:SAILS_IN]->(e:GraphmlEvent) RETURN e.name", "--tenant", "new") == [["r"]]
 
 
