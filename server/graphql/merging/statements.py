@@ -50,7 +50,8 @@ async def _join_rows(field: RootField) -> MemqlResult:
     captions: Any = {}
     offset = 0
     for result in results:
-        captions |= result.captions
+        own_captions: Any = result.captions
+        captions |= own_captions or {}  # A node that lacks the field sends none.
         types: Any = result.time_types
         time_types |= {str(int(n) + offset): {str(int(i) + 1): it for i, it in row.items()} for n, row in types.items()}
         offset += len(result.rows)
