@@ -71,6 +71,8 @@ async def load(api, statements):
     await api.run("\n".join(text for text, _ in statements))
     await api.run("MATCH (n:Box|Part) WHERE n.id % 5 = 0 SET n.size = 9")
     await api.run("MATCH (n:Box|Part) WHERE n.id % 11 = 0 DETACH DELETE n")
+    # A user's search may miss what others have just written. The writer's own waits until the indexes have it.
+    await api.ask('{ boxes(search: "tea") { totalCount } }')
 
 
 def random_filter(rng, label, variable, depth=0):
