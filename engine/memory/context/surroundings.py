@@ -82,6 +82,8 @@ def _find_antecedent(corpus: Corpus, sentence: Sentence) -> Sentence | None:
         len(sentence.terms) <= _MAX_ANSWER_TERMS and not sentence.is_about_speaker
     )
     if before is None and (refers or is_answer) and (previous := corpus.find_neighbour(message, is_next=False)):
+        if sentence.retracts_last_turn and not _has_same_speaker(previous, message):
+            return None  # "That was a joke" is not about the reply.
         questions = [each for each in previous.sentences[-2:] if each.is_question]
         before = None if previous.is_cut else (questions or previous.sentences)[-1]
     return before if before and (refers or (is_answer and before.is_question)) else None
