@@ -28,6 +28,9 @@ class AwaitedEvents:
     owners: frozenset[str]
     includes_organization: bool = False
 
+    def includes(self, owner: str, domain: str) -> bool:
+        return owner in self.owners or (self.includes_organization and domain == ORGANIZATION)
+
     def select(self, columns: Columns, events: Numbers) -> Numbers:
         is_awaited = np.isin(columns.column("owner")[events], _to_codes(columns, self.owners))
         if self.includes_organization:

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence, Set
 import numpy as np
 
 from engine.database.projections.columns.visibility import Columns
+from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.tracking.progress import POSITION_STATE
 from engine.model.commands import CONSOLIDATION_ID
@@ -94,8 +95,12 @@ class ChangedGroups:
             if (last := self._positions.pop(key)[1]) > position:
                 self._positions[key] = position + 1, last
 
-    def limit_position(self, position: int, owners: Set[str] | None) -> int:
-        """Return how far a position holds for the tracked items of these owners, or else of all."""
+    def limit_position(self, position: int, awaited: AwaitedEvents | None) -> int:
+        """Return how far a position holds for what is derived in the awaited groups, or else in all."""
         with self._lock:
-            waiting = (first for key, (first, _) in self._positions.items() if owners is None or key.owner in owners)
+            waiting = (
+                first
+                for key, (first, _) in self._positions.items()
+                if awaited is None or awaited.includes(key.owner, key.domain)
+            )
             return min(position, min(waiting, default=position + 1) - 1)

@@ -167,7 +167,7 @@ class ConsolidationWorker(Worker):
         processed = state.backlog.find_own_position(columns, awaited, self._last_position) if awaited else 0
         with self._condition:
             processed = self._skip_other_records(max(processed, self._processed_position))
-            if self._changes.limit_position(processed, awaited.owners if awaited else None) >= position:
+            if self._changes.limit_position(processed, awaited) >= position:
                 return state.memory_position
             self._awaited_owners |= awaited.owners if awaited else set()
             if self._awaited_position < position <= self._last_position:
