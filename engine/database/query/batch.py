@@ -4,13 +4,17 @@ Nodes and relations are represented by numbers (dense ids and row numbers), and 
 their values. Most of the rows that a query processes are never read.
 """
 
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
+from itertools import islice
 from typing import Any, Protocol, Self, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.database.projections.columns.end_index import concatenate_ranges
 from engine.database.projections.columns.properties import (
     ABSENT,
     DATE,
@@ -21,6 +25,7 @@ from engine.database.projections.columns.properties import (
     STRING_LIST,
     PropertyColumn,
 )
+from engine.database.projections.columns.shared_access import isin_sorted
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.database.query.lazy_values import LazyGraph
 from memql.ir import Variable
@@ -267,6 +272,108 @@ class PropertyValues:
         return bool((self.property_column.type_codes.take(self.numbers) == STRING_LIST).any())
 
 
+class LazyValues(ABC):
+    """Values that consist of nodes, which are read only if the values themselves are needed. Such a column can stand
+    wherever `Values` can."""
+
+    @abstractmethod
+    def as_list(self) -> list[Datum]: ...
+
+    def datums(self, graph: LazyGraph) -> Sequence[Datum]:
+        return self.as_list()
+
+    def keys(self) -> Sequence[object]:
+        return [group_key(value) for value in self.as_list()]
+
+
+class CollectedNodes:
+    """Lists of nodes: the members of list n are `members[starts[n]:starts[n + 1]]`."""
+
+    def __init__(self, graph: LazyGraph, members: Nodes, starts: Indexes) -> None:
+        self.members = members
+        self.starts = starts
+        self._graph = graph
+        self._lists: dict[int, list[Datum]] = {}
+
+    def read(self, numbers: list[int]) -> list[Datum]:
+        """Return these lists as values. Each stays one object, by which the interpreter finds its index of it."""
+        missing = np.fromiter(set(numbers) - self._lists.keys(), np.int64)
+        begins = self.starts[missing]
+        ends = self.starts[missing + 1]
+        nodes = iter(self.members.take(concatenate_ranges(begins, ends)).datums(self._graph))
+        for number, size in zip(missing.tolist(), (ends - begins).tolist(), strict=True):
+            self._lists[number] = list(islice(nodes, size))
+        return [self._lists[number] for number in numbers]
+
+    def contains(self, numbers: Indexes, nodes: Nodes) -> Mask:
+        """Return whether each of these lists has its node, in any version."""
+        return isin_sorted(self._encode(numbers, nodes), self._sorted_members)
+
+    @cached_property
+    def _sorted_members(self) -> Numbers:
+        numbers = np.arange(len(self.starts) - 1).repeat(np.diff(self.starts))
+        return np.sort(self._encode(numbers, self.members))
+
+    def _encode(self, numbers: Indexes, nodes: Nodes) -> Numbers:
+        keys: Numbers = (numbers << 32) | self._graph.view.scope.columns.column("root")[nodes.numbers]
+        return keys
+
+
+@dataclass(frozen=True)
+class NodeLists(LazyValues):
+    """The result of `collect` for nodes: the number of a list for each row."""
+
+    lists: CollectedNodes
+    numbers: Indexes
+
+    def __len__(self) -> int:
+        return len(self.numbers)
+
+    @property
+    def sizes(self) -> Indexes:
+        sizes: Indexes = self.lists.starts[self.numbers + 1] - self.lists.starts[self.numbers]
+        return sizes
+
+    def take(self, rows: Indexes) -> "NodeLists":
+        return NodeLists(self.lists, self.numbers[rows])
+
+    def as_list(self) -> list[Datum]:
+        return self.lists.read(self.numbers.tolist())
+
+    def not_null(self) -> Mask:
+        return np.ones(len(self), np.bool_)
+
+
+@dataclass(frozen=True)
+class Paths(LazyValues):
+    """Paths without nulls. `parts` has the nodes and relations from which `build` makes them."""
+
+    parts: "Batch"
+    lengths: Indexes
+    build: Callable[["Batch"], list[Datum]]
+
+    def __len__(self) -> int:
+        return len(self.lengths)
+
+    def take(self, rows: Indexes) -> "Paths":
+        return Paths(self.parts.take(rows), self.lengths[rows], self.build)
+
+    def as_list(self) -> list[Datum]:
+        return self._values
+
+    @cached_property
+    def _values(self) -> list[Datum]:
+        return self.build(self.parts)
+
+    def not_null(self) -> Mask:
+        return np.ones(len(self), np.bool_)
+
+
+def is_array(column: Column) -> bool:
+    """Return whether a column is copied and compared without an object for each row."""
+    return isinstance(column, _Versions | Floats | Ids | PropertyValues)
+
+
 @dataclass(frozen=True, slots=True)
 class Batch:
     size: int
@@ -307,7 +414,12 @@ def concat_batches(batches: Sequence[Batch]) -> Batch:
 
 def concat_columns(columns: Sequence[Column]) -> Column:
     """Concatenate columns of one variable."""
+    if len(columns) == 1:
+        return columns[0]
+    columns = _match_nulls(columns)
     column_types = {type(column) for column in columns}
+    if (lazy_values := _concat_lazy_values(columns)) is not None:
+        return lazy_values
     if column_types in ({Nodes}, {Relations}):
         return _concat_items([column for column in columns if isinstance(column, Nodes | Relations)])
     if column_types in ({NodeChains}, {RelationChains}):
@@ -325,7 +437,50 @@ def concat_columns(columns: Sequence[Column]) -> Column:
         if all(property_column is parts[0][0] for property_column, _ in parts):
             return PropertyValues(parts[0][0], np.concatenate([numbers for _, numbers in parts]))
         return PropertyValues.of(PropertyColumn.concat(parts))
+    if (arrays := _encode_few_values(columns)) is not None:
+        return concat_columns(arrays)
     return Values([value for column in columns for value in _stored_values(column)])
+
+
+def _match_nulls(columns: Sequence[Column]) -> Sequence[Column]:
+    """Give columns that have only nulls the kind of the others. A subplan without rows can't know it."""
+    if len({type(column) for column in columns}) < 2:
+        return columns
+    have_values = [column.not_null().any() for column in columns]
+    template = columns[int(np.argmax(have_values))]
+    return [
+        column if has_values else null_column(template, len(column))
+        for column, has_values in zip(columns, have_values, strict=True)
+    ]
+
+
+def _encode_few_values(columns: Sequence[Column]) -> list[Column] | None:
+    """Return the columns as arrays if most rows are so already. The values of a small batch come from its items."""
+    other_rows = sum(len(column) for column in columns if not isinstance(column, PropertyValues))
+    if 2 * other_rows >= sum(map(len, columns)):
+        return None
+    arrays: list[Column] = []
+    for column in columns:
+        if isinstance(column, PropertyValues):
+            arrays.append(column)
+        elif (encoded := PropertyColumn.from_values(_stored_values(column))) is not None:
+            arrays.append(PropertyValues.of(encoded))
+        else:
+            return None
+    return arrays
+
+
+def _concat_lazy_values(columns: Sequence[Column]) -> Column | None:
+    """Concatenate lists or paths from one operator without reading them; None for other columns."""
+    lists = [column for column in columns if isinstance(column, NodeLists)]
+    if len(lists) == len(columns) and len({column.lists for column in lists}) == 1:
+        return NodeLists(lists[0].lists, np.concatenate([column.numbers for column in lists]))
+
+    paths = [column for column in columns if isinstance(column, Paths)]
+    if len(paths) == len(columns) and len({column.build for column in paths}) == 1:
+        parts = concat_batches([column.parts for column in paths])
+        return Paths(parts, np.concatenate([column.lengths for column in paths]), paths[0].build)
+    return None
 
 
 def _concat_items(columns: Sequence[Nodes | Relations]) -> Column:
@@ -340,7 +495,7 @@ def _concat_items(columns: Sequence[Nodes | Relations]) -> Column:
 def _stored_values(column: Column) -> Sequence[Datum]:
     """Return the values of a column that needs no read. Numbers may be in different kinds of columns from one batch to
     the next."""
-    if isinstance(column, Floats | PropertyValues):
+    if isinstance(column, Floats | PropertyValues | LazyValues):
         return column.as_list()
     assert isinstance(column, Values), "all columns of a variable have the same kind"
     return column.values
@@ -378,6 +533,10 @@ def null_column(like: Column, size: int) -> Column:
             return type(like)([None] * size, like.time)
         case Ids():
             return Ids(np.zeros(size, np.int64), np.zeros(size, np.int64))
+        case Floats():
+            return Floats(np.zeros(size), np.ones(size, np.bool_))
+        case PropertyValues():
+            return PropertyValues(PropertyColumn(""), np.zeros(size, np.int64))
     return Values([None] * size)
 
 

@@ -3,7 +3,7 @@
 Limits are checked between batches. An aborted query raises `RefusedError` internally; callers receive its refusal.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import islice, repeat
@@ -11,23 +11,24 @@ from typing import Any, TypeVar
 
 import numpy as np
 
-from engine.database.projections.columns.properties import PropertyColumn
+from engine.database.projections.columns.properties import BOOLEAN, PropertyColumn
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import (
     Batch,
     Column,
+    NodeLists,
     Nodes,
     PropertyValues,
     RelationChains,
     Relations,
     Values,
+    as_floats,
     count_characters,
+    is_array,
 )
 from engine.database.query.columns.column_filters import ColumnarCondition, ColumnSources, compile_condition
 from engine.database.query.columns.column_values import (
-    ColumnarComparison,
     ColumnarValue,
-    compile_comparison,
     compile_value,
 )
 from engine.database.query.columns.distinct_inputs import (
@@ -37,6 +38,7 @@ from engine.database.query.columns.distinct_inputs import (
     fold_constants,
 )
 from engine.database.query.columns.identities import identity_mask, streams_of
+from engine.database.query.columns.labels import match_labels
 from engine.database.query.columns.version_overlap import overlap_mask
 from engine.database.query.errors import limit_error, query_error
 from engine.database.query.expression_traits import ExpressionTraits, analyze_expression
@@ -60,6 +62,12 @@ ROWS_PER_DEADLINE_CHECK = 64
 """Rows between two checks of the deadline: evaluating one expression can take milliseconds."""
 MIN_COLUMN_ROWS = 64
 """Below this number of rows, items are read one by one instead of loading the column of a property for all versions."""
+ARRAY_ROWS_PER_STEP = 16
+"""Rows of arrays that take the time of one step of the interpreter."""
+ARRAY_ROWS_PER_HELD_ROW = 8
+"""Rows of arrays that take the memory of one row of Python's values."""
+_ARRAY_OVERHEAD_ROWS = 512
+"""The first rows of arrays count in full: each pass has a fixed cost."""
 
 
 @dataclass(slots=True)
@@ -154,8 +162,9 @@ class QueryExecution:
             chains, self.time_index(time), view.adjacency.column("root") if view.scope.history else None
         )
 
-    def operator_state(self, operator: Operator, create: Callable[[], T], name: str = "") -> T:
-        """Return the state that an operator keeps for the whole query, even if a subplan runs it repeatedly."""
+    def operator_state(self, operator: Operator | ReadView, create: Callable[[], T], name: str = "") -> T:
+        """Return the state that an operator keeps for the whole query, even if a subplan runs it repeatedly. All
+        operators share that of a view."""
         if (key := (id(operator), name)) not in self._operator_states:
             self._operator_states[key] = create()
         state: T = self._operator_states[key]
@@ -165,9 +174,37 @@ class QueryExecution:
         """Count steps towards the limit `query_steps`, and check the deadline."""
         self._step_budget.count(steps)
 
+    def count_array(self, rows: int, passes: int = 1) -> None:
+        """Count rows that are processed as arrays towards the limit `query_steps`. `passes` is the cost of each,
+        relative to that of following a relation."""
+        self.count(min(rows, _ARRAY_OVERHEAD_ROWS + passes * rows // ARRAY_ROWS_PER_STEP))
+
+    def count_batch(self, batch: Batch) -> None:
+        """Count the rows that an operator has produced towards the limit `query_steps`."""
+        # A column of Python's values is copied row by row.
+        self.count_array(batch.size, passes=1 + 2 * sum(not is_array(column) for column in batch.columns.values()))
+
+    def check_array_size(self, rows: int) -> None:
+        """Refuse to have more rows at once than `query_steps`. Rows of arrays are quick, but they need memory."""
+        if rows > self._step_budget.maximum:
+            self.count(rows)
+
+    def hold_columns(self, columns: Sequence[Column], rows: int) -> None:
+        """Like `hold_rows`, for rows of these columns."""
+        if all(map(is_array, columns)):
+            rows = min(rows, _ARRAY_OVERHEAD_ROWS + rows // ARRAY_ROWS_PER_HELD_ROW)
+        self.hold_rows(rows)
+
+    def check_held_values(self, count: int) -> None:
+        """Refuse to turn more rows of an array into values at once than `query_rows_held`."""
+        if count > self.view.limits.query_rows_held:
+            self.hold_rows(count)
+
     def count_members(self, columns: Iterable[Column]) -> None:
         """Count the members of lists and maps in these columns as steps, since comparing them reads each."""
         for column in columns:
+            if isinstance(column, NodeLists):
+                self.count(int(column.sizes.sum()))
             for value in column.values if isinstance(column, Values) else ():
                 if isinstance(value, list | dict):
                     self.count(measure_value(value))
@@ -289,8 +326,13 @@ class PreparedExpression:
         return compile_value(self._execution.column_sources, self._expression)
 
     @cached_property
-    def _comparison(self) -> ColumnarComparison | None:
-        return compile_comparison(self._execution.column_sources, self._expression)
+    def _folded_value(self) -> ColumnarValue | None:
+        return compile_value(self._execution.column_sources, self._folded_expression)
+
+    def _compute_column(self, batch: Batch) -> Column | None:
+        """Return the values if arrays give them all. Folding constants pays only for many rows."""
+        compute = self._columnar_value if batch.size < MIN_COLUMN_ROWS else self._folded_value
+        return compute(batch) if compute else None
 
     @cached_property
     def _folded_expression(self) -> Expression:
@@ -301,15 +343,13 @@ class PreparedExpression:
         if batch.size < max(MIN_COLUMN_ROWS, 1):
             return None
         inputs = find_distinct_inputs(self._execution.column_sources, self._folded_expression, batch)
-        if inputs is None:
-            return None
         return inputs, PreparedExpression(self._execution, inputs.expression, analyze_expression(inputs.expression, {}))
 
     def column(self, batch: Batch) -> Column:
         """Return the value of the expression for each row. A variable returns its column unchanged."""
         if isinstance(self._expression, ir.Local):
             return batch.columns[self._expression.variable]
-        if (column := self._columnar_value and self._columnar_value(batch)) is not None:
+        if (column := self._compute_column(batch)) is not None:
             return column
         if match := self._find_inputs(batch):
             inputs, remainder = match
@@ -323,7 +363,7 @@ class PreparedExpression:
     def iterate_members(self, batch: Batch) -> Iterator[Datum]:
         """Yield the lists row by row, whose members are to be read in their order. Those of `range` are Python
         ranges."""
-        if isinstance(column := self._columnar_value and self._columnar_value(batch), PropertyValues):
+        if isinstance(column := self._compute_column(batch), PropertyValues):
             self._execution.count(batch.size * self._traits.steps)
             return iter(column.as_list())
         compiled = self._execution.evaluator.compile_members(self._expression, self._traits.positions)
@@ -350,6 +390,8 @@ class PreparedExpression:
         kinds = self._traits.tested_kinds
         if kinds is not None and isinstance(column := batch.columns[self._variables[0]], Nodes):
             return self._graph.view.scope.columns.are_of_kinds(column.numbers, kinds) & (column.numbers > 0)
+        if (mask := self._test_labels(batch)) is not None:
+            return mask
         if self._stream_condition and isinstance(column := batch.columns[self._variables[0]], Nodes):
             streams = streams_of(self._graph, column)
             numbers, rows = np.unique(streams.numbers, return_inverse=True)
@@ -369,9 +411,16 @@ class PreparedExpression:
             return mask
         return self._evaluate_rows(batch)
 
+    def _test_labels(self, batch: Batch) -> Mask | None:
+        match self._expression:
+            case ir.LabelTest(operand=ir.Local(variable=variable), labels=labels):
+                if isinstance(nodes := batch.columns[variable], Nodes):
+                    return match_labels(self._execution.view, labels, nodes.numbers)
+        return None
+
     def _evaluate_rows(self, batch: Batch) -> Mask:
-        if self._comparison and (result := self._comparison(batch)):
-            return result.matches & ~result.is_null
+        if batch.size >= MIN_COLUMN_ROWS and (truths := as_floats(self._compute_column(batch), (BOOLEAN,))):
+            return (truths.numbers > 0) & ~truths.absent
         if match := self._find_inputs(batch):
             inputs, remainder = match
             mask = remainder._interpret_condition(inputs.batch)

@@ -15,6 +15,7 @@ from engine.database.query.batch import (
     Column,
     Floats,
     NodeChains,
+    NodeLists,
     Nodes,
     RelationChains,
     Relations,
@@ -27,7 +28,7 @@ from engine.database.query.columns.built_in_properties import create_column
 from engine.database.query.errors import limit_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.aggregation import aggregate
-from engine.database.query.operators.expand import expand, trace_paths
+from engine.database.query.operators.expand import expand
 from engine.database.query.operators.graph_match import match_pattern
 from engine.database.query.operators.row_operators import distinct, filter_rows, order, page, project, union, unwind
 from engine.database.query.operators.scan import scan
@@ -35,6 +36,7 @@ from engine.database.query.operators.search import search_rows
 from engine.database.query.paths.detours import find_detours
 from engine.database.query.paths.path_search import find_paths
 from engine.database.query.paths.path_selection import choose_paths, filter_acyclic
+from engine.database.query.paths.path_values import trace_paths
 from engine.database.query.paths.quantified_groups import repeat_group
 from engine.database.query.paths.visibility_check import filter_visible_matches
 from engine.database.query.procedures import call_procedure
@@ -153,6 +155,8 @@ _COPYING = (
     operators.Search,
     operators.Apply,
     operators.Order,
+    operators.Filter,
+    operators.Aggregate,
 )
 """Operators that copy the rows of their source. Columns that are not needed any more are dropped before the copy."""
 _ROW_COMBINING = (operators.Aggregate, operators.Distinct, operators.Order, operators.Page, operators.Union)
@@ -177,30 +181,49 @@ def _run_subplan(execution: QueryExecution, operator: _SubplanOperator, batch: B
 
     Returns its batches, and for each of their rows the outer row it belongs to.
     """
+    batches = []
+    numbers = [np.empty(0, np.int64)]
+    row_count = 0
+    for part, outer_rows in _stream_subplan(execution, operator, batch):
+        row_count += part.size
+        execution.check_array_size(row_count)
+        batches.append(part)
+        numbers.append(outer_rows)
+    return batches, np.concatenate(numbers)
+
+
+def _stream_subplan(
+    execution: QueryExecution, operator: _SubplanOperator, batch: Batch
+) -> Iterator[tuple[Batch, Numbers]]:
+    """Like `_run_subplan`, batch by batch."""
     if _combines_rows(operator.inner):
-        return _run_subplan_per_row(execution, operator, batch)
+        yield from _run_subplan_per_row(execution, operator, batch)
+        return
     depth = sum(1 for variable in batch.columns if variable.number < OUTER_ROW_BASE)
     row = Variable(OUTER_ROW_BASE - 1 - depth, "row", INTEGER)
     tagged = batch.with_columns({row: Floats.of(np.arange(batch.size))})
-    result = list(run_operator(execution, operator.inner, tagged))
-    parts = [cast(Floats, batch.columns[row]).numbers.astype(np.int64) for batch in result]
-    return result, np.concatenate([np.empty(0, np.int64), *parts])
+    for part in run_operator(execution, operator.inner, tagged):
+        yield part, cast(Floats, part.columns[row]).numbers.astype(np.int64)
 
 
 def _run_subplan_per_row(
     execution: QueryExecution, operator: _SubplanOperator, batch: Batch
-) -> tuple[list[Batch], Numbers]:
-    result, numbers = [], [np.empty(0, np.int64)]
+) -> Iterator[tuple[Batch, Numbers]]:
     first_row_suffices = isinstance(operator, operators.SubqueryApply) and operator.operation == "exists"
     for row in range(batch.size):
         execution.count(1)
         for part in run_operator(execution, operator.inner, batch.take(np.array([row]))):
             execution.hold_rows(part.size)
-            result.append(part)
-            numbers.append(np.full(part.size, row, np.int64))
+            yield part, np.full(part.size, row, np.int64)
             if first_row_suffices:
                 break
-    return result, np.concatenate(numbers)
+
+
+def _list_columns(batches: Sequence[Batch], variable: Variable) -> list[Column]:
+    """Return the columns of a subplan's variable. Each run collects its own lists, so these become values: otherwise
+    UNWIND would return another kind of column from one batch to the next."""
+    columns = (batch.columns[variable] for batch in batches)
+    return [Values(column.as_list()) if isinstance(column, NodeLists) else column for column in columns]
 
 
 def _apply(execution: QueryExecution, operator: operators.Apply, source: Iterator[Batch]) -> Iterator[Batch]:
@@ -208,11 +231,11 @@ def _apply(execution: QueryExecution, operator: operators.Apply, source: Iterato
         subplan_batches, numbers = _run_subplan(execution, operator, batch)
         if len(numbers):
             columns = {
-                variable: concat_columns([part.columns[variable] for part in subplan_batches])
-                for variable in operator.variables
+                variable: concat_columns(_list_columns(subplan_batches, variable)) for variable in operator.variables
             }
-            execution.count(len(numbers))
-            yield batch.take(numbers).with_columns(columns)
+            result = batch.take(numbers).with_columns(columns)
+            execution.count_batch(result)
+            yield result
 
 
 def _left_apply(
@@ -221,16 +244,19 @@ def _left_apply(
     """Join each row with its rows of the subplan, in the order of the source. Rows without any get nulls."""
     for batch in source:
         subplan_batches, numbers = _run_subplan(execution, operator, batch)
-        missing = np.setdiff1d(np.arange(batch.size), numbers)
-        joined = batch.take(np.concatenate([numbers, missing]))
+        missing = np.flatnonzero(np.bincount(numbers, minlength=batch.size) == 0)
+        outer_rows = np.concatenate([numbers, missing])
+        order_ = np.argsort(outer_rows, kind="stable")
+
         columns: dict[Variable, Column] = {}
         for variable in operator.variables:
-            parts = [part.columns[variable] for part in subplan_batches]
-            template = parts[0] if parts else _empty_column(variable)
-            columns[variable] = concat_columns([*parts, null_column(template, len(missing))])
-        order_ = np.argsort(np.concatenate([numbers, missing]), kind="stable")
-        execution.count(len(order_))
-        yield joined.with_columns(columns).take(order_)
+            parts = _list_columns(subplan_batches, variable)
+            if len(missing):
+                parts.append(null_column(parts[0] if parts else _empty_column(variable), len(missing)))
+            columns[variable] = concat_columns(parts).take(order_)
+        result = batch.take(outer_rows[order_]).with_columns(columns)
+        execution.count_batch(result)
+        yield result
 
 
 def _semi_join(execution: QueryExecution, operator: operators.SemiJoin, batches: Iterator[Batch]) -> Iterator[Batch]:
@@ -265,11 +291,13 @@ def _evaluate_subquery(
     execution: QueryExecution, operator: operators.SubqueryApply, source: Iterator[Batch]
 ) -> Iterator[Batch]:
     for batch in source:
-        subplan_batches, numbers = _run_subplan(execution, operator, batch)
         if operator.column is None:
-            counts = np.bincount(numbers, minlength=batch.size)
+            counts = np.zeros(batch.size, np.int64)
+            for _, outer_rows in _stream_subplan(execution, operator, batch):
+                np.add.at(counts, outer_rows, 1)
             column = create_column(counts > 0 if operator.operation == "exists" else counts)
         else:
+            subplan_batches, numbers = _run_subplan(execution, operator, batch)
             execution.hold_rows(len(numbers))
             lists: list[list[Datum]] = [[] for _ in range(batch.size)]
             columns = (part.columns[operator.column].datums(execution.graph) for part in subplan_batches)

@@ -15,6 +15,7 @@ from engine.database.journal.index_rows import RELATION_COLUMNS
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.array_file import Arrays
 from engine.database.projections.columns.end_index import MAX_UNSORTED_ROWS, EndIndex
+from engine.database.projections.columns.typed_lists import TypedListCache, TypedLists
 from engine.database.projections.columns.visibility import (
     Columns,
     Mask,
@@ -113,6 +114,7 @@ class Adjacency:
         self._bounds: dict[int, _BlockBounds] = {}
         self._block_changes: dict[int, int] = {}
         """How often relations of a block have ended or were erased."""
+        self._typed_lists: TypedListCache | None = TypedListCache()
 
     def column(self, name: str) -> NDArray[Any]:
         """Return the column `name`, one value per row number."""
@@ -131,6 +133,7 @@ class Adjacency:
         result = copy(self)
         result.count = max([self.count, *(relation.row + 1 for relation in relations)])
         result._columns, result._bounds, result._block_changes = columns, {}, {}
+        result._typed_lists = None
         arrays = result._arrays = copy_rows(self._arrays, self.count, result.count)
         for relation in relations:
             for name in _COLUMN_TYPES:
@@ -189,6 +192,23 @@ class Adjacency:
     def estimate_counts(self, roots: Numbers) -> Numbers:
         """Return about how many versions of relations end at each identity, regardless of visibility."""
         return self.ends["target"].count(roots)
+
+    def estimate_degrees(self, roots: Numbers, direction: Direction) -> Numbers:
+        """Like `estimate_counts`, for any direction."""
+        if direction == "any":
+            return self.ends["source"].count(roots) + self.ends["target"].count(roots)
+        return self.ends["source" if direction == "out" else "target"].count(roots)
+
+    def find_typed_lists(self, roots: Numbers, direction: Direction, kinds: Sequence[str] | None) -> TypedLists | None:
+        """Return the lists of these kinds for a step from `roots`; None while `expand` is cheaper."""
+        if self._typed_lists is None:
+            return None
+
+        def estimate_rows() -> int:
+            return len(roots) + int(self.estimate_degrees(roots, direction).sum())
+
+        codes = None if kinds is None else tuple(sorted(self._columns.find_codes(kinds)))
+        return self._typed_lists.get_lists((codes, direction), self.column, self.count, estimate_rows)
 
     def find_hubs(self, scope: Scope, roots: Numbers, kind: str, max_relations: int) -> Numbers:
         """Return those of the distinct identities to which more than `max_relations` visible relations of a kind lead.
@@ -384,10 +404,12 @@ class Adjacency:
 
 def _merge_directions(parts: Sequence[RelationSteps]) -> RelationSteps:
     """Merge the steps of both directions. A relation from a root to itself counts as one step."""
-    rows, first = np.unique(
-        np.stack([np.concatenate([p.rows for p in parts]), np.concatenate([p.origins for p in parts])]),
-        axis=1, return_index=True,
-    )  # fmt: skip
-    ends = np.concatenate([p.ends for p in parts])[first]
-    weights = np.concatenate([p.weights for p in parts])[first]
-    return RelationSteps(rows[0], rows[1], ends, weights)
+    outgoing, incoming = parts
+    steps = RelationSteps(
+        np.concatenate([outgoing.rows, incoming.rows]),
+        np.concatenate([outgoing.origins, incoming.origins]),
+        np.concatenate([outgoing.ends, incoming.ends]),
+        np.concatenate([outgoing.weights, incoming.weights]),
+    )
+    keys = 2 * steps.rows + (steps.origins > steps.ends)
+    return steps.take(np.unique(keys, return_index=True)[1])

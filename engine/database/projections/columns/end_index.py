@@ -1,5 +1,6 @@
 """Find the relations at given items by one of their ends, at a cost that doesn't depend on the other relations."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
@@ -97,7 +98,26 @@ def concatenate_ranges(begins: Numbers, ends: Numbers) -> Numbers:
     return numbers
 
 
-def find_sorted(ascending: Numbers, keys: Numbers) -> tuple[Numbers, Numbers]:
-    """Return each occurrence of a key in an ascending array, as two arrays: the index of the key, and its place."""
-    begins, ends = ascending.searchsorted(keys, "left"), ascending.searchsorted(keys, "right")
+def find_sorted(
+    ascending: Numbers, keys: Numbers, check_size: Callable[[int], None] | None = None
+) -> tuple[Numbers, Numbers]:
+    """Return each occurrence of a key in an ascending array, as two arrays: the index of the key, and its place.
+    `check_size` first gets their number, and may raise to abort."""
+    begins = ascending.searchsorted(keys, "left")
+    ends = ascending.searchsorted(keys, "right")
+    if check_size:
+        check_size(int((ends - begins).sum()))
     return np.arange(len(keys)).repeat(ends - begins), concatenate_ranges(begins, ends)
+
+
+def sort_order(keys: Numbers) -> Numbers:
+    """Return the indexes that sort non-negative integers stably."""
+    index_bits = len(keys).bit_length()
+    if int(keys.max(initial=0)).bit_length() + index_bits > 63:
+        return np.argsort(keys, kind="stable")
+
+    # NumPy sorts numbers with vector instructions, several times faster than it sorts their indexes.
+    packed: Numbers = (keys.astype(np.int64, copy=False) << index_bits) | np.arange(len(keys))
+    packed.sort()
+    packed &= (1 << index_bits) - 1
+    return packed

@@ -54,6 +54,9 @@ _ALWAYS = np.iinfo(np.int64).min
 _ROWS_PER_FETCH = 2_000
 _MIN_ARRAY_ITEMS = 8
 """Items from which it is faster to take their numbers from the columns in memory."""
+_MIN_TABLE_LOOKUPS = 4_096
+_TABLE_ROWS_PER_LOOKUP = 16
+"""A read with so many lookups at once usually has more, which together cost as much as a table of all identities."""
 _MAX_COMPARED_CODES = 6
 _ORGANIZATION = DOMAINS.index("organization")
 _SHARED = -1
@@ -583,15 +586,20 @@ class Scope:
 
     def visible_versions(self, roots: Numbers) -> Numbers:
         """Return, for each identity, its visible version, and with `history` the last of them (0: none)."""
-        if self.history:
-            last_versions: Numbers = np.where(
-                (roots > 0) & (roots < self.count), self.last_visible_versions[roots % self.count], 0
-            )
+        if self.history or self._is_table_cheaper(roots):
+            last_versions: Numbers = self.last_visible_versions.take(roots, mode="clip")
+            last_versions[roots >= self.count] = 0
             return last_versions
         versions = self.last_known_versions(roots)
         is_visible = self._column("died")[versions] > self.position
         is_visible &= self.matches_valid_time(self._column("exists_from")[versions], self._column("valid_to")[versions])
         return np.where(is_visible, versions, 0)
+
+    def _is_table_cheaper(self, roots: Numbers) -> bool:
+        """Return whether so many identities are looked up faster in `last_visible_versions`."""
+        if len(roots) < _MIN_TABLE_LOOKUPS:
+            return False
+        return "last_visible_versions" in self.__dict__ or len(roots) * _TABLE_ROWS_PER_LOOKUP > self.count
 
     def versions(self, roots: Numbers, ignores_valid_time: Mask) -> tuple[Numbers, Numbers]:
         """Return every version of these identities that is visible with `history`, as two arrays: the index of the

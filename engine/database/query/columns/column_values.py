@@ -1,58 +1,54 @@
-"""Compute values for many rows at once: properties with a column, arithmetic on floats, and comparisons of numbers and
-of times.
+"""Compute values for many rows at once: properties with a column, and what `kernels` makes of columns."""
 
-Where the reference evaluator differs from machine arithmetic, as for integers that overflow, no column is computed, and
-each row is evaluated individually.
-"""
-
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any, NamedTuple, TypeAlias
+from itertools import chain
+from typing import TypeAlias
 
 import numpy as np
 
 from engine.database.projections.columns.properties import (
     BOOLEAN,
-    DATETIME,
-    FLOAT,
-    INTEGER,
     LABELS,
     NOT_STORED,
     PropertyColumn,
-    as_exact_float,
 )
-from engine.database.projections.columns.visibility import Mask
-from engine.database.query.batch import Batch, Column, Floats, Nodes, PropertyValues, Relations, as_floats
+from engine.database.query.batch import (
+    Batch,
+    Column,
+    LazyValues,
+    Nodes,
+    PropertyValues,
+    Relations,
+    Values,
+)
 from engine.database.query.columns.built_in_properties import (
     create_values,
     read_node_property,
     read_relation_property,
     read_state,
 )
-from engine.database.query.columns.column_filters import COMPARISONS, ColumnSources
+from engine.database.query.columns.column_filters import ColumnSources
 from engine.database.query.columns.identities import stream_argument, streams_of
+from engine.database.query.columns.kernels import KERNELS, Kernel, choose_case, combine_truths, compare
+from engine.database.query.columns.labels import match_labels
+from engine.database.query.columns.relation_properties import read_own_property
 from engine.database.query.columns.row_comparison import group_rows
 from memql import ir
 from memql.functions.access import matches_labels
 from memql.ir import Expression
-from memql.types.graph_values import NODE_PROPERTIES, Datum
-from memql.types.plain_nodes import list_labels
+from memql.syntax.ast import LabelExpression
+from memql.types.expression_types import NULL
+from memql.types.graph_values import NODE_PROPERTIES, RELATION_PROPERTIES, Datum
+from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND, list_labels
 
 ColumnarValue: TypeAlias = Callable[[Batch], Column | None]
 """Computes the column of an expression; None if this batch must be evaluated row by row."""
 
-
-class ComparisonResult(NamedTuple):
-    """Where a comparison holds, and where a side is null. There, `matches` has no meaning."""
-
-    matches: Mask
-    is_null: Mask
-
-
-ColumnarComparison: TypeAlias = Callable[[Batch], ComparisonResult | None]
-"""Compares two columns; None if this batch must be evaluated row by row."""
-
-_ARITHMETIC: dict[str, Callable[[Any, Any], Any]] = {"+": np.add, "-": np.subtract, "*": np.multiply, "/": np.divide}
+_MAX_TEXT_CHARACTERS = 100
+"""Longer texts count towards the limits of a query for each row, so they are neither constants nor stored once."""
+_MAX_OPERANDS = 16
+"""Each operand has a column at once. With more, evaluating each distinct input once is cheaper."""
 
 
 def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
@@ -69,27 +65,72 @@ def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarVal
         case ir.Call(function="labels", arguments=(ir.Local(variable=variable),)):
             return lambda batch: _label_column(sources, batch.columns[variable], list_labels)
         case ir.LabelTest(operand=ir.Local(variable=variable), labels=labels):
-            return lambda batch: _label_column(sources, batch.columns[variable], partial(matches_labels, labels))
+            return lambda batch: _test_labels(sources, batch.columns[variable], labels)
         case ir.StateValue(operand=ir.Local(variable=variable), name=name):
             return lambda batch: _state_column(sources, batch.columns[variable], name)
-        case ir.Comparison() if comparison := compile_comparison(sources, expression):
-            return partial(_comparison_column, comparison)
-        case ir.Call(function="+" | "-" | "*" | "/" as operator, arguments=(left, right)):
-            left_operand, right_operand = _operand(sources, left), _operand(sources, right)
-            are_constant = all(isinstance(side, ir.Constant | ir.Parameter) for side in (left, right))
-            if left_operand is not None and right_operand is not None and not are_constant:
-                return partial(_compute, operator, left_operand, right_operand)
-    return None
+    return _compile_operation(sources, expression)
 
 
-def _operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
+def _compile_operation(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
+    kernel: Kernel | None = None
+    operands: Sequence[Expression] = ()
+    match expression:
+        case ir.Comparison(operator=operator, left=left, right=right):
+            kernel = partial(compare, sources.graph, operator)
+            operands = left, right
+        case ir.BooleanOperation(operator="NOT" | "AND" | "OR" as operator, operands=operands):
+            kernel = partial(combine_truths, operator)
+        case ir.Call(function="IN", arguments=(ir.Local() as node, ir.ListLiteral(members=members))) if members:
+            kernel = partial(combine_truths, "OR")
+            operands = [ir.Comparison("=", node, member, type=expression.type) for member in members]
+        case ir.Call(function=function, arguments=operands):
+            kernel = KERNELS.get((function, len(operands))) or KERNELS.get((function, None))
+        case ir.Case(branches=branches, default=default):
+            kernel = choose_case
+            operands = *chain.from_iterable(branches), default or ir.Constant(None, type=NULL)
+    if kernel is None or not 0 < len(operands) <= _MAX_OPERANDS:
+        return None
+
+    compiled = []
+    for operand in operands:
+        if (compute := _compile_operand(sources, operand)) is None:
+            return None
+        compiled.append(compute)
+    return partial(_run_kernel, sources, kernel, compiled)
+
+
+def _run_kernel(
+    sources: ColumnSources, kernel: Kernel, operands: Sequence[ColumnarValue], batch: Batch
+) -> Column | None:
+    # Even a few rows are worth it if the interpreter would have to read whole lists or paths.
+    is_small = batch.size < sources.min_rows
+    if not batch.size or (is_small and not any(isinstance(column, LazyValues) for column in batch.columns.values())):
+        return None
+    columns = []
+    for operand in operands:
+        if (column := operand(batch)) is None:
+            return None
+        columns.append(column)
+    sources.graph.check()
+    return kernel(*columns)
+
+
+def _compile_operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
     match expression:
         case ir.Local(variable=variable):
             return lambda batch: batch.columns[variable]
         case ir.Constant() | ir.Parameter():
-            number = as_exact_float(sources.constant(expression))
-            return None if number is None else lambda batch: Floats.of(np.full(batch.size, number))
+            return lambda batch: _repeat_value(sources.constant(expression), batch.size)
     return compile_value(sources, expression)
+
+
+def _repeat_value(value: Datum, size: int) -> Column:
+    column = PropertyColumn.from_values([value]) if is_short(value) else None
+    return Values([value] * size) if column is None else PropertyValues(column, np.zeros(size, np.int64))
+
+
+def is_short(value: Datum) -> bool:
+    return len(value) <= _MAX_TEXT_CHARACTERS if isinstance(value, str) else not isinstance(value, list | dict)
 
 
 def _stream_column(sources: ColumnSources, column: Column) -> Column | None:
@@ -97,17 +138,30 @@ def _stream_column(sources: ColumnSources, column: Column) -> Column | None:
 
 
 def _built_in_column(sources: ColumnSources, column: Column, name: str) -> Column | None:
-    """Return a property whose name a plain node may use, if there is none among these nodes or their relations' ends.
-    Ids are left out: their columns can't be joined with the values of another batch."""
+    """Return a property whose name a plain node may use, unless it is built in for only some of the rows."""
     view = sources.graph.view
-    if name == "id" or not isinstance(column, Nodes | Relations):
+    if not isinstance(column, Nodes | Relations):
         return None
-    if isinstance(column, Nodes) and name not in NODE_PROPERTIES:
+    if name not in (NODE_PROPERTIES if isinstance(column, Nodes) else RELATION_PROPERTIES):
         return _property_column(sources, column, name)
-    numbers = column.numbers
+
+    ends = [column.numbers]
     if isinstance(column, Relations):
-        numbers = np.concatenate([view.adjacency.column(end)[numbers] for end in ("source", "target")])
-    return None if view.scope.columns.has_plain_nodes(numbers) else _property_column(sources, column, name)
+        ends = [view.adjacency.column(end).take(column.numbers) for end in ("source", "target")]
+    is_plain = np.logical_or.reduce([view.scope.columns.are_of_kinds(nodes, [PLAIN_KIND]) for nodes in ends])
+    if not is_plain.any():
+        # A column of built-in ids can't be joined with the values of another batch.
+        return None if name == "id" else _property_column(sources, column, name)
+    if len(column) < sources.min_rows or not (is_plain == column.not_null()).all():
+        return None
+
+    if isinstance(column, Nodes):
+        return None if name in (LABELS, *ACCESS_PROPERTIES) else _stored_column(sources, column, name)
+    values = read_own_property(view, column.numbers, name)
+    if values is not None and name == "weight":  # LINK sets a weight without the property.
+        weights = view.adjacency.column("weight")[column.numbers[is_plain & ~values.not_null()]]
+        return values if (weights == 1).all() else None
+    return values
 
 
 def _kind_column(sources: ColumnSources, column: Column) -> Column | None:
@@ -118,6 +172,12 @@ def _state_column(sources: ColumnSources, column: Column, name: str) -> Column |
     if not isinstance(column, Nodes) or len(column) < sources.min_rows:
         return None
     return read_state(sources.graph, column, name)
+
+
+def _test_labels(sources: ColumnSources, column: Column, labels: LabelExpression) -> Column | None:
+    if isinstance(column, Nodes) and (mask := match_labels(sources.graph.view, labels, column.numbers)) is not None:
+        return create_values(BOOLEAN, mask, ~column.not_null())
+    return _label_column(sources, column, partial(matches_labels, labels))
 
 
 def _label_column(sources: ColumnSources, column: Column, compute: Callable[[str, list[str]], Datum]) -> Column | None:
@@ -138,6 +198,8 @@ def _property_column(sources: ColumnSources, column: Column, name: str) -> Colum
     if len(column) < sources.min_rows and name not in ("id", "weight"):
         return None
     match column:
+        case Relations() if name not in RELATION_PROPERTIES:
+            return read_own_property(sources.graph.view, column.numbers, name)
         case Relations():
             return read_relation_property(sources.graph, column, name)
         case Nodes() if name == LABELS:
@@ -154,53 +216,3 @@ def _stored_column(sources: ColumnSources, nodes: Nodes, name: str) -> PropertyV
     if column is None or (not column.is_complete and (column.type_codes[nodes.numbers] == NOT_STORED).any()):
         return None
     return PropertyValues(column, nodes.numbers)
-
-
-def _compute(operator: str, left_operand: ColumnarValue, right_operand: ColumnarValue, batch: Batch) -> Floats | None:
-    """Return the result of the arithmetic; None if a value is neither a float nor null."""
-    left, right = as_floats(left_operand(batch)), as_floats(right_operand(batch))
-    if left is None or right is None:
-        return None
-    with np.errstate(all="ignore"):
-        numbers = _ARITHMETIC[operator](left.numbers, right.numbers)
-    return Floats(numbers, left.absent | right.absent)
-
-
-def compile_comparison(sources: ColumnSources, expression: Expression) -> ColumnarComparison | None:
-    """Compile a comparison of numbers or of times; None if the expression is not of a supported form."""
-    if not isinstance(expression, ir.Comparison):
-        return None
-    left_side, right_side = (_comparison_operand(sources, side) for side in (expression.left, expression.right))
-    if left_side is None or right_side is None:
-        return None
-    return partial(_compare, sources, expression.operator, left_side, right_side)
-
-
-def _comparison_column(comparison: ColumnarComparison, batch: Batch) -> Column | None:
-    result = comparison(batch)
-    return None if result is None else create_values(BOOLEAN, result.matches, result.is_null)
-
-
-def _comparison_operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
-    """Compile one side of a comparison. The column of a constant has a single row."""
-    match expression:
-        case ir.Local(variable=variable):
-            return lambda batch: batch.columns[variable]
-        case ir.Constant() | ir.Parameter():
-            column = PropertyColumn.from_values([sources.constant(expression)])
-            return None if column is None else lambda batch: PropertyValues.of(column)
-    return compile_value(sources, expression)
-
-
-def _compare(
-    sources: ColumnSources, operator: str, left_side: ColumnarValue, right_side: ColumnarValue, batch: Batch
-) -> ComparisonResult | None:
-    """Compare two columns if both have numbers, or both times."""
-    if batch.size < sources.min_rows:
-        return None
-    left, right = left_side(batch), right_side(batch)
-    for type_codes in ((FLOAT, INTEGER), (DATETIME,)):
-        if (first := as_floats(left, type_codes)) and (second := as_floats(right, type_codes)):
-            matches, is_null = COMPARISONS[operator](first.numbers, second.numbers), first.absent | second.absent
-            return ComparisonResult(matches, np.broadcast_to(is_null, batch.size))
-    return None

@@ -10,6 +10,7 @@ values and the errors are those of the reference evaluator:
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from datetime import date, datetime
 
 import numpy as np
 
@@ -22,10 +23,20 @@ from engine.database.projections.columns.properties import (
     PropertyColumn,
 )
 from engine.database.projections.columns.visibility import Numbers, isin_codes
-from engine.database.query.batch import Batch, Column, Floats, Indexes, Nodes, PropertyValues, Values, as_floats
+from engine.database.query.batch import (
+    Batch,
+    Column,
+    Floats,
+    Indexes,
+    Nodes,
+    PropertyValues,
+    Relations,
+    Values,
+    as_floats,
+)
 from engine.database.query.columns.built_in_properties import create_values
 from engine.database.query.columns.column_filters import ColumnSources
-from engine.database.query.columns.column_values import compile_value
+from engine.database.query.columns.column_values import compile_value, is_short
 from engine.database.query.columns.row_comparison import group_rows
 from memql import ir
 from memql.functions.function import measure_value
@@ -38,12 +49,12 @@ from memql.types.temporal.components import DATE_COMPONENTS, canonical_component
 LONG_VALUE_SIZE = 100
 """Larger values count towards `query_steps`: one step for each member of lists and maps, and for eight characters."""
 _DAY_MICROSECONDS = 86_400_000_000
-_MAX_TEXT_CHARACTERS = 100
-"""Longer texts count towards the limits of a query for each row, so they are neither constants nor stored once."""
 _CONSTANT_PARTS = (
     ir.Constant, ir.Parameter, ir.Call, ir.Comparison, ir.BooleanOperation, ir.ListLiteral, ir.MapLiteral, ir.Property,
 )  # fmt: skip
 """What may be evaluated in advance, although no row may need it: nothing with a loop."""
+_SCALAR_TYPES = frozenset({type(None), bool, int, float, date, datetime})
+_Comparable = Floats | PropertyValues | Nodes | Relations
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,8 +69,10 @@ class DistinctInputs:
         """Return the column of the original rows, given the value of the expression for each of these. Long values
         count for each row, since whatever uses them reads each."""
         if self.rows is None:
-            return Values(values)
-        column = PropertyColumn.from_values(values) if all(map(_is_short, values)) else None
+            are_scalars = all(type(value) in _SCALAR_TYPES for value in values)
+            column = PropertyColumn.from_values(values) if are_scalars else None
+            return Values(values) if column is None else PropertyValues.of(column)
+        column = PropertyColumn.from_values(values) if all(map(is_short, values)) else None
         if column is not None:
             return PropertyValues(column, self.rows)
         sizes = np.array([len(value) // 8 if isinstance(value, str) else measure_value(value) for value in values])
@@ -78,7 +91,7 @@ def fold_constants(sources: ColumnSources, expression: Expression) -> Expression
             value = sources.constant(part)
         except EvaluationError:
             return None
-        return ir.Constant(value, type=part.type, span=part.span) if _is_short(value) else None
+        return ir.Constant(value, type=part.type, span=part.span) if is_short(value) else None
 
     return visitor.rewrite_expression(expression, fold)
 
@@ -88,16 +101,14 @@ def _is_constant(part: Expression) -> bool:
     return isinstance(part, _CONSTANT_PARTS) and not is_range and not is_random(part)
 
 
-def _is_short(value: Datum) -> bool:
-    return len(value) <= _MAX_TEXT_CHARACTERS if isinstance(value, str) else not isinstance(value, list | dict)
-
-
-def find_distinct_inputs(sources: ColumnSources, expression: Expression, batch: Batch) -> DistinctInputs | None:
-    """Return the expression as one of inputs from columns; None if it needs the items or relations themselves."""
+def find_distinct_inputs(sources: ColumnSources, expression: Expression, batch: Batch) -> DistinctInputs:
+    """Return the expression as one of inputs from columns."""
     columns = {variable: batch.columns[variable] for variable in visitor.free_variables(expression)}
     first_number = 1 + max((it.number for it in visitor.walk_ir(expression) if isinstance(it, Variable)), default=0)
 
     def compute(part: Expression) -> Column | None:
+        if isinstance(part, ir.Local) and part.variable in batch.columns:
+            return batch.columns[part.variable]
         value = compile_value(sources, part) if visitor.free_variables(part) <= batch.columns.keys() else None
         return value and value(batch)
 
@@ -113,14 +124,12 @@ def find_distinct_inputs(sources: ColumnSources, expression: Expression, batch: 
             case ir.Property(operand=time, name=name) if canonical_component(name) in DATE_COMPONENTS:
                 if days := _truncate_to_days(compute(time)):
                     return replace(part, operand=add_input(time, days))
-        column = compute(part)
+        column = None if isinstance(part, ir.Local) else compute(part)
         return add_input(part, column) if isinstance(column, Floats | PropertyValues) else None
 
     remainder = visitor.rewrite_expression(expression, replace_part)
     inputs = Batch(batch.size, {variable: columns[variable] for variable in visitor.free_variables(remainder)})
-    if not all(isinstance(column, Floats | PropertyValues | Values) for column in inputs.columns.values()):
-        return None
-    comparable_columns = [column for column in inputs.columns.values() if isinstance(column, Floats | PropertyValues)]
+    comparable_columns = [column for column in inputs.columns.values() if isinstance(column, _Comparable)]
     if len(comparable_columns) < len(inputs.columns) or any(map(is_random, visitor.subexpressions(remainder))):
         return DistinctInputs(remainder, inputs, None)
     # In the order of their first rows, so that the same row fails first.
@@ -138,9 +147,11 @@ def _truncate_to_days(column: Column | None) -> PropertyValues | None:
     return create_values(DATETIME, days * _DAY_MICROSECONDS, times.absent)
 
 
-def _number_values(column: Floats | PropertyValues) -> Numbers:
+def _number_values(column: _Comparable) -> Numbers:
     """Return a number from 0 on for each row, equal for identical values. Unlike in groups, 1 differs from 1.0, and 0.0
     from -0.0."""
+    if isinstance(column, Nodes | Relations):
+        return column.numbers
     if isinstance(column, Floats):
         return np.where(column.absent, 0, 1 + np.unique(column.numbers.view(np.int64), return_inverse=True)[1])
     type_codes = column.property_column.type_codes.take(column.numbers)

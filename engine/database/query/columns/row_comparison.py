@@ -4,13 +4,24 @@ Both produce the order and equality that `memql.types.comparison` defines; numbe
 """
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.database.projections.columns.properties import ABSENT, BOOLEAN, DATE, DATETIME, FLOAT, IDS, INTEGER, STRING
+from engine.database.projections.columns.end_index import sort_order
+from engine.database.projections.columns.properties import (
+    ABSENT,
+    BOOLEAN,
+    DATE,
+    DATETIME,
+    FLOAT,
+    IDS,
+    INTEGER,
+    STRING,
+    PropertyColumn,
+)
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Column, Floats, Ids, Indexes, Nodes, PropertyValues, Relations, Values
 from engine.database.query.lazy_values import LazyGraph
@@ -19,6 +30,8 @@ from memql.types.comparison import list_sort_keys, sort_key
 from memql.types.values import instant
 
 _MAX_COMBINED_KEY = 2**62
+_MIN_REPETITIONS = 2
+_TEXTS_PER_SORTED_ROW = 64
 MIN_SORTED_IDS = 64
 """Fewer ids are read from their items, instead of keeping those of all versions in memory."""
 _SAMPLE_VALUES = {
@@ -31,23 +44,6 @@ _NULL_CLASS = 1_000.0
 """Outside the range of all other classes."""
 
 
-def row_keys(columns: Sequence[Column], size: int) -> Sequence[object]:
-    """Return a key for each row by which rows are distinct, also across batches."""
-    if len(columns) == 1:
-        return columns[0].keys()
-    return list(zip(*(column.keys() for column in columns), strict=True)) if columns else [()] * size
-
-
-def find_new_rows(keys: Iterable[object], seen_keys: set[object]) -> Indexes:
-    """Return the rows whose keys have not been seen before, and add these keys to `seen_keys`."""
-    new_rows = []
-    for row, key in enumerate(keys):
-        if key not in seen_keys:
-            seen_keys.add(key)
-            new_rows.append(row)
-    return np.array(new_rows, np.int64)
-
-
 def group_rows(columns: Sequence[Column], size: int) -> tuple[Indexes, Indexes]:
     """Return the group number of each row, with groups numbered by first occurrence, and the first row of each
     group."""
@@ -58,11 +54,12 @@ def group_rows(columns: Sequence[Column], size: int) -> tuple[Indexes, Indexes]:
         column_numbers = _value_numbers(column)
         key_range = int(column_numbers.max(initial=0)) + 1
         if int(numbers.max(initial=0)) >= _MAX_COMBINED_KEY // key_range:
-            numbers = np.unique(numbers, return_inverse=True)[1]
+            numbers = _rank_numbers(numbers)
         numbers = numbers * key_range + column_numbers
     key_range = int(numbers.max(initial=0)) + 1
     if key_range > 8 * size + 1_024:
-        numbers, key_range = np.unique(numbers, return_inverse=True)[1], size
+        numbers = _rank_numbers(numbers)
+        key_range = size
     first_row_by_key = np.full(key_range, size)
     first_row_by_key[numbers[::-1]] = np.arange(size)[::-1]
     first_rows = np.sort(first_row_by_key[first_row_by_key < size])
@@ -71,11 +68,28 @@ def group_rows(columns: Sequence[Column], size: int) -> tuple[Indexes, Indexes]:
     return group_by_key[numbers], first_rows
 
 
+def _rank_numbers(numbers: Numbers) -> Numbers:
+    """Return the rank of each number among the distinct ones."""
+    order = sort_order(numbers)
+    ranks = np.empty(len(numbers), np.int64)
+    ranks[order] = find_group_starts([numbers], order).cumsum() - 1
+    return ranks
+
+
 def _value_numbers(column: Column) -> Numbers:
     """Return a number from 0 on for each row, equal for equal values."""
     match column:
         case Nodes(identities=numbers) | Relations(identities=numbers) | Ids(roots=numbers):
-            return numbers
+            return numbers - numbers.min() if len(numbers) else numbers
+        case PropertyValues(property_column=property_column, numbers=rows) if len(rows) > _MIN_REPETITIONS and (
+            row_range := int(np.ptp(rows)) + 1
+        ) * _MIN_REPETITIONS < len(rows):
+            # A join repeats its nodes, so each one's value is numbered once.
+            offsets = rows - rows.min()
+            used = np.flatnonzero(np.bincount(offsets))
+            by_offset = np.zeros(row_range, np.int64)
+            by_offset[used] = _rank_numbers(_value_numbers(PropertyValues(property_column, used + rows.min())))
+            return by_offset.take(offsets)
         case Floats(numbers=numbers, absent=absent):
             _, value_indexes = np.unique(np.where(absent, 0.0, numbers), return_inverse=True)
             return np.where(absent, 0, value_indexes + 1)
@@ -83,8 +97,12 @@ def _value_numbers(column: Column) -> Numbers:
             type_codes = property_column.type_codes[numbers].astype(np.int64)
             if ((type_codes == STRING) | (type_codes == ABSENT)).all():
                 return np.where(type_codes == ABSENT, 0, property_column.numbers[numbers].astype(np.int64) + 1)
+            values = property_column.numbers[numbers]
+            if type_codes[0] != FLOAT and (type_codes == type_codes[0]).all():
+                offsets = values.astype(np.int64) - int(values.min())
+                return offsets if offsets.max() < len(offsets) else _rank_numbers(offsets)
             type_codes[type_codes == INTEGER] = FLOAT
-            _, value_indexes = np.unique(property_column.numbers[numbers], return_inverse=True)
+            _, value_indexes = np.unique(values, return_inverse=True)
             return np.where(type_codes == ABSENT, 0, value_indexes * 8 + type_codes)
     number_by_key: dict[object, int] = {}
     keys = column.keys()
@@ -151,7 +169,7 @@ def _sort_numbers(column: Column, graph: LazyGraph) -> tuple[NDArray[np.float64]
             texts = np.flatnonzero(type_codes == STRING)
             if len(texts):
                 values = values.copy()
-                values[texts] = property_column.text_ranks()[values[texts].astype(np.int64)]
+                values[texts] = rank_texts(property_column, values[texts].astype(np.int64))
             return classes, values
     sort_keys = list_sort_keys(column.datums(graph))
     ordered_rows = sorted(range(len(sort_keys)), key=sort_keys.__getitem__)
@@ -161,6 +179,14 @@ def _sort_numbers(column: Column, graph: LazyGraph) -> tuple[NDArray[np.float64]
         rank += sort_keys[previous_row] != sort_keys[row]
         ranks[row] = rank
     return np.zeros(len(sort_keys)), ranks
+
+
+def rank_texts(column: PropertyColumn, indexes: Numbers) -> NDArray[np.float64]:
+    """Return numbers in the order of these texts of a column. A few are not worth sorting all of its texts."""
+    if len(indexes) * _TEXTS_PER_SORTED_ROW > len(column.texts):
+        return column.text_ranks()[indexes]
+    used, places = np.unique(indexes, return_inverse=True)
+    return PropertyColumn("", texts=column.texts_at(used)).text_ranks()[places]
 
 
 def find_group_starts(columns: Sequence[Numbers], order: Numbers) -> Mask:
@@ -179,8 +205,12 @@ def first_rows(column: Column, groups: Indexes, graph: LazyGraph, *, is_descendi
         return sort_rows([column], [is_descending], graph, 1)
     classes, values = _sort_numbers(column, graph)
     sign = -1 if is_descending else 1
-    order = np.lexsort((sign * values, sign * classes, groups))
-    return order[np.flatnonzero(find_group_starts([groups], order))]
+    rows = np.arange(len(groups))
+    for keys in (sign * classes, sign * values, rows.astype(np.float64)):
+        minimums = np.full(groups.max() + 1, np.inf)
+        np.minimum.at(minimums, groups[rows], keys[rows])
+        rows = rows[keys[rows] == minimums[groups[rows]]]
+    return rows[sort_order(groups[rows])]
 
 
 # Sums

@@ -4,36 +4,45 @@ The numbers of a batch are reduced to a few for each group at once, so that not 
 """
 
 import itertools
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 import numpy as np
+from numpy.typing import NDArray
 
+from engine.database.projections.columns.end_index import sort_order
+from engine.database.projections.columns.properties import INTEGER, MAX_EXACT_INTEGER
 from engine.database.query.batch import (
     Batch,
+    CollectedNodes,
     Column,
     Floats,
-    Ids,
     Indexes,
+    NodeLists,
     Nodes,
     PropertyValues,
     Values,
     as_floats,
     as_integers,
     concat_columns,
+    is_array,
+    null_column,
 )
-from engine.database.query.columns.built_in_properties import create_column
+from engine.database.query.columns.built_in_properties import create_column, create_values
 from engine.database.query.columns.exact_sums import partial_sums
-from engine.database.query.columns.row_comparison import find_new_rows, first_rows, group_rows, row_keys, sum_groups
+from engine.database.query.columns.row_comparison import first_rows, sum_groups
 from engine.database.query.execution import QueryExecution
+from engine.database.query.operators.groups import GroupTable, merge_batches
 from memql.functions import AGGREGATES, UndefinedResultError
 from memql.functions.aggregates import mean
 from memql.interpreter import evaluation_error
-from memql.ir import AggregateCall, Variable
+from memql.ir import AggregateCall
 from memql.planner.operators import Aggregate
 from memql.types.graph_values import Datum
 
 _MIN_GROUP_ROWS = 8
 """Rows per group, on average, from which the values of a batch are reduced before they are held."""
+_MAX_RESULT_ROWS = 65_536
+"""Groups in one batch. A top-N sort above then never holds them all."""
 
 
 class _AggregateValues:
@@ -51,7 +60,7 @@ class _AggregateValues:
         """The number of values of each group."""
         self._groups: list[Indexes] = []
         self._columns: list[Column] = []
-        self._distinct_keys: set[object] = set()
+        self.distinct_values = GroupTable(execution)
 
     def add(self, batch: Batch, group_numbers: Indexes, count: int) -> None:
         """Add rows. `group_numbers` are their groups, of which there are `count` by now."""
@@ -66,7 +75,9 @@ class _AggregateValues:
                 rows = np.flatnonzero(is_present)
                 numbers, column = numbers[rows], column.take(rows)
             if self._call.distinct:
-                numbers, column = self._new_values(numbers, column)
+                _, new_rows = self.distinct_values.assign([Nodes(numbers), column], len(numbers))
+                numbers = numbers[new_rows]
+                column = column.take(new_rows)
         totals = np.bincount(numbers, minlength=count) if count > 1 else np.array([len(numbers)])
         totals[: len(self._totals)] += self._totals
         self._totals = totals
@@ -74,19 +85,12 @@ class _AggregateValues:
             return
         if len(numbers) >= _MIN_GROUP_ROWS * max(count, 1):
             numbers, column = self._reduce(numbers, column, count)
-        self._execution.hold_rows(len(numbers))
+        if not self._call.distinct:  # Those are counted already.
+            self._execution.hold_columns([column], len(numbers))
         self._execution.hold_values([column])
         if self._name != "count":
             self._groups.append(numbers)
             self._columns.append(column)
-
-    def _new_values(self, numbers: Indexes, column: Column) -> tuple[Indexes, Column]:
-        """Return the values that their groups did not have before."""
-        self._execution.count_members([column])
-        _, rows = group_rows([Nodes(numbers), column], len(numbers))
-        numbers, column = numbers[rows], column.take(rows)
-        selection = find_new_rows(zip(numbers.tolist(), column.keys(), strict=True), self._distinct_keys)
-        return numbers[selection], column.take(selection)
 
     def _reduce(self, numbers: Indexes, column: Column, count: int) -> tuple[Indexes, Column]:
         """Return fewer values with the same result, if the function and the values allow it."""
@@ -96,11 +100,31 @@ class _AggregateValues:
                     return sums[0], Floats.of(sums[1])
             case "sum" | "avg" if (integers := as_integers(column)) is not None:
                 if (sums := partial_sums(integers, numbers, count)) is not None:
-                    return sums[0], Values(list(map(int, sums[1].tolist())))
+                    return sums[0], _create_integers(sums[1])
             case "min" | "max" if isinstance(column, Floats | PropertyValues):
                 rows = first_rows(column, numbers, self._execution.graph, is_descending=self._name == "max")
                 return numbers[rows], column.take(rows)
         return numbers, column
+
+    def _compute_from_arrays(self, column: Column, numbers: Indexes, totals: Indexes) -> Column | None:
+        """Return the result without an object for each value, if the function and the values allow it."""
+        graph = self._execution.graph
+        match self._name:
+            case "collect" if isinstance(column, Nodes) and graph.is_read_only:
+                self._execution.check_held_values(len(column))
+                lists = CollectedNodes(graph, column.take(sort_order(numbers)), np.concatenate([[0], totals.cumsum()]))
+                return NodeLists(lists, np.arange(len(totals)))
+            case "sum" | "avg" if (integers := as_integers(column)) is not None:
+                if np.bincount(numbers, np.abs(integers)).max(initial=0) < MAX_EXACT_INTEGER:
+                    sums = np.bincount(numbers, integers, len(totals)).astype(np.float64)
+                    means = Floats(sums / np.maximum(totals, 1), totals == 0)
+                    return means if self._name == "avg" else _create_integers(sums)
+            case "min" | "max" if isinstance(column, PropertyValues) and not column.has_texts_and_times():
+                rows = first_rows(column, numbers, graph, is_descending=self._name == "max")
+                places = np.full(len(totals), len(rows))
+                places[numbers[rows]] = np.arange(len(rows))
+                return concat_columns([column.take(rows), null_column(column, 1)]).take(places)
+        return None
 
     def column(self, count: int) -> Column:
         """Return the aggregate value of each of `count` groups."""
@@ -113,7 +137,12 @@ class _AggregateValues:
         is_mean = self._name == "avg"
         if self._name in ("sum", "avg") and (floats := as_floats(column)) is not None:
             return sum_groups(floats.numbers, numbers, count, totals if is_mean else None)
-        rows = np.argsort(numbers, kind="stable")
+        if (result := self._compute_from_arrays(column, numbers, totals)) is not None:
+            return result
+
+        if is_array(column):  # Each value now becomes an object.
+            self._execution.check_held_values(len(column))
+        rows = sort_order(numbers)
         values = column.take(rows).datums(self._execution.graph)
         ends = np.cumsum(np.bincount(numbers, minlength=count)).tolist()
         lists = [list(values[begin:end]) for begin, end in itertools.pairwise([0, *ends])]
@@ -129,81 +158,31 @@ class _AggregateValues:
             raise evaluation_error(error, self._call.span) from None
 
 
+def _create_integers(numbers: NDArray[np.float64]) -> Column:
+    if np.abs(numbers).max(initial=0) > MAX_EXACT_INTEGER:
+        return Values(list(map(int, numbers.tolist())))
+    return create_values(INTEGER, numbers, np.zeros(len(numbers), np.bool_))
+
+
 def aggregate(execution: QueryExecution, operator: Aggregate, batches: Iterator[Batch]) -> Iterator[Batch]:
-    key_expressions = [(variable, execution.prepare(expression)) for variable, expression in operator.keys]
-    aggregates = [(variable, _AggregateValues(execution, call)) for variable, call in operator.aggregates]
-    group_numbers = _GroupNumbers([variable for variable, _ in key_expressions])
-    for batch in batches:
-        numbers = group_numbers.assign(
-            execution, [expression.column(batch) for _, expression in key_expressions], batch.size
-        )
-        for _, values in aggregates:
-            values.add(batch, numbers, group_numbers.count)
-    if group_numbers.count:
-        columns = {variable: aggregate.column(group_numbers.count) for variable, aggregate in aggregates}
-        yield Batch(group_numbers.count, {**group_numbers.columns(), **columns})
+    keys = {variable: execution.prepare(expression) for variable, expression in operator.keys}
+    aggregates = {variable: _AggregateValues(execution, call) for variable, call in operator.aggregates}
+    groups = GroupTable(execution)
+    tables = [groups, *(values.distinct_values for values in aggregates.values())]
+    for batch in merge_batches(batches, lambda: max(table.count for table in tables)):
+        numbers = np.zeros(batch.size, np.int64)
+        if keys:
+            numbers, _ = groups.assign([key.column(batch) for key in keys.values()], batch.size)
+        for values in aggregates.values():
+            values.add(batch, numbers, max(groups.count, 1))
 
-
-class _GroupNumbers:
-    """Numbers groups in order of first appearance, and holds their keys."""
-
-    def __init__(self, variables: Sequence[Variable]) -> None:
-        self._variables = variables
-        self._numbers: dict[object, int] = {}
-        self._numbers_by_root: Indexes | None = None
-        self._key_columns: list[Sequence[Column]] = []
-        self.count = 0 if variables else 1
-
-    def assign(self, execution: QueryExecution, key_columns: Sequence[Column], size: int) -> Indexes:
-        """Return the group number of each row."""
-        execution.count_members(key_columns)
-        batch_groups, firsts = group_rows(key_columns, size)
-        if not self._variables:
-            return batch_groups
-        first_keys = [column.take(firsts) for column in key_columns]
-        if not self._key_columns:
-            # With a single batch its group numbers are final, and no lookup is needed.
-            self._key_columns, self.count = [first_keys], len(firsts)
-            execution.hold_rows(len(firsts))
-            return batch_groups
-        if len(first_keys) == 1 and isinstance(first_keys[0], Nodes | Ids):
-            return self._number_items(execution, first_keys[0])[batch_groups]
-        if not self._numbers:
-            self._numbers = {key: number for number, key in enumerate(row_keys(self._key_columns[0], self.count))}
-        numbers, new_rows = [], []
-        for row, key in enumerate(row_keys(first_keys, len(firsts))):
-            if (number := self._numbers.get(key)) is None:
-                number = self._numbers[key] = len(self._numbers)
-                new_rows.append(row)
-            numbers.append(number)
-        if new_rows:
-            execution.hold_rows(len(new_rows))
-            self._key_columns.append([column.take(np.array(new_rows, np.int64)) for column in first_keys])
-        self.count = len(self._numbers)
-        return np.array(numbers, np.int64)[batch_groups]
-
-    def _number_items(self, execution: QueryExecution, items: Nodes | Ids) -> Indexes:
-        """Return the group numbers of distinct items. There may be as many groups as items, for which a dictionary is
-        slow."""
-        if self._numbers_by_root is None:
-            self._numbers_by_root = np.full(execution.view.scope.columns.count, -1)
-            self._numbers_by_root[_identities(self._key_columns[0][0])] = np.arange(self.count)
-        roots = _identities(items)
-        new_rows = np.flatnonzero(self._numbers_by_root[roots] < 0)
-        execution.hold_rows(len(new_rows))
-        self._numbers_by_root[roots[new_rows]] = self.count + np.arange(len(new_rows))
-        self._key_columns.append([items.take(new_rows)])
-        self.count += len(new_rows)
-        return self._numbers_by_root[roots]
-
-    def columns(self) -> dict[Variable, Column]:
-        variables = enumerate(self._variables)
-        return {
-            variable: concat_columns([columns[position] for columns in self._key_columns])
-            for position, variable in variables
-        }
-
-
-def _identities(items: Column) -> Indexes:
-    assert isinstance(items, Nodes | Ids), "all columns of a variable have the same kind"
-    return items.roots if isinstance(items, Ids) else items.identities
+    count = groups.count if keys else 1
+    if not count:
+        return
+    columns = {variable: values.column(count) for variable, values in aggregates.items()}
+    result = Batch(count, dict(zip(keys, groups.keys, strict=True)) | columns)
+    if count <= _MAX_RESULT_ROWS:
+        yield result
+        return
+    for start in range(0, count, _MAX_RESULT_ROWS):
+        yield result.take(np.arange(start, min(start + _MAX_RESULT_ROWS, count)))

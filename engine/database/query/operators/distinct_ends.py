@@ -10,7 +10,9 @@ from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
+from engine.database.projections.columns.end_index import find_sorted, sort_order
 from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.query.columns.row_comparison import find_group_starts
 from engine.database.query.execution import QueryExecution
 from engine.database.read.read_view import ReadView
 from memql.planner.operators import Expand
@@ -23,9 +25,48 @@ StepFinder: TypeAlias = Callable[[Numbers, Numbers], tuple[Numbers, Numbers, Num
 
 class _Search(NamedTuple):
     chains: list[ChainEnds]
-    ends: set[int]
+    ends: Numbers
     is_exhaustive: bool
     """Whether no chain was dropped for the `width`."""
+
+
+class _Visits:
+    """The beginnings of the chains that have reached each state, up to `width` different ones."""
+
+    def __init__(self, width: int) -> None:
+        self.has_dropped = False
+        self._width = width
+        self.clear()
+
+    def __len__(self) -> int:
+        return len(self._states)
+
+    def clear(self) -> None:
+        self._states: Numbers = np.empty(0, np.int64)
+        self._beginnings: Numbers = np.empty(0, np.int64)
+
+    def add(self, states: Numbers, beginnings: Numbers) -> Mask:
+        """Note these chains, whose beginnings ascend. Return which of them go on."""
+        order = sort_order(states)
+        order = order[find_group_starts([states, beginnings], order)]
+        indexes, places = find_sorted(self._states, states[order])
+        earlier_counts = np.bincount(indexes, minlength=len(order))
+
+        is_new = np.ones(len(order), np.bool_)
+        is_new[indexes[self._beginnings[places] == beginnings[order[indexes]]]] = False
+        order = order[is_new]
+        numbers = np.arange(len(order))
+        ranks = numbers - np.maximum.accumulate(numbers * find_group_starts([states], order))
+        has_room = earlier_counts[is_new] + ranks < self._width
+        self.has_dropped |= not has_room.all()
+
+        order = order[has_room]
+        places = self._states.searchsorted(states[order])
+        self._states = np.insert(self._states, places, states[order])
+        self._beginnings = np.insert(self._beginnings, places, beginnings[order])
+        mask = np.zeros(len(states), np.bool_)
+        mask[order] = True
+        return mask
 
 
 def find_distinct_ends(
@@ -40,8 +81,9 @@ def find_distinct_ends(
         return _search(execution, operator, starts, targets, follow, width).chains
     width, possible_ends = 1, None
     while not (search := _search(execution, operator, starts, targets, follow, width)).is_exhaustive:
-        possible_ends = possible_ends or _search(execution, operator, starts, targets, follow, None).ends
-        if search.ends >= possible_ends:
+        if possible_ends is None:
+            possible_ends = _search(execution, operator, starts, targets, follow, None).ends
+        if np.isin(possible_ends, search.ends).all():
             break
         width *= 4
     return search.chains
@@ -59,29 +101,29 @@ def _search(
     rows = rows[scope.last_known_versions(starts[rows]) > 0]
     nodes, chains, passes_retired = starts[rows], np.empty((len(rows), 0), np.int64), np.zeros(len(rows), np.bool_)
     beginnings = np.zeros(len(rows), np.int64)  # Equal for chains that are the same up to the minimum length.
-    visits: dict[Hashable, tuple[int, ...]] = {}
-    results, ends, is_exhaustive, depth, held_relations = list[ChainEnds](), set[int](), True, 0, 0
+    visits = _Visits(width or 1)
+    retired_states: dict[Hashable, int] = {}
+    results: list[ChainEnds] = []
+    ends = [rows[:0]]
+    depth = held_relations = 0
     while len(rows):
         passes_retired = (passes_retired | (scope.visible_versions(nodes) == 0)) & (width is not None)
         if depth <= hops.minimum:
-            visits, beginnings = {}, np.arange(len(rows))
-        keys, mask = rows * scope.count + nodes, np.zeros(len(rows), np.bool_)
-        states: list[Hashable] = keys.tolist()
+            visits.clear()
+            beginnings = np.arange(len(rows))
+        keys = rows * scope.count + nodes
+        states = keys.copy()
+        execution.count(int(passes_retired.sum()))
         for index in np.flatnonzero(passes_retired).tolist():
-            states[index] = (states[index], _find_retired_relations(view, chains[index]))
-        for index, (state, beginning) in enumerate(zip(states, beginnings.tolist(), strict=True)):
-            if beginning in (earlier := visits.get(state, ())):
-                continue
-            if len(earlier) < (width or 1):
-                mask[index], visits[state] = True, (*earlier, beginning)
-            else:
-                is_exhaustive = False
+            state = int(keys[index]), _find_retired_relations(view, chains[index])
+            states[index] = retired_states.setdefault(state, len(starts) * scope.count + len(retired_states))
+        mask = visits.add(states, beginnings)
         if depth >= hops.minimum:
             is_end: Mask = mask if targets is None else mask & (nodes == targets[rows])
             plain, retired = is_end & ~passes_retired, is_end & passes_retired
             results.append((rows[plain], nodes[plain], chains[plain, :0]))
             results.append((rows[retired], nodes[retired], chains[retired]))
-            ends.update(keys[plain].tolist())
+            ends.append(keys[plain])
             held_relations += int(retired.sum()) * depth
             if targets is not None:
                 mask = mask & ~np.isin(rows, rows[plain])
@@ -95,7 +137,7 @@ def _search(
         positions, nodes = positions[is_new], nodes[is_new]
         rows, beginnings, passes_retired = rows[positions], beginnings[positions], passes_retired[positions]
         chains = np.column_stack([chains[positions], relations[is_new]])
-    return _Search(results, ends, is_exhaustive)
+    return _Search(results, np.concatenate(ends), not visits.has_dropped)
 
 
 def _find_retired_relations(view: ReadView, chain: Numbers) -> frozenset[int]:

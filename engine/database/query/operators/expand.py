@@ -2,135 +2,149 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
+from itertools import chain
 from typing import TypeAlias
 
 import numpy as np
 
-from engine.database.projections.columns.adjacency import Direction, RelationSteps
-from engine.database.projections.columns.end_index import concatenate_ranges
+from engine.database.projections.columns.adjacency import Direction
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.database.query.batch import Batch, Column, RelationChains, Values, concat_batches, dense_ids_of, row_numbers
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
-from engine.database.query.operators.distinct_ends import find_distinct_ends
-from engine.database.read.read_view import ReadView
+from engine.database.query.operators.distinct_ends import ChainEnds, find_distinct_ends
+from engine.database.query.operators.neighbours import MAX_PART_STEPS, Neighbours, Steps, find_neighbours
+from engine.database.query.paths.bidirectional import Pairs, find_shortest_chains
 from memql import ir
 from memql.catalog.catalog import LASTING
-from memql.planner.operators import Expand, PathConstruction, is_reversed
-from memql.types.graph_values import Node, Path, Relation
+from memql.optimizer.filter_pushdown import cannot_fail
+from memql.planner.operators import Expand, is_reversed
+from memql.syntax.ast import OPPOSITE_DIRECTIONS
 
 RowExtension: TypeAlias = tuple[Numbers, Mapping[ir.Variable, Column]]
 """Rows of a batch, which may repeat, and further columns for them."""
+_FIRST_CHAIN_ROWS = 128
 
 
 def expand(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:
     if operator.reads_all and not execution.view_at(operator.time).scope.history:
         results = _scan_relations(execution, operator, batches)
-    elif operator.step.repetition is None:
-        results = map(partial(_expand_single, execution, operator), batches)
     else:
-        element_condition = operator.step.element_condition
-        condition = None if element_condition is None else execution.prepare(element_condition)
-        follow_chains = _expand_to_ends if operator.distinct_ends else _expand_variable_length
-        results = map(partial(follow_chains, execution, operator, condition=condition), batches)
+        follow = _expand_single if operator.step.repetition is None else _expand_chains
+        results = chain.from_iterable(follow(execution, operator, batch) for batch in batches)
     for result in results:
-        execution.count(result.size)
+        execution.count_batch(result)
         yield result
 
 
-def _expand_single(execution: QueryExecution, operator: Expand, batch: Batch) -> Batch:
+def _find_neighbours(execution: QueryExecution, operator: Expand, direction: Direction) -> Neighbours:
     view = execution.view_at(operator.time)
-    roots = roots_of(execution, batch.columns[operator.origin])
     include_retired_sources = operator.passes_retired or operator.end_is_bound
-    rows, steps = follow_relations(
-        execution, view, roots, operator.direction, operator.step.kinds, include_retired_sources
-    )
-    mask = np.ones(len(rows), np.bool_)
+    return find_neighbours(execution, view, direction, operator.step.kinds, include_retired_sources)
+
+
+def _expand_single(execution: QueryExecution, operator: Expand, batch: Batch) -> Iterator[Batch]:
+    neighbours = _find_neighbours(execution, operator, operator.direction)
+    roots = roots_of(execution, batch.columns[operator.origin])
+    ends = roots_of(execution, batch.columns[operator.end]) if operator.end_is_bound else None
+    for steps in neighbours.follow_in_parts(execution, roots, ends):
+        if len(steps.rows):
+            yield _join_steps(execution, operator, batch, steps)
+
+
+def _join_steps(execution: QueryExecution, operator: Expand, batch: Batch, steps: Steps) -> Batch:
+    """Return a row for each step that the pattern allows."""
+    view = execution.view_at(operator.time)
+    step_count = len(steps.rows)
     for used_variable in operator.distinct_from:
-        mask &= unused_mask(execution, batch.columns[used_variable], rows, steps.rows)
+        steps = steps.select(unused_mask(execution, batch.columns[used_variable], steps.indexes, steps.rows))
     if operator.relation_is_bound:
         # The variable keeps the version it was bound to; at other times another version is the same relation.
-        bound_rows, identities = row_numbers(batch.columns[operator.step.variable])[rows], view.adjacency.column("root")
-        mask &= bound_rows == steps.rows if view.scope.history else identities[bound_rows] == identities[steps.rows]
-    if operator.end_is_bound:
-        mask &= roots_of(execution, batch.columns[operator.end])[rows] == steps.ends
-    selection = np.flatnonzero(mask)
-    rows, relation_rows = rows[selection], steps.rows[selection]
+        bound_rows = row_numbers(batch.columns[operator.step.variable])[steps.indexes]
+        identities = view.adjacency.column("root")
+        is_same = bound_rows == steps.rows if view.scope.history else identities[bound_rows] == identities[steps.rows]
+        steps = steps.select(is_same)
+
     columns: dict[ir.Variable, Column] = {}
+    if not operator.end_is_bound:
+        steps = _find_end_versions(execution, operator, steps)
+        columns[operator.end] = execution.nodes(steps.ends, operator.time)
     if not operator.relation_is_bound:
-        columns[operator.step.variable] = execution.relations(relation_rows, operator.time)
-    if operator.end_is_bound:
-        return batch.take(rows).with_columns(columns)
-    positions, ends = _visible_ends(view, steps.ends[selection], relation_rows)
-    if operator.kinds is not None:
-        of_kind = np.flatnonzero(kind_mask(execution, ends, operator.kinds))
-        positions, ends = positions[of_kind], ends[of_kind]
-    if len(positions) < len(rows) or view.scope.history:
-        rows, columns = rows[positions], {variable: column.take(positions) for variable, column in columns.items()}
-    return batch.take(rows).with_columns({**columns, operator.end: execution.nodes(ends, operator.time)})
+        columns[operator.step.variable] = execution.relations(steps.rows, operator.time)
+    execution.count_array(step_count - len(steps.rows))
+    return batch.take(steps.indexes).with_columns(columns)
 
 
-def _visible_ends(view: ReadView, ends: Numbers, relation_rows: Numbers) -> tuple[Numbers, Numbers]:
-    """Return the visible version of each end, and its position in `ends`. With history that is every version.
+def _find_end_versions(execution: QueryExecution, operator: Expand, steps: Steps) -> Steps:
+    """Return the steps to the operator's kinds, with the visible version of each end. With history, there is a step for
+    every version. The row of an empty chain is 0.
 
-    `relation_rows` are the relations that led to the ends (0 for none). Lasting relations, such as provenance, also
-    make retired and no longer valid ends visible.
+    Lasting relations, such as provenance, also make retired and no longer valid ends visible.
     """
-    scope, relations = view.scope, view.adjacency
-    if not scope.history:
-        return np.arange(len(ends)), scope.last_known_versions(ends)
-    is_lasting = relations.are_of_kinds(relation_rows, LASTING) & (relations.column("target")[relation_rows] == ends)
-    return scope.versions(ends, is_lasting & (relation_rows > 0))
+    view = execution.view_at(operator.time)
+    if view.scope.history:
+        is_lasting = view.adjacency.are_of_kinds(steps.rows, LASTING) & (steps.rows > 0)
+        is_lasting &= view.adjacency.column("target")[steps.rows] == steps.ends
+        places, versions = view.scope.versions(steps.ends, is_lasting)
+        steps = Steps(steps.indexes[places], steps.rows[places], versions)
+    else:
+        versions = view.scope.visible_versions(steps.ends)
+        steps = steps._replace(ends=versions if versions.all() else view.scope.last_known_versions(steps.ends))
+    return steps if operator.kinds is None else steps.select(kind_mask(execution, steps.ends, operator.kinds))
 
 
 def roots_of(execution: QueryExecution, column: Column) -> Numbers:
     """Return the identities of a column of nodes; 0 for null."""
-    roots: Numbers = execution.view.scope.columns.column("root")[dense_ids_of(column)]
+    roots: Numbers = execution.view.scope.columns.column("root").take(dense_ids_of(column))
     return roots
-
-
-def follow_relations(
-    execution: QueryExecution,
-    view: ReadView,
-    roots: Numbers,
-    direction: Direction,
-    kinds: Sequence[str] | None,
-    include_retired_sources: bool = False,
-) -> tuple[Numbers, RelationSteps]:
-    """Follow every relation from these identities.
-
-    Returns the steps, and for each the row of `roots` that it starts from, in the order of the rows. With
-    `include_retired_sources`, lasting relations of retired items are included, too.
-    """
-    unique_roots = np.unique(roots[roots > 0])
-    steps = view.expand(
-        unique_roots, direction, kinds, include_retired_sources=include_retired_sources and not view.scope.history
-    )
-    order = np.argsort(steps.origins, kind="stable")
-    origins = steps.origins[order]
-    first, last = np.searchsorted(origins, roots, "left"), np.searchsorted(origins, roots, "right")
-    execution.count(int((last - first).sum()))
-    return np.arange(len(roots)).repeat(last - first), steps.take(order[concatenate_ranges(first, last)])
 
 
 def unused_mask(execution: QueryExecution, column: Column, rows: Numbers, relation_rows: Numbers) -> Mask:
     """Return where the relation is not one that another variable of the same MATCH has used, in any version."""
     if isinstance(column, RelationChains):
+        execution.count(len(rows))
         chains = [column.chains[row] or () for row in rows.tolist()]
         return np.fromiter(
             (p not in c for p, c in zip(relation_rows.tolist(), chains, strict=True)), np.bool_, len(rows)
         )
     if isinstance(column, Values) and any(isinstance(value, list) for value in column.values):
+        execution.count(len(rows))
         used_rows = [{relation.state.row for relation in value or ()} for value in column.values]
         pairs = zip(relation_rows.tolist(), rows.tolist(), strict=True)
         return np.fromiter((p not in used_rows[row] for p, row in pairs), np.bool_, len(rows))
     identities = execution.view.adjacency.column("root")
-    differs: Mask = identities[row_numbers(column)[rows]] != identities[relation_rows]
+    differs: Mask = identities.take(row_numbers(column).take(rows)) != identities.take(relation_rows)
     return differs
 
 
-def _expand_variable_length(
+def _expand_chains(execution: QueryExecution, operator: Expand, batch: Batch) -> Iterator[Batch]:
+    element_condition = operator.step.element_condition
+    condition = None if element_condition is None else execution.prepare(element_condition)
+    hops = operator.step.repetition
+    assert hops is not None
+    if hops.shortest:
+        chains = _connect_ends(execution, operator, batch, condition)
+        if chains is None:
+            chains = _list_chains(execution, operator, batch, condition)
+        yield _chain_rows(execution, operator, batch, chains)
+        return
+
+    # The chains of a part are in memory at once, so the next part is only as large as their number allows.
+    find_chains = _find_ends if operator.distinct_ends else _list_chains
+    start = 0
+    size = _FIRST_CHAIN_ROWS
+    while start < batch.size:
+        part = batch.take(np.arange(start, min(start + size, batch.size)))
+        chains = find_chains(execution, operator, part, condition)
+        yield _chain_rows(execution, operator, part, chains)
+
+        start += size
+        chain_count = sum(len(rows) for rows, _, _ in chains)
+        size = max(1, min(8 * size, size * MAX_PART_STEPS // max(chain_count, 1)))
+
+
+def _list_chains(
     execution: QueryExecution, operator: Expand, batch: Batch, condition: PreparedExpression | None
-) -> Batch:
+) -> list[ChainEnds]:
     """Follow chains of relations within the bounds of the pattern, without using a relation twice.
 
     For shortest paths a row does not continue from a node that it has reached before, so that each relation is followed
@@ -151,17 +165,17 @@ def _expand_variable_length(
     path_nodes = nodes[:, None] if operator.step.acyclic else None
     visited = (rows * count + nodes)[: 0 if hops.minimum else None] * 2
     target = roots_of(execution, batch.columns[operator.end]) if operator.end_is_bound else None
-    include_retired_sources = operator.passes_retired or operator.end_is_bound
+    neighbours = _find_neighbours(execution, operator, operator.direction)
     needs_inbound = np.zeros(len(rows), np.bool_)
     while len(rows) and (hops.maximum is None or depth < hops.maximum):
         depth += 1
-        positions, steps = follow_relations(
-            execution, view, nodes, operator.direction, operator.step.kinds, include_retired_sources
-        )
-        relation_targets = relations.column("target")[steps.rows]
+        steps = neighbours.follow(execution, nodes)
+        positions = steps.indexes
+        execution.count_array(len(positions), passes=depth + 1)
         mask = ~(chains[positions] == steps.rows[:, None]).any(axis=1)
         if hops.shortest:
-            mask &= ~needs_inbound[positions] | ((relation_targets == steps.origins) & (relation_targets != steps.ends))
+            relation_targets = relations.column("target")[steps.rows]
+            mask &= ~needs_inbound[positions] | (relation_targets != steps.ends)
         for used_variable in operator.distinct_from:
             mask &= unused_mask(execution, batch.columns[used_variable], rows[positions], steps.rows)
         if scope.history:
@@ -193,30 +207,72 @@ def _expand_variable_length(
             unfinished = ~np.isin(rows, rows[nodes == target[rows]])
             rows, nodes, chains = rows[unfinished], nodes[unfinished], chains[unfinished]
             needs_inbound = needs_inbound[unfinished]
-    return _chain_rows(execution, operator, batch, results)
+    return results
 
 
-def _expand_to_ends(
+def _find_ends(
     execution: QueryExecution, operator: Expand, batch: Batch, condition: PreparedExpression | None
-) -> Batch:
-    """Like `_expand_variable_length`, but with few of the chains that lead to the same end."""
-    view = execution.view_at(operator.time)
-    include_retired_sources = operator.passes_retired or operator.end_is_bound
-
-    def follow(rows: Numbers, nodes: Numbers) -> tuple[Numbers, Numbers, Numbers]:
-        positions, steps = follow_relations(
-            execution, view, nodes, operator.direction, operator.step.kinds, include_retired_sources
-        )
-        mask = np.ones(len(positions), np.bool_)
-        for used_variable in operator.distinct_from:
-            mask &= unused_mask(execution, batch.columns[used_variable], rows[positions], steps.rows)
-        if condition is not None and mask.any():
-            mask[mask] = _condition_mask(execution, operator, batch, condition, rows[positions][mask], steps.rows[mask])
-        return positions[mask], steps.rows[mask], steps.ends[mask]
-
+) -> list[ChainEnds]:
+    """Like `_list_chains`, but with few of the chains that lead to the same end."""
+    follow = partial(_follow_allowed, execution, operator, batch, condition, operator.direction)
     starts = roots_of(execution, batch.columns[operator.origin])
     targets = roots_of(execution, batch.columns[operator.end]) if operator.end_is_bound else None
-    return _chain_rows(execution, operator, batch, find_distinct_ends(execution, operator, starts, targets, follow))
+    return find_distinct_ends(execution, operator, starts, targets, follow)
+
+
+def _connect_ends(
+    execution: QueryExecution, operator: Expand, batch: Batch, condition: PreparedExpression | None
+) -> list[ChainEnds] | None:
+    """Return the shortest chains between bound ends by a search from both; None where that can't find them."""
+    step = operator.step
+    scope = execution.view_at(operator.time).scope
+    assert step.repetition is not None
+    if not operator.end_is_bound or scope.history or step.repetition.minimum > 1:
+        return None
+    if step.element_condition is not None and not cannot_fail(step.element_condition):
+        return None  # It has to be tested for the relations that the start leads to.
+
+    starts = roots_of(execution, batch.columns[operator.origin])
+    targets = roots_of(execution, batch.columns[operator.end])
+    is_cycle = (starts == targets) & (step.repetition.minimum > 0)
+    rows = np.flatnonzero((starts > 0) & (targets > 0) & ~is_cycle)
+    start_rows = rows
+    if condition is None and not operator.distinct_from:  # Otherwise each row may allow other relations.
+        _, firsts, groups = np.unique(starts[rows], return_index=True, return_inverse=True)
+        start_rows = rows[firsts[groups]]
+
+    follow = partial(_follow_allowed, execution, operator, batch, condition)
+    results = find_shortest_chains(
+        execution,
+        scope,
+        step.repetition,
+        Pairs(rows, start_rows, starts[rows], targets[rows]),
+        partial(follow, operator.direction),
+        partial(follow, OPPOSITE_DIRECTIONS[operator.direction]),
+    )
+    if results is not None and len(cycle_rows := np.flatnonzero(is_cycle)):
+        cycles = _list_chains(execution, operator, batch.take(cycle_rows), condition)
+        results += [(cycle_rows[indexes], nodes, chains) for indexes, nodes, chains in cycles]
+    return results
+
+
+def _follow_allowed(
+    execution: QueryExecution,
+    operator: Expand,
+    batch: Batch,
+    condition: PreparedExpression | None,
+    direction: Direction,
+    rows: Numbers,
+    nodes: Numbers,
+) -> Steps:
+    """Return the steps from these nodes that the chains of their rows may take."""
+    steps = _find_neighbours(execution, operator, direction).follow(execution, nodes)
+    execution.count_array(len(steps.rows), passes=4)  # A search sorts them, and looks them up.
+    for used_variable in operator.distinct_from:
+        steps = steps.select(unused_mask(execution, batch.columns[used_variable], rows[steps.indexes], steps.rows))
+    if condition is not None and len(steps.rows):
+        steps = steps.select(_condition_mask(execution, operator, batch, condition, rows[steps.indexes], steps.rows))
+    return steps
 
 
 def _condition_mask(
@@ -245,20 +301,23 @@ def _chain_rows(
             selection = np.flatnonzero(roots_of(execution, batch.columns[operator.end])[rows] == nodes)
         else:
             last_relations = chains[:, -1] if chains.shape[1] else np.zeros(len(chains), np.int64)
-            positions, ends = _visible_ends(execution.view_at(operator.time), nodes, last_relations)
-            is_of_kind = kind_mask(execution, ends, operator.kinds)
-            selection, columns[operator.end] = positions[is_of_kind], execution.nodes(ends[is_of_kind], operator.time)
-        members = (chains[:, ::-1] if is_reversed(operator) else chains)[selection].tolist()
-        columns[operator.step.variable] = execution.relation_chains([tuple(each) for each in members], operator.time)
+            steps = _find_end_versions(execution, operator, Steps(np.arange(len(rows)), last_relations, nodes))
+            selection = steps.indexes
+            columns[operator.end] = execution.nodes(steps.ends, operator.time)
+        if not operator.drops_chain:
+            execution.count(len(selection))
+            members = (chains[:, ::-1] if is_reversed(operator) else chains)[selection].tolist()
+            columns[operator.step.variable] = execution.relation_chains(list(map(tuple, members)), operator.time)
         parts.append((rows[selection], columns))
     return join_input_rows(batch, parts)
 
 
 def join_input_rows(batch: Batch, parts: Sequence[RowExtension]) -> Batch:
     """Return rows of a batch with their new columns, sorted by these rows and otherwise in their order."""
-    merged = concat_batches([batch.take(rows).with_columns(columns) for rows, columns in parts if len(rows)])
+    new_columns = concat_batches([Batch(len(rows), columns) for rows, columns in parts if len(rows)])
     input_rows = np.concatenate([np.empty(0, np.int64), *(rows for rows, _ in parts)])
-    return merged.take(np.argsort(input_rows, kind="stable"))
+    order = np.argsort(input_rows, kind="stable")
+    return batch.take(input_rows[order]).with_columns(new_columns.take(order).columns)
 
 
 def _scan_relations(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:
@@ -304,44 +363,3 @@ def _join_ends(
         operator.end: execution.nodes(far_versions, operator.time),
     }
     return Batch(len(rows), columns)
-
-
-def trace_paths(execution: QueryExecution, operator: PathConstruction, batches: Iterator[Batch]) -> Iterator[Batch]:
-    """Build paths from the values of their node and relation variables."""
-    path = operator.path
-    for batch in batches:
-        nodes = [batch.columns[variable].datums(execution.graph) for variable in path.nodes]
-        relations = [batch.columns[variable].datums(execution.graph) for variable in path.relations]
-        values = [
-            _build_path(execution, [n[row] for n in nodes], [r[row] for r in relations]) for row in range(batch.size)
-        ]
-        yield batch.with_columns({path.variable: Values(values)})
-
-
-def _build_path(
-    execution: QueryExecution, nodes: Sequence[Node | None], relations: Sequence[Relation | list[Relation] | None]
-) -> Path | None:
-    path_relations: list[Relation] = []
-    path_nodes: list[Node] = []
-    for position, value in enumerate(relations):
-        node = nodes[position]
-        if value is None or node is None:
-            return None
-        path_nodes.append(node)
-        chain = value if isinstance(value, list) else [value]
-        for relation in chain[:-1]:
-            node = _other_end(execution, relation, node)
-            path_nodes.append(node)
-        path_relations += chain
-        if not chain:
-            path_nodes.pop()
-    last = nodes[-1]
-    return None if last is None else Path((*path_nodes, last), tuple(path_relations))
-
-
-def _other_end(execution: QueryExecution, relation: Relation, node: Node) -> Node:
-    """Return the node at the other end of the relation."""
-    source, target = execution.graph.endpoints(relation)
-    end = target if source == node else source
-    assert end is not None, "the ends of a followed relation are visible"
-    return end

@@ -5,13 +5,23 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from engine.database.query.batch import Batch, Column, Values, concat_batches, concat_columns, count_characters
-from engine.database.query.columns.row_comparison import find_new_rows, group_rows, row_keys, sort_rows
+from engine.database.query.batch import (
+    Batch,
+    Column,
+    NodeLists,
+    Values,
+    concat_batches,
+    concat_columns,
+    count_characters,
+    is_array,
+)
+from engine.database.query.columns.row_comparison import sort_rows
 from engine.database.query.execution import QueryExecution
+from engine.database.query.operators.groups import GroupTable, merge_batches
 from memql.functions import UndefinedResultError
 from memql.functions.function import describe_value
 from memql.interpreter import evaluation_error
-from memql.ir import Variable
+from memql.ir import Local, Variable
 from memql.planner.operators import Distinct, Filter, Order, Page, Project, Union, Unwind
 from memql.types.graph_values import Datum
 
@@ -37,6 +47,9 @@ def project(execution: QueryExecution, operator: Project, batches: Iterator[Batc
 def unwind(execution: QueryExecution, operator: Unwind, batches: Iterator[Batch]) -> Iterator[Batch]:
     list_expression = execution.prepare(operator.list)
     for batch in batches:
+        if isinstance(operator.list, Local) and isinstance(lists := batch.columns[operator.list.variable], NodeLists):
+            yield from _unwind_nodes(execution, operator, batch, lists)
+            continue
         rows: list[int] = []
         members: list[Datum] = []
         for row, value in enumerate(list_expression.iterate_members(batch)):
@@ -60,6 +73,18 @@ def unwind(execution: QueryExecution, operator: Unwind, batches: Iterator[Batch]
 
 UNWIND_BATCH_ROWS = 16_384
 """List members per batch."""
+
+
+def _unwind_nodes(execution: QueryExecution, operator: Unwind, batch: Batch, column: NodeLists) -> Iterator[Batch]:
+    """Unwind collected nodes without reading them."""
+    totals = column.sizes.cumsum()
+    offsets = column.lists.starts[column.numbers + 1] - totals
+    for start in range(0, totals[-1], UNWIND_BATCH_ROWS):
+        places = np.arange(start, min(start + UNWIND_BATCH_ROWS, totals[-1]))
+        rows = totals.searchsorted(places, "right")
+        result = batch.take(rows).with_columns({operator.variable: column.lists.members.take(places + offsets[rows])})
+        execution.count_batch(result)
+        yield result
 
 
 def _unwound_batch(operator: Unwind, batch: Batch, rows: list[int], members: list[Datum]) -> Batch:
@@ -91,10 +116,14 @@ def order(execution: QueryExecution, operator: Order, batches: Iterator[Batch]) 
     buffer: list[tuple[Batch, list[Column]]] = []
     buffered_rows = buffered_characters = 0
     for batch in batches:
-        execution.count(batch.size)  # sorting a row takes as long as reading it
+        key_columns = [key.column(batch) for key in sort_keys]
+        if all(map(is_array, key_columns)):
+            execution.count_array(batch.size, passes=1 if first else 8)
+        else:
+            execution.count(batch.size)
         execution.hold_rows(batch.size)
         buffered_characters += execution.hold_values(batch.columns.values())
-        buffer.append((batch, [key.column(batch) for key in sort_keys]))
+        buffer.append((batch, key_columns))
         buffered_rows += batch.size
         if first is not None and buffered_rows > max(4 * first, 20_000):
             buffer = [_sort(execution, buffer, descending, first)]
@@ -122,16 +151,10 @@ def _sort(
 
 
 def distinct(execution: QueryExecution, operator: Distinct, batches: Iterator[Batch]) -> Iterator[Batch]:
-    seen_keys: set[object] = set()
-    for batch in batches:
-        columns = [batch.columns[variable] for variable in operator.variables]
-        execution.count_members(columns)
-        _, firsts = group_rows(columns, batch.size)
-        keys = row_keys([column.take(firsts) for column in columns], len(firsts))
-        new_rows = firsts[find_new_rows(keys, seen_keys)]
-        if len(new_rows):
-            execution.hold_rows(len(new_rows))
-            yield batch.take(new_rows)
+    groups = GroupTable(execution)
+    for batch in merge_batches(batches, lambda: groups.count):
+        _, new_rows = groups.assign([batch.columns[variable] for variable in operator.variables], batch.size)
+        yield batch.take(new_rows)
 
 
 def union(execution: QueryExecution, operator: Union, parts: Sequence[Iterator[Batch]]) -> Iterator[Batch]:

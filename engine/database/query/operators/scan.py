@@ -14,6 +14,7 @@ import numpy as np
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
+from engine.database.query.columns.labels import find_label_mask
 from engine.database.query.execution import QueryExecution, kind_mask
 from engine.database.query.graph.statements import Statement, scan_statement
 from engine.database.query.graph.store_choice import may_test_values
@@ -38,6 +39,9 @@ def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) ->
     if operator.kinds is None and operator.labels:
         operator = replace(operator, kinds=execution.view.catalog.kinds_with_labels(operator.labels))
     for batch in batches:
+        if operator.key_lists and (matches := _find_by_lists(execution, operator, batch)) is not None:
+            yield from _join_matches(execution, operator, batch, matches)
+            continue
         if operator.keys and (matches := _find_by_keys(execution, operator, batch)) is not None:
             yield from _join_matches(execution, operator, batch, matches)
             continue
@@ -87,6 +91,36 @@ def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> li
     return find_by_values(view, operator.kinds, names, rows, check, includes_retired=operator.includes_retired)
 
 
+def _find_by_lists(execution: QueryExecution, operator: Scan, batch: Batch) -> list[list[int]] | None:
+    """Return for each row the items that may have a value of one of its lists; None if all items have to be tested."""
+    view = execution.view_at(operator.time)
+    if view.scope.history:
+        return None
+    matches: list[set[int]] = [set() for _ in range(batch.size)]
+    for name, members in operator.key_lists:
+        try:
+            lists = execution.prepare(members).datums(batch)
+        except EvaluationError:
+            return None
+        if not all(isinstance(values, list) for values in lists):
+            return None  # The filter reports it.
+
+        execution.count(sum(map(len, lists)))
+        keys = [(row, value) for row, values in enumerate(lists) for value in values if value is not None]
+        versions = find_by_values(
+            view,
+            operator.kinds,
+            (name,),
+            [(value,) for _, value in keys],
+            execution.graph.check,
+            includes_retired=operator.includes_retired,
+        )
+        for (row, _), key_versions in zip(keys, versions, strict=True):
+            execution.count_array(len(key_versions))
+            matches[row].update(key_versions)
+    return list(map(sorted, matches))
+
+
 def _join_matches(execution: QueryExecution, operator: Scan, batch: Batch, matches: list[list[int]]) -> Iterator[Batch]:
     lengths = list(map(len, matches))
     execution.count(sum(lengths))
@@ -107,7 +141,7 @@ def _cross_join(execution: QueryExecution, operator: Scan, batch: Batch, dense_i
             chunk = dense_ids[offset : offset + size] if len(rows) == 1 else dense_ids
             offset += len(chunk)
             size = min(max_size, size * 2)
-            execution.count(len(rows) * len(chunk))
+            execution.count_array(len(rows) * len(chunk), passes=1 + len(batch.columns))
             if len(rows) == 1 and not batch.columns:
                 yield Batch(len(chunk), {operator.variable: execution.nodes(chunk, operator.time)})
                 continue
@@ -119,7 +153,14 @@ def _visible_items(execution: QueryExecution, operator: Scan) -> Numbers:
     """Return the dense ids of the items of the scan's kinds, in order."""
     scope, kinds = execution.view_at(operator.time).scope, operator.kinds
     if not operator.includes_retired:
-        return scope.list_versions(scope.visible_mask if kinds is None else scope.visible_of_kinds(*kinds))
+        mask = scope.visible_mask if kinds is None else scope.visible_of_kinds(*kinds)
+        # The few items of one user are tested faster by the filter above.
+        for label in operator.labels if isinstance(scope.rows, slice) else ():
+            if (
+                has_label := find_label_mask(execution.view_at(operator.time), label, np.count_nonzero(mask))
+            ) is not None:
+                mask = mask & has_label
+        return scope.list_versions(mask)
     if scope.history:
         dense_ids = np.flatnonzero(scope.accessible_mask)
     else:

@@ -16,7 +16,8 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import Batch, Column, Values, concat_batches, relations_per_row
 from engine.database.query.errors import add_hint
 from engine.database.query.execution import QueryExecution
-from engine.database.query.operators.expand import RowExtension, follow_relations, join_input_rows, roots_of
+from engine.database.query.operators.expand import RowExtension, join_input_rows, roots_of
+from engine.database.query.operators.neighbours import follow_relations
 from engine.database.query.paths.path_selection import SubplanRunner
 from engine.database.query.paths.visibility_check import filter_visible_matches
 from engine.runtime.refusals import RefusedError
@@ -142,11 +143,12 @@ class _PairSearch:
             return
         step, roots = self._operator.step, np.array(nodes, np.int64)
         direction = OPPOSITE_DIRECTIONS[step.direction]
-        _, steps = follow_relations(self._execution, self._view, roots, direction, step.kinds, True)
-        steps = steps.take(np.flatnonzero(~np.isin(steps.rows, self._used)))
+        steps = follow_relations(self._execution, self._view, roots, direction, step.kinds, True)
+        steps = steps.select(~np.isin(steps.rows, self._used))
+        origins = roots[steps.indexes]
         self._incoming |= {node: [] for node in nodes}
-        tests = self._test_relations(steps.ends, steps.rows, steps.origins)
-        relations = zip(steps.ends.tolist(), steps.rows.tolist(), steps.origins.tolist(), tests, strict=True)
+        tests = self._test_relations(steps.ends, steps.rows, origins)
+        relations = zip(steps.ends.tolist(), steps.rows.tolist(), origins.tolist(), tests, strict=True)
         for previous, relation, node, (is_allowed, *results) in relations:
             if is_allowed:
                 bits = sum(1 << index for index, result in enumerate(results) if result)

@@ -16,7 +16,7 @@ from engine.database.projections.columns.end_index import find_sorted
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Batch, Column
 from engine.database.query.execution import PreparedExpression, QueryExecution
-from engine.database.query.operators.expand import follow_relations
+from engine.database.query.operators.neighbours import follow_relations
 from memql import ir
 from memql.ir import Expression, Variable
 from memql.planner.operators import PathSearch
@@ -173,10 +173,10 @@ class OutwardSearch:
             from_states = frontier[self.states.route_state[frontier] == route_step.start_state]
             if not len(from_states):
                 continue
-            rows, steps = follow_relations(
+            indexes, relations, nodes = follow_relations(
                 self.execution, self.view, self.states.node[from_states], route_step.direction, route_step.kinds
             )
-            sources, relations, nodes = from_states[rows], steps.rows, steps.ends
+            sources = from_states[indexes]
             if (condition := self._step_conditions[number]) is not None and len(sources):
                 selection = np.flatnonzero(condition.mask(self._condition_batch(route_step, sources, relations, nodes)))
                 sources, relations, nodes = sources[selection], relations[selection], nodes[selection]
