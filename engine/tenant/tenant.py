@@ -25,6 +25,7 @@ from engine.database.projections.analysis_file import AnalysisFile
 from engine.database.projections.columns.checkpoint import CheckpointWriter, open_columns
 from engine.database.projections.columns.column_file import ColumnFile, ColumnWriter
 from engine.database.projections.columns.plain_names import PlainNameCollector
+from engine.database.projections.columns.properties import LABELS, PropertyColumn
 from engine.database.projections.columns.property_cache import PropertyColumns
 from engine.database.projections.columns.statistics import StatisticsCollector
 from engine.database.projections.columns.visibility import Scope
@@ -114,7 +115,7 @@ class Tenant:
         self.properties = PropertyColumns(self.columns, column_file, self.limits)
         self.relation_cache: VersionCache[RelationState] = VersionCache(self.columns, self.limits.relation_memory)
         self.analysis_file = AnalysisFile(directory, journal, self.columns, self._is_small)
-        self.statistics = StatisticsCollector(self.columns, self.adjacency)
+        self.statistics = StatisticsCollector(self.columns, self.adjacency, self._read_labels)
         self._plain_names = PlainNameCollector(journal, self.columns, self.adjacency, self.limits)
         self.retry_lock = threading.Lock()
         self.model_locks = KeyLocks()
@@ -232,6 +233,13 @@ class Tenant:
         if self.log is self.journal and not (marker := self.directory / PURGE_MARKER).exists():
             marker.touch()
             sync_directory(self.directory)
+
+    def _read_labels(self, count: int) -> PropertyColumn | None:
+        try:
+            with self.journal.read_connection() as db:
+                return self.properties.get_column(LABELS, count, count, ItemIndex(db, self._names), lambda: None)
+        except JOURNAL_READ_ERRORS as error:
+            raise RefusedError(self._report_damage(error)) from error
 
     def _ids(self, roots: Sequence[int]) -> list[str]:
         with self.journal.read_connection() as db:

@@ -12,6 +12,7 @@ from memql.binder.names import (
     matching_kinds,
     matching_relation_kinds,
     plain_kinds,
+    required_labels,
 )
 from memql.binder.paths import (
     check_group_isolated,
@@ -228,7 +229,10 @@ def _bind_node(context: BindingContext, builder: _PatternBuilder, node: ast.Node
             builder.prior_variables.add(existing)
         return existing
     value_type = Type("node", optional, kinds=matching_kinds(context, node.labels), is_historical=context.reads_past)
-    value_type = replace(value_type, may_be_plain=context.may_be_plain(value_type))
+    if context.may_be_plain(value_type):
+        labels = frozenset(required_labels(node.labels) or () if node.labels else ())
+        keys = (key.keys[0] for key in context.catalog.constraints if key.label in labels and len(key.keys) == 1)
+        value_type = replace(value_type, may_be_plain=True, labels=labels, unique_keys=frozenset(keys))
     variable = context.create_variable(node.variable.name if node.variable else "", value_type)
     builder.new_nodes.add(variable)
     if node.variable:

@@ -4,10 +4,12 @@ Counts are rounded to powers of two, so that a plan does not change with every w
 suggest more precision than they have.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Set
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
+
+from memql.types.expression_types import Type
 
 Direction = Literal["out", "in", "any"]
 
@@ -19,11 +21,14 @@ class Statistics:
     `item_counts` has the number of items by kind. `relation_counts` has the number of relations by relation kind, the
     kind of the node at one end, and their direction as seen from that node. `max_degrees` has the largest number of
     relations that one node has, by relation kind and direction.
+
+    Plain nodes with the same labels count as a kind of their own. `label_sets` has the labels of each such kind.
     """
 
     item_counts: tuple[tuple[str, int], ...] = ()
     relation_counts: tuple[tuple[str, str, Direction, int], ...] = ()
     max_degrees: tuple[tuple[str, Direction, int], ...] = ()
+    label_sets: tuple[tuple[str, frozenset[str]], ...] = ()
 
     def __eq__(self, other: object) -> bool:
         return self is other or (isinstance(other, Statistics) and self._key == other._key)
@@ -33,7 +38,7 @@ class Statistics:
 
     @cached_property
     def _key(self) -> tuple[object, ...]:
-        return self.item_counts, self.relation_counts, self.max_degrees
+        return self.item_counts, self.relation_counts, self.max_degrees, self.label_sets
 
     @cached_property
     def _hash(self) -> int:
@@ -51,6 +56,35 @@ class Statistics:
         """Return the number of items of these kinds; None: of all kinds."""
         counts = self._count_by_kind
         return float(sum(counts.values() if kinds is None else (counts.get(kind, 0) for kind in kinds)))
+
+    def kinds_of(self, node_type: Type) -> frozenset[str] | None:
+        """Return the counted kinds that a node of this type may have; None for any."""
+        if node_type.kinds is not None or not node_type.labels:
+            return node_type.kinds
+        return self.kinds_with_labels(node_type.labels)
+
+    def kinds_with_labels(self, labels: Set[str]) -> frozenset[str] | None:
+        """Return the counted kinds that have all these labels; None if they were not counted."""
+        kinds = {kind for kind, its_labels in self.label_sets if labels <= its_labels}
+        return frozenset(kinds | (labels & self._count_by_kind.keys())) if kinds else None
+
+    def kinds_at(self, relation_kinds: tuple[str, ...] | None, direction: Direction) -> frozenset[str]:
+        """Return the kinds of the nodes that have such relations."""
+        return frozenset(self._count_ends(relation_kinds, direction))
+
+    def relation_count(
+        self, node_kinds: frozenset[str] | None, relation_kinds: tuple[str, ...] | None, direction: Direction
+    ) -> int:
+        """Return how many relations of these kinds all nodes of the kinds `node_kinds` have together."""
+        counts = self._count_ends(relation_kinds, direction)
+        return sum(count for kind, count in counts.items() if node_kinds is None or kind in node_kinds)
+
+    def _count_ends(self, relation_kinds: tuple[str, ...] | None, direction: Direction) -> Mapping[str, int]:
+        counts: dict[str, int] = {}
+        for relation, node, its_direction, count in self.relation_counts:
+            if (relation_kinds is None or relation in relation_kinds) and direction in ("any", its_direction):
+                counts[node] = counts.get(node, 0) + count
+        return counts
 
     def max_degree(self, relation_kinds: tuple[str, ...] | None, direction: Direction) -> int:
         """Return the largest number of relations of a single kind that one node has; `relation_kinds` None: of any
@@ -74,18 +108,7 @@ class Statistics:
     ) -> float:
         """Return how many relations of these kinds a node of the kinds `node_kinds` has on average."""
         nodes = self.item_count(node_kinds)
-        if direction == "any":
-            return self.average_degree(node_kinds, relation_kinds, "out") + self.average_degree(
-                node_kinds, relation_kinds, "in"
-            )
-        relations = sum(
-            count
-            for relation, node, its_direction, count in self.relation_counts
-            if its_direction == direction
-            and (relation_kinds is None or relation in relation_kinds)
-            and (node_kinds is None or node in node_kinds)
-        )
-        return relations / nodes if nodes else 0.0
+        return self.relation_count(node_kinds, relation_kinds, direction) / nodes if nodes else 0.0
 
 
 UNKNOWN = Statistics()

@@ -87,6 +87,8 @@ def _scan(scan: operators.Scan) -> tuple[str, str]:
             case ir.ListLiteral(members=(only,)):
                 return "Lookup", f"{node} by id {as_text(only)}"
         return "Lookup", f"{node} by id in {as_text(scan.ids)}"
+    if lists := " or ".join(f"{name} in {as_text(members)}" for name, members in scan.key_lists):
+        return "Lookup", f"{node} by {lists}"
     if values := ", ".join(f"{name} = {as_text(value)}" for name, value in scan.keys or scan.equals):
         return "Lookup" if scan.keys else "Scan", f"{node} by {values}"
     return "Scan", node

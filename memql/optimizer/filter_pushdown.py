@@ -64,7 +64,7 @@ def _push_condition(operator: Operator, condition: Expression) -> Operator | Non
             new_variables = {variable for variable, _ in operator.items}
             # If an expression fails for a row, the query must fail, even if the condition would reject that row.
             can_pass = required <= traversal.row_variables(operator.source) - new_variables and all(
-                _always_has_value(expression) for _, expression in operator.items
+                always_has_value(expression) for _, expression in operator.items
             )
         case operators.Search(ranks_rows=False) | operators.PathSearch():
             can_pass = required <= traversal.row_variables(operator.source)
@@ -114,10 +114,10 @@ _TOTAL_FUNCTIONS = frozenset(
 def cannot_fail(condition: Expression) -> bool:
     """Return whether `condition` evaluates without an error for any row, so that it may be tested for more rows than
     before."""
-    return condition.type.name in ("boolean", "null") and _always_has_value(condition)
+    return condition.type.name in ("boolean", "null") and always_has_value(condition)
 
 
-def _always_has_value(expression: Expression) -> bool:
+def always_has_value(expression: Expression) -> bool:
     """Return whether an expression evaluates without an error for any row."""
     for part in visitor.subexpressions(expression):
         match part:

@@ -47,7 +47,7 @@ def _mark_patterns(operator: Operator, first: tuple[Expression, ...]) -> Operato
 def find_obstacle(operator: Operator) -> str:
     """Return why the graph store can't match the pattern that ends with this operator; empty if it can."""
     start, *parts = operators.pattern_parts(operator)
-    if not isinstance(start, operators.Scan) or start.ids is not None or start.keys:
+    if not isinstance(start, operators.Scan) or start.ids is not None or start.keys or start.key_lists:
         return "the start is already bound"
     if not isinstance(start.source, operators.Unit):
         return "the pattern is matched for each row before it"

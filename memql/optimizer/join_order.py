@@ -1,12 +1,13 @@
 """Choose the order of a pattern that processes the fewest rows, by the statistics of the tenant."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Sequence, Set
 
 from memql import ir
 from memql.catalog.statistics import Statistics
 from memql.ir import Expression, PatternStep, Variable
 from memql.ir.predicates import is_id
-from memql.optimizer.cardinality import DEFAULT_LIST_LENGTH, growth, selectivity, uses_only
+from memql.optimizer.cardinality import DEFAULT_LIST_LENGTH, count_nodes, growth, selectivity, uses_only
+from memql.optimizer.key_lookups import find_key_lists
 from memql.syntax.ast import OPPOSITE_DIRECTIONS
 
 _MAX_COST_RATIO = 0.7
@@ -44,9 +45,10 @@ def _order_steps(
     rows, cost = 1.0, 0.0
     for node in nodes:
         if node not in reached:
-            scanned_rows = rows * _scan_rows(node, conditions, statistics)
+            lookups = find_lookups(node, conditions, reached)
+            scanned_rows = rows * _scan_rows(node, conditions, lookups, statistics)
             # A lookup reads no more rows than it returns.
-            cost += scanned_rows if _is_looked_up(node, conditions) else rows * statistics.item_count(node.type.kinds)
+            cost += scanned_rows if lookups else rows * count_nodes(node, statistics)
             rows = scanned_rows
             reached.add(node)
         while ready := [step for step in remaining if step.left in reached or step.right in reached]:
@@ -89,12 +91,27 @@ def _conditions_on(nodes: Iterable[Variable], conditions: tuple[Expression, ...]
     ]  # fmt: skip
 
 
-def _scan_rows(node: Variable, conditions: tuple[Expression, ...], statistics: Statistics) -> float:
+def _scan_rows(
+    node: Variable, conditions: tuple[Expression, ...], lookups: Sequence[Expression], statistics: Statistics
+) -> float:
     if _is_looked_up(node, conditions):
         return 1.0
-    return max(
-        1.0, statistics.item_count(node.type.kinds) * selectivity(_conditions_on([node], conditions), statistics)
-    )
+    # A lookup by the values of other variables. Its condition may also restrict nodes that are not reached yet.
+    joins = [condition for condition in lookups if not uses_only(condition, node)]
+    share = selectivity([*_conditions_on([node], conditions), *joins], statistics)
+    return max(1.0, count_nodes(node, statistics) * share)
+
+
+def find_lookups(
+    node: Variable, conditions: tuple[Expression, ...], bound_variables: Set[Variable]
+) -> list[Expression]:
+    """Return the conditions by which an index finds the node."""
+    return [
+        condition
+        for condition in conditions
+        if _is_looked_up(node, (condition,))
+        or (node.type.may_be_plain and find_key_lists(node, condition, bound_variables))
+    ]
 
 
 def _is_looked_up(node: Variable, conditions: tuple[Expression, ...]) -> bool:

@@ -5,6 +5,7 @@ from dataclasses import replace
 from memql import ir
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.ir import visitor
+from memql.optimizer.filter_pushdown import always_has_value
 from memql.planner import operators
 from memql.planner.operators import Operator
 from memql.planner.traversal import transform_plan
@@ -23,7 +24,23 @@ def _defer_projection(operator: Operator) -> Operator:
                 return replace(project, source=_defer_projection(replace(operator, source=project.source)))
         case operators.Page(source=operators.Project() as project):
             return replace(project, source=_defer_projection(replace(operator, source=project.source)))
+        case operators.Page(source=operators.Order(source=operators.Project(keeps_input=True) as project) as order):
+            return _split_projection(operator, order, project)
     return operator
+
+
+def _split_projection(page: operators.Page, order: operators.Order, project: operators.Project) -> Operator:
+    """Defer the properties that the order doesn't use, although it uses other columns of the projection."""
+    sorted_by = set[ir.Variable]().union(*(visitor.free_variables(sort.expression) for sort in order.keys))
+    late = {
+        variable: value
+        for variable, value in project.items
+        if variable not in sorted_by and not isinstance(value, ir.Local) and always_has_value(value)
+    }
+    if not late:
+        return page
+    early = replace(project, items=tuple(item for item in project.items if item[0] not in late))
+    return replace(project, source=replace(page, source=replace(order, source=early)), items=tuple(late.items()))
 
 
 def use_top_n_sorts(operator: Operator, _: Statistics = UNKNOWN) -> Operator:

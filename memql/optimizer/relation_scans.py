@@ -66,5 +66,7 @@ def _reads_many(expand: operators.Expand, statistics: Statistics) -> bool:
     if step.repetition is not None or expand.direction == "any" or expand.end_is_bound or expand.relation_is_bound:
         return False
     node_count = rows_processed(expand.source, statistics)[0]
-    relation_count = node_count * statistics.average_degree(expand.origin.type.kinds, step.kinds, expand.direction)
+    relation_count = node_count * statistics.average_degree(
+        statistics.kinds_of(expand.origin.type), step.kinds, expand.direction
+    )
     return relation_count > _MIN_SHARE * statistics.item_count() * statistics.average_degree(None, None, "out")

@@ -20,6 +20,7 @@ from memql.optimizer.path_selectors import use_path_search
 from memql.optimizer.relation_scans import use_relation_scans
 from memql.optimizer.semi_joins import use_semi_joins
 from memql.optimizer.start_points import choose_start_points
+from memql.optimizer.unused_relations import drop_unused_relations
 from memql.planner.operators import Operator
 
 __all__ = ["OPTIMIZER_RULES", "Rule", "cannot_fail", "optimize_plan", "use_id_lookups", "use_property_lookups"]
@@ -37,6 +38,7 @@ OPTIMIZER_RULES: tuple[Rule, ...] = (
     use_key_lookups,
     use_relation_scans,
     use_distinct_ends,
+    drop_unused_relations,
     defer_projections,
     use_top_n_sorts,
     merge_projections,

@@ -6,7 +6,8 @@ from memql import ir
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.ir import Expression, Variable, visitor
 from memql.ir.predicates import is_id, is_variable, property_name
-from memql.optimizer.join_order import choose_join_order
+from memql.optimizer.filter_pushdown import cannot_fail
+from memql.optimizer.join_order import choose_join_order, find_lookups
 from memql.planner import operators, traversal
 from memql.planner.lowering import expand_steps, may_be_retired
 from memql.planner.operators import Operator
@@ -44,7 +45,12 @@ def _choose_starts(operator: Operator, conditions: tuple[Expression, ...], stati
             if statistics.is_known:
                 order, steps = choose_join_order(order, steps, bound_variables, conditions, statistics)
             return expand_steps(
-                _choose_starts(base, conditions, statistics), tuple(order), tuple(steps), bound_variables, operator.time
+                _choose_starts(base, conditions, statistics),
+                tuple(order),
+                tuple(steps),
+                bound_variables,
+                operator.time,
+                looked_up=_find_path_ends(steps, conditions, bound_variables),
             )
     changes = {}
     for name, below in traversal.inputs(operator):
@@ -53,6 +59,22 @@ def _choose_starts(operator: Operator, conditions: tuple[Expression, ...], stati
     if isinstance(operator, operators.Union):
         return replace(operator, parts=tuple(_choose_starts(part, (), statistics) for part in operator.parts))
     return replace(operator, **changes) if changes else operator  # type: ignore[type-var]
+
+
+def _find_path_ends(
+    steps: list[ir.PatternStep], conditions: tuple[Expression, ...], bound_variables: frozenset[Variable]
+) -> frozenset[Variable]:
+    """Return the ends of shortest paths that an index finds. A search between two ends reads far less than one that
+    lists all that its start leads to."""
+    ends = {end for step in steps if step.repetition and step.repetition.shortest for end in (step.left, step.right)}
+    # A lookup by a condition that can fail only narrows the scan of a plain node.
+    return frozenset(
+        end
+        for end in ends
+        for condition in find_lookups(end, conditions, bound_variables)
+        if visitor.free_variables(condition) <= bound_variables | {end}
+        and (cannot_fail(condition) or (end.type.may_be_plain and end.type.labels))
+    )
 
 
 def _collect_pattern(operator: Operator) -> tuple[list[Variable], list[ir.PatternStep], Operator]:

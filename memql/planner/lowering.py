@@ -235,10 +235,12 @@ def expand_steps(
     time: ir.ReadTime | None = None,
     *,
     in_group: bool = False,
+    looked_up: Set[Variable] = frozenset(),
 ) -> Operator:
     """Return the plan that follows all steps, each from a bound node. Nodes are scanned in the order given.
 
     `in_group`: the steps are one repetition of a group. Visibility is then checked after the last repetition.
+    `looked_up` nodes are scanned before a shortest path leads to them.
     """
     operator, available, remaining = source, set(prior_variables), list(steps)
     # Each MATCH that scans or expands has a variable of its own, with the highest number so far.
@@ -246,20 +248,21 @@ def expand_steps(
     match_number = max((variable.number for variable in own_variables), default=0)
     passes_retired = in_group or _may_pass_retired(steps, prior_variables)
     relations: list[Variable] = []
+
+    def scan(rows: Operator, node: Variable) -> Operator:
+        available.add(node)
+        includes_retired = may_be_retired(node, steps, prior_variables)
+        return operators.Scan(rows, node, includes_retired=includes_retired, time=time, match_number=match_number)
+
     for node in nodes:
         if node not in available:
-            operator = operators.Scan(
-                operator,
-                node,
-                includes_retired=may_be_retired(node, steps, prior_variables),
-                time=time,
-                match_number=match_number,
-            )
-            available.add(node)
+            operator = scan(operator, node)
         while step := next((step for step in remaining if step.left in available or step.right in available), None):
             remaining.remove(step)
             is_forward = step.left in available
             origin, end = (step.left, step.right) if is_forward else (step.right, step.left)
+            if end in looked_up and end not in available and step.repetition and step.repetition.shortest:
+                operator = scan(operator, end)
             if isinstance(step, ir.GroupStep):
                 operator = replace(
                     _lower_group(operator, step, is_forward, end in available, tuple(relations)),

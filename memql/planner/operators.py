@@ -56,6 +56,8 @@ class Scan(Operator):
     """Labels that a filter above requires."""
     keys: tuple[tuple[str, Expression], ...] = ()
     """Property values that a filter above requires, sorted by name. They are looked up for each row."""
+    key_lists: tuple[tuple[str, Expression], ...] = ()
+    """Properties, each with a list of values, of which a filter above requires one. They take precedence."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +68,7 @@ class Expand(Operator):
     reached. `distinct_from`: relations of the same MATCH, which must differ. `passes_retired`: lasting relations are
     followed even if their ends are retired; a VisibilityCheck then filters the rows. `reads_all`: the source has only
     the origin, and so many rows that all relations are read in their order. `distinct_ends`: nothing reads the chain,
-    and one row for each of its ends is enough.
+    and one row for each of its ends is enough. `drops_chain`: no operator names the chain, so the rows may lack it.
     """
 
     source: Operator
@@ -83,6 +85,7 @@ class Expand(Operator):
     match_number: int = 0
     reads_all: bool = False
     distinct_ends: bool = False
+    drops_chain: bool = False
 
 
 @dataclass(frozen=True, slots=True)

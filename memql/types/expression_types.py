@@ -5,7 +5,7 @@ is an error; `any` is accepted, and checked once there is a value.
 """
 
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TypeAlias
 
 from memql.types.values import SCALARS
@@ -38,6 +38,10 @@ class Type:
     is_historical: bool = False
     may_be_plain: bool = False
     """Whether a node of a pattern may be a plain node."""
+    labels: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
+    unique_keys: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
+    """The labels that the pattern of such a node requires, and the properties that are unique for one of them. Both
+    serve only for estimates."""
 
     def __str__(self) -> str:
         if self.name == "list":

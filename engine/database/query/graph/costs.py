@@ -11,7 +11,7 @@ from engine.database.projections.graph import cypher
 from engine.database.query.batch import FIRST_BATCH_ROWS
 from memql.catalog.statistics import Statistics
 from memql.ir import Expression
-from memql.optimizer.cardinality import growth, selectivity
+from memql.optimizer.cardinality import count_nodes, count_scanned, estimate_degree, growth, selectivity
 from memql.optimizer.graph_engine import step_lengths
 from memql.planner.operators import Expand, Filter, GraphMatch
 
@@ -29,14 +29,15 @@ follows from there on; a row of its result, which is then checked and sorted."""
 
 def estimate_cache_ms(operator: GraphMatch, statistics: Statistics, needed_rows: int | None) -> float:
     """Estimate the time in the cache. `needed_rows`: those after which the query stops; None for all."""
-    rows = start_rows = statistics.item_count(operator.scan.kinds)
+    rows = start_rows = count_scanned(operator.scan, statistics)
     fixed_cost = cost = 0.0
     for part in operator.parts:
         if isinstance(part, Filter):
             cost += rows * _CONDITION * len(part.conditions)
             rows *= selectivity(part.conditions, statistics)
         elif isinstance(part, Expand):
-            degree, max_length = _degree(part, statistics), step_lengths(part.step).stop - 1
+            degree = estimate_degree(part.step, part.origin, part.direction, statistics)
+            max_length = step_lengths(part.step).stop - 1
             fixed_cost += _CACHE_STEP * max_length
             if part.reads_all:
                 cost += _CACHE_SCANNED_RELATION * _relation_count(statistics)
@@ -81,11 +82,17 @@ def _variant_cost(
         elif isinstance(part, Expand):
             tables = {cypher.table_of(kind) for kind in part.step.kinds or ()} or cypher.TABLES
             for _ in range(next(remaining_lengths)):
-                rows *= _degree(part, statistics)
+                # The store knows no labels, so it starts at all nodes. Later ones are as the types imply.
+                is_first = relation_cost == _FIRST_RELATION
+                rows *= (
+                    _degree(part, statistics)
+                    if is_first
+                    else estimate_degree(part.step, part.origin, part.direction, statistics)
+                )
                 cost += _JOIN + _TABLE * (len(tables) - 1) + relation_cost * rows
                 relation_cost = _JOINED_RELATION
             if part.end_is_bound:
-                rows /= max(1.0, statistics.item_count(part.end.type.kinds))
+                rows /= max(1.0, count_nodes(part.end, statistics))
     return cost + _RESULT * rows
 
 
