@@ -23,12 +23,14 @@ class Statistics:
     relations that one node has, by relation kind and direction.
 
     Plain nodes with the same labels count as a kind of their own. `label_sets` has the labels of each such kind.
+    `hub_degrees` has the average degree of the node at a relation, in which a node counts once for each of its own.
     """
 
     item_counts: tuple[tuple[str, int], ...] = ()
     relation_counts: tuple[tuple[str, str, Direction, int], ...] = ()
     max_degrees: tuple[tuple[str, Direction, int], ...] = ()
     label_sets: tuple[tuple[str, frozenset[str]], ...] = ()
+    hub_degrees: tuple[tuple[str, Direction, int], ...] = ()
 
     def __eq__(self, other: object) -> bool:
         return self is other or (isinstance(other, Statistics) and self._key == other._key)
@@ -38,7 +40,7 @@ class Statistics:
 
     @cached_property
     def _key(self) -> tuple[object, ...]:
-        return self.item_counts, self.relation_counts, self.max_degrees, self.label_sets
+        return self.item_counts, self.relation_counts, self.max_degrees, self.label_sets, self.hub_degrees
 
     @cached_property
     def _hash(self) -> int:
@@ -97,6 +99,16 @@ class Statistics:
             ),
             default=0,
         )
+
+    def skew(self, relation_kinds: tuple[str, ...] | None, direction: Direction) -> float:
+        """Return how many times more of these relations than the average node one has that was reached by them."""
+        degree = self.average_degree(self.kinds_at(relation_kinds, direction), relation_kinds, direction)
+        hub_degrees = (
+            count
+            for kind, its_direction, count in self.hub_degrees
+            if direction in ("any", its_direction) and (relation_kinds is None or kind in relation_kinds)
+        )
+        return max(1.0, max(hub_degrees, default=0) / max(1.0, degree))
 
     def fraction(self, kinds: frozenset[str] | None) -> float:
         """Return the fraction of all items that are of these kinds."""

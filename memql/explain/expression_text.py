@@ -135,7 +135,7 @@ def _tree(value: Any, depth: int, name: str = "") -> Iterator[str]:
         yield f"{pad}{name_of(value)} :: {_type_text(value.type)}"
     elif is_dataclass(value) and not isinstance(value, ast.SyntaxNode):
         yield f"{pad}{type(value).__name__}"
-        for part in (each for each in fields(value) if each.name != "span"):
+        for part in (field for field in fields(value) if field.repr):
             yield from _tree(getattr(value, part.name), depth + 1, part.name)
     elif isinstance(value, tuple | frozenset) and value:
         yield f"{pad.rstrip()}" if name else f"{pad}-"

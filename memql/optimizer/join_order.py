@@ -1,5 +1,6 @@
 """Choose the order of a pattern that processes the fewest rows, by the statistics of the tenant."""
 
+import math
 from collections.abc import Iterable, Sequence, Set
 
 from memql import ir
@@ -41,7 +42,9 @@ def _order_steps(
 ) -> tuple[list[PatternStep], float]:
     """Return the relation steps in the cheapest order from the first node on, and the number of rows that all operators
     produce together."""
-    reached, remaining, ordered = set(bound_variables), list(steps), []
+    reached = set(bound_variables)
+    remaining = list(steps)
+    ordered: list[PatternStep] = []
     rows, cost = 1.0, 0.0
     for node in nodes:
         if node not in reached:
@@ -52,7 +55,7 @@ def _order_steps(
             rows = scanned_rows
             reached.add(node)
         while ready := [step for step in remaining if step.left in reached or step.right in reached]:
-            growths = {id(step): _step_growth(step, reached, statistics) for step in ready}
+            growths = {id(step): _step_growth(step, reached, ordered, statistics) for step in ready}
             step = min(
                 ready, key=lambda step: growths[id(step)] * _step_selectivity(step, reached, conditions, statistics)
             )
@@ -65,13 +68,24 @@ def _order_steps(
     return ordered, cost
 
 
-def _step_growth(step: PatternStep, reached: set[Variable], statistics: Statistics) -> float:
+def _step_growth(
+    step: PatternStep, reached: set[Variable], earlier_steps: Sequence[PatternStep], statistics: Statistics
+) -> float:
     if not isinstance(step, ir.RelationStep):
         return DEFAULT_LIST_LENGTH
     is_forward = step.left in reached
     origin, end = (step.left, step.right) if is_forward else (step.right, step.left)
     direction = step.direction if is_forward else OPPOSITE_DIRECTIONS[step.direction]
-    return growth(step, origin, end, direction, statistics, closes=end in reached)
+    rows = growth(step, origin, end, direction, statistics, closes=end in reached)
+    arrivals = [
+        other for other in earlier_steps if isinstance(other, ir.RelationStep) and origin in (other.left, other.right)
+    ]
+    if end in reached or not arrivals or not statistics.hub_degrees:
+        return rows
+
+    # Relations mostly lead to popular nodes. Such a node has many more of the same type, and some more of others.
+    skew = statistics.skew(step.kinds, direction)
+    return rows * (skew if any(other.kinds == step.kinds for other in arrivals) else math.sqrt(skew))
 
 
 def _step_selectivity(

@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import TypeAlias
 
 from memql.catalog.statistics import UNKNOWN, Statistics
+from memql.optimizer.count_pushdown import push_down_counts
 from memql.optimizer.distinct_ends import use_distinct_ends
 from memql.optimizer.filter_pushdown import cannot_fail, push_down_filters
 from memql.optimizer.graph_engine import use_graph_engine
@@ -39,6 +40,7 @@ OPTIMIZER_RULES: tuple[Rule, ...] = (
     use_relation_scans,
     use_distinct_ends,
     drop_unused_relations,
+    push_down_counts,
     defer_projections,
     use_top_n_sorts,
     merge_projections,

@@ -5,7 +5,7 @@ their values. Most of the rows that a query processes are never read.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import islice
@@ -37,6 +37,7 @@ Indexes: TypeAlias = NDArray[np.int64]
 
 FIRST_BATCH_ROWS, MAX_BATCH_ROWS = 512, 16_384
 """Rows of the first batch, and the maximum of later ones: a LIMIT is met early, and a long scan takes few steps."""
+_JOINED_ROWS = 65_536
 OUTER_ROW_BASE = -(2**31) + 1
 """Variables numbered below this hold, within a subplan, the outer row that each row belongs to."""
 
@@ -401,6 +402,20 @@ class Batch:
 
 
 UNIT = Batch(1, {})
+
+
+def join_in_parts(batch: Batch, first_size: int, join: Callable[[Batch], tuple[Batch, int]]) -> Iterator[Batch]:
+    """Yield the results of `join` for consecutive parts of a batch. It also returns how many rows it had in memory at
+    once, which decides the size of the next part."""
+    start = 0
+    size = first_size
+    while start < batch.size:
+        part = batch if first_size >= batch.size else batch.take(np.arange(start, min(start + size, batch.size)))
+        result, held_rows = join(part)
+        yield result
+
+        start += size
+        size = max(1, min(8 * size, size * _JOINED_ROWS // max(held_rows, 1)))
 
 
 def concat_batches(batches: Sequence[Batch]) -> Batch:

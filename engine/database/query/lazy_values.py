@@ -52,6 +52,7 @@ class LazyGraph:
         self._nodes: dict[int, dict[int, Node]] = {}
         self._relations: dict[int, dict[int, Relation]] = {}
         self._changes: dict[ChangeKey, Change | None] = {}
+        self._end_versions: dict[tuple[int, int], Numbers] = {}
 
     def add_view(self, view: ReadView, *, past: bool) -> int:
         """Add a view for another read time and return its index. `past` is True for AS OF."""
@@ -109,7 +110,12 @@ class LazyGraph:
 
     def endpoints(self, relation: Relation) -> tuple[Node | None, Node | None]:
         state, scope = relation.state, self.views[relation.time].scope
-        source, target = self.nodes(scope.last_known_versions(np.array([state.source, state.target])), relation.time)
+        key = relation.time, state.row
+        if (versions := self._end_versions.get(key)) is None:
+            versions = scope.last_known_versions(np.array([state.source, state.target]))
+            if self.is_read_only and len(self._end_versions) < MAX_CACHED_ITEMS:
+                self._end_versions[key] = versions
+        source, target = self.nodes(versions, relation.time)
         return source, target
 
     def stream(self, node: Node) -> Node | None:

@@ -9,6 +9,7 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import (
+    FIRST_BATCH_ROWS,
     OUTER_ROW_BASE,
     UNIT,
     Batch,
@@ -22,9 +23,11 @@ from engine.database.query.batch import (
     Values,
     concat_columns,
     dense_ids_of,
+    join_in_parts,
     null_column,
 )
 from engine.database.query.columns.built_in_properties import create_column
+from engine.database.query.columns.row_comparison import group_rows
 from engine.database.query.errors import limit_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.aggregation import aggregate
@@ -47,12 +50,16 @@ from memql.errors import Problem, Reason, Refusal
 from memql.functions.function import UndefinedResultError
 from memql.interpreter import EvaluationError
 from memql.ir import Variable
+from memql.optimizer.filter_pushdown import cannot_fail
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
 from memql.types.expression_types import INTEGER
 from memql.types.graph_values import Datum
 
 T = TypeVar("T")
+
+_HELD_COPIES = 2
+"""The rows of a subplan are in memory as its batches, and again when these are joined."""
 
 
 def collect_rows(
@@ -186,7 +193,7 @@ def _run_subplan(execution: QueryExecution, operator: _SubplanOperator, batch: B
     row_count = 0
     for part, outer_rows in _stream_subplan(execution, operator, batch):
         row_count += part.size
-        execution.check_array_size(row_count)
+        execution.check_array_size(_HELD_COPIES * row_count)
         batches.append(part)
         numbers.append(outer_rows)
     return batches, np.concatenate(numbers)
@@ -242,7 +249,8 @@ def _left_apply(
     execution: QueryExecution, operator: operators.OptionalMatch, source: Iterator[Batch]
 ) -> Iterator[Batch]:
     """Join each row with its rows of the subplan, in the order of the source. Rows without any get nulls."""
-    for batch in source:
+
+    def join(batch: Batch) -> tuple[Batch, int]:
         subplan_batches, numbers = _run_subplan(execution, operator, batch)
         missing = np.flatnonzero(np.bincount(numbers, minlength=batch.size) == 0)
         outer_rows = np.concatenate([numbers, missing])
@@ -256,7 +264,10 @@ def _left_apply(
             columns[variable] = concat_columns(parts).take(order_)
         result = batch.take(outer_rows[order_]).with_columns(columns)
         execution.count_batch(result)
-        yield result
+        return result, result.size
+
+    for batch in source:
+        yield from join_in_parts(batch, 8 * FIRST_BATCH_ROWS, join)
 
 
 def _semi_join(execution: QueryExecution, operator: operators.SemiJoin, batches: Iterator[Batch]) -> Iterator[Batch]:
@@ -292,9 +303,7 @@ def _evaluate_subquery(
 ) -> Iterator[Batch]:
     for batch in source:
         if operator.column is None:
-            counts = np.zeros(batch.size, np.int64)
-            for _, outer_rows in _stream_subplan(execution, operator, batch):
-                np.add.at(counts, outer_rows, 1)
+            counts = _count_matches(execution, operator, batch)
             column = create_column(counts > 0 if operator.operation == "exists" else counts)
         else:
             subplan_batches, numbers = _run_subplan(execution, operator, batch)
@@ -305,6 +314,23 @@ def _evaluate_subquery(
                 lists[row].append(value)
             column = Values(list(lists))
         yield batch.with_columns({operator.variable: column})
+
+
+def _count_matches(execution: QueryExecution, operator: operators.SubqueryApply, batch: Batch) -> Numbers:
+    """Return the number of the subplan's rows for each row. A pattern from one node is matched once for each node."""
+    groups = None
+    start, *parts = operators.pattern_parts(operator.inner)
+    if isinstance(start, operators.Argument) and len(start.variables) == 1 and batch.size > 1:
+        nodes = batch.columns[start.variables[0]]
+        conditions = chain.from_iterable(map(traversal.expressions, parts))
+        if isinstance(nodes, Nodes) and all(map(cannot_fail, conditions)):  # That also excludes random numbers.
+            groups, first_rows = group_rows([Nodes(nodes.numbers)], batch.size)
+            batch = batch.select(frozenset(start.variables)).take(first_rows)
+
+    counts = np.zeros(batch.size, np.int64)
+    for _, outer_rows in _stream_subplan(execution, operator, batch):
+        np.add.at(counts, outer_rows, 1)
+    return counts if groups is None else counts.take(groups)
 
 
 _TRANSFORMS: Mapping[type, Callable[[QueryExecution, Any, Iterator[Batch]], Iterator[Batch]]] = {

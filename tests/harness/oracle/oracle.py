@@ -23,6 +23,7 @@ from memql.ir import Expression, GroupStep, Pattern, PatternStep, RelationStep, 
 from memql.types.comparison import group_key, sort_key
 from memql.types.expression_types import ANY
 from memql.types.graph_values import Change, Datum, Node, Path, Relation
+from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import instant
 from tests.harness.oracle.valid_time import existence_start
 
@@ -81,8 +82,16 @@ class OracleView:
     @cached_property
     def relations(self) -> list[Relation]:
         """Return the current relations between current nodes, and the lasting ones between any of `latest_nodes`."""
+        plain_roots = {item.root for item in self.history.items if item.kind == PLAIN_KIND}
         return [
-            Relation(relation.id, relation.kind, relation.weight, relation.properties, relation)
+            Relation(
+                relation.id,
+                relation.kind,
+                relation.weight,
+                relation.properties,
+                relation,
+                is_plain=not plain_roots.isdisjoint((relation.source, relation.target)),
+            )
             for relation in self.history.relations
             if relation.born <= self.position
             and self._is_current(relation)

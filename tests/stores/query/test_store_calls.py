@@ -96,7 +96,8 @@ def counted_calls(monkeypatch: pytest.MonkeyPatch) -> Counter[str]:
         return counted
 
     for store, owner, name in (
-        ("adjacency", Adjacency, "expand"), ("adjacency", Adjacency, "current_rows"), ("texts", WordQuery, "search"),
+        ("adjacency", Adjacency, "expand"), ("adjacency", Adjacency, "find_typed_lists"),
+        ("adjacency", Adjacency, "current_rows"), ("texts", WordQuery, "search"),
         ("columns", scan, "_cross_join"), ("index", scan, "_scan_by_id"),
     ):  # fmt: skip
         monkeypatch.setattr(owner, name, count(store, getattr(owner, name)))

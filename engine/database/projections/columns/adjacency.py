@@ -326,8 +326,12 @@ class Adjacency:
         ends are visible: as a slice if these are all of its rows."""
         rows = slice(max(block * BLOCK_ROWS, 1), min((block + 1) * BLOCK_ROWS, self.count))
         codes = None if kinds is None else self._columns.find_codes(kinds)
-        if rows.stop == (block + 1) * BLOCK_ROWS and self._block_bounds(block, rows).all_current(scope, codes):
-            return rows
+        if rows.stop == (block + 1) * BLOCK_ROWS:
+            bounds = self._block_bounds(block)
+            if bounds.all_current(scope, codes):
+                return rows
+            if codes is not None and bounds.kinds.isdisjoint(codes):
+                return _NO_ROWS
         mask = self.is_current(scope, rows)
         if codes is not None:
             mask &= isin_codes(self._arrays["kind"][rows], codes)
@@ -351,12 +355,13 @@ class Adjacency:
         candidates = candidates[self.is_current(scope, candidates)]
         yield from (candidates[start : start + BLOCK_ROWS] for start in range(0, len(candidates), BLOCK_ROWS))
 
-    def _block_bounds(self, block: int, rows: slice) -> "_BlockBounds":
+    def _block_bounds(self, block: int) -> "_BlockBounds":
         """Return the bounds of a complete block. They are computed again after one of its relations has ended."""
         change_count = self._block_changes.get(block, 0)
         bounds = self._bounds.get(block)
         if bounds is None or bounds.change_count != change_count:
             arrays = self._arrays
+            rows = slice(max(block * BLOCK_ROWS, 1), (block + 1) * BLOCK_ROWS)
             bounds = self._bounds[block] = _BlockBounds(
                 change_count, arrays["born"][rows].max(), arrays["died"][rows].min(), arrays["valid_from"][rows].max(),
                 arrays["valid_to"][rows].min(), frozenset(np.unique(arrays["kind"][rows]).tolist()),
@@ -371,6 +376,19 @@ class Adjacency:
 
     def is_current(self, scope: Scope, rows: Numbers | slice) -> Mask:
         """Return which of these rows are the current version of a relation and valid at the valid time of `scope`."""
+        if isinstance(rows, slice) or len(rows) < BLOCK_ROWS // 8:
+            return self._test_current(scope, rows)
+
+        blocks = rows // BLOCK_ROWS
+        is_block_current = np.zeros(blocks.max() + 1, np.bool_)
+        for block in range(blocks.min(), min(len(is_block_current), self.count // BLOCK_ROWS)):
+            is_block_current[block] = self._block_bounds(block).all_current(scope, None)
+        mask: Mask = is_block_current.take(blocks) & (rows > 0)
+        others = np.flatnonzero(~mask)
+        mask[others] = self._test_current(scope, rows[others])
+        return mask
+
+    def _test_current(self, scope: Scope, rows: Numbers | slice) -> Mask:
         arrays = self._arrays
         matches_position = scope.matches_position(arrays["born"][rows], arrays["died"][rows])
         matches_validity = scope.matches_valid_time(arrays["valid_from"][rows], arrays["valid_to"][rows])

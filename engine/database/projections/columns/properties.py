@@ -168,11 +168,16 @@ class PropertyColumn:
 
     def values(self, dense_ids: Numbers) -> list[Datum]:
         """Return the values of these versions. None of them may be `NOT_STORED`."""
+        type_codes = self.type_codes[dense_ids]
+        if len(type_codes) and type_codes[0] in (STRING, INTEGER) and (type_codes == type_codes[0]).all():
+            integers: list[Datum] = self.numbers[dense_ids].astype(np.int64).tolist()
+            return integers if type_codes[0] == INTEGER else list(map(self.texts.__getitem__, integers))
+
         decoders = _DECODERS | {
             STRING: lambda index: self.texts[int(index)],
             STRING_LIST: lambda index: orjson.loads(self.texts[int(index)]),
         }
-        pairs = zip(self.type_codes[dense_ids].tolist(), self.numbers[dense_ids].tolist(), strict=True)
+        pairs = zip(type_codes.tolist(), self.numbers[dense_ids].tolist(), strict=True)
         return [decoders[type_code](number) for type_code, number in pairs]
 
     def texts_at(self, indexes: Numbers) -> Sequence[str]:
@@ -181,6 +186,12 @@ class PropertyColumn:
         if indexes[-1] - first == count - 1 and (np.diff(indexes) == 1).all():
             return self.texts[first : first + count]
         return [self.texts[index] for index in indexes.tolist()]
+
+    def find_text(self, text: str) -> int:
+        """Return the index of a text; -1 if no row has it."""
+        if len(self._text_indexes) >= len(self.texts):
+            return self._text_indexes.get(text, -1)
+        return self.texts.index(text) if text in self.texts else -1
 
     def text_ranks(self) -> NDArray[np.float64]:
         """Return the rank of each text in sort order."""

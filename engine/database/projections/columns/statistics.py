@@ -62,9 +62,15 @@ class _Counts:
     items: Counter[_NodeKind] = field(default_factory=Counter)
     relations: Counter[tuple[str, _NodeKind, Direction]] = field(default_factory=Counter)
     max_degrees: Counter[tuple[str, Direction]] = field(default_factory=Counter)
+    hub_degrees: Counter[tuple[str, Direction]] = field(default_factory=Counter)
 
     def __add__(self, other: "_Counts") -> "_Counts":
-        return _Counts(self.items + other.items, self.relations + other.relations, self.max_degrees | other.max_degrees)
+        return _Counts(
+            self.items + other.items,
+            self.relations + other.relations,
+            self.max_degrees | other.max_degrees,
+            self.hub_degrees | other.hub_degrees,
+        )
 
     def summarize(self) -> Statistics:
         label_sets = [kind for kind in self.items if kind.labels]
@@ -85,6 +91,10 @@ class _Counts:
             tuple(sorted((*key, round_to_power_of_two(count)) for key, count in relations.items())),
             tuple(sorted((*key, round_to_power_of_two(count)) for key, count in self.max_degrees.items())),
             tuple(sorted(label_sets)),
+            # Only plans for labelled nodes use them, and equal statistics share their plans.
+            tuple(
+                sorted((*key, round_to_power_of_two(count)) for key, count in self.hub_degrees.items() if label_sets)
+            ),
         )
 
 
@@ -155,6 +165,7 @@ class StatisticsCollector:
                     counts.relations[relation, kinds[number - 1], direction] += count
                 degrees = np.bincount(roots) if len(roots) > BLOCK_ROWS else np.unique(roots, return_counts=True)[1]
                 counts.max_degrees[relation, direction] = int(degrees.max())
+                counts.hub_degrees[relation, direction] = int(degrees @ degrees) // len(roots)
         return counts
 
     def _classify(self, scope: Scope, versions: Numbers) -> tuple[list[_NodeKind], Numbers]:

@@ -169,6 +169,8 @@ class Columns:
         self.count, self._columns = table.count, table.arrays
         self._erased_versions = np.flatnonzero(self.column("erased"))
         self.erased_dense_ids: set[int] = set(self._erased_versions.tolist())
+        self.last_version_table: tuple[Mask | None, Numbers] = None, np.empty(0, np.int64)
+        """A shared mask of visible versions, and these by root."""
         self.has_copies = False
         """Whether this is a partition, whose shared items are read-only copies."""
         self.erasure_count = 0
@@ -578,10 +580,17 @@ class Scope:
 
     @cached_property
     def last_visible_versions(self) -> Numbers:
-        """The last visible version of each identity, indexed by root (0: none)."""
+        """The last visible version of each identity, indexed by root (0: none). Other reads share this array."""
+        mask, last = self.columns.last_version_table
+        if mask is self.visible_mask:
+            return last
+
         last = np.zeros(self.count, np.int64)
-        visible = np.flatnonzero(self.visible_mask)
+        visible = self.list_versions(self.visible_mask)
         last[self._column("root")[visible]] = visible
+        last.flags.writeable = False
+        if self.visible_mask is self.columns.last_visible_mask[-1]:
+            self.columns.last_version_table = self.visible_mask, last
         return last
 
     def visible_versions(self, roots: Numbers) -> Numbers:

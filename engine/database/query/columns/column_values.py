@@ -30,7 +30,7 @@ from engine.database.query.columns.built_in_properties import (
 )
 from engine.database.query.columns.column_filters import ColumnSources
 from engine.database.query.columns.identities import stream_argument, streams_of
-from engine.database.query.columns.kernels import KERNELS, Kernel, choose_case, combine_truths, compare
+from engine.database.query.columns.kernels import KERNELS, Kernel, choose_case, combine_truths, compare, convert_epoch
 from engine.database.query.columns.labels import match_labels
 from engine.database.query.columns.relation_properties import read_own_property
 from engine.database.query.columns.row_comparison import group_rows
@@ -47,6 +47,7 @@ ColumnarValue: TypeAlias = Callable[[Batch], Column | None]
 
 _MAX_TEXT_CHARACTERS = 100
 """Longer texts count towards the limits of a query for each row, so they are neither constants nor stored once."""
+_EPOCH_UNITS = {"epochMillis": 1_000, "epochSeconds": 1_000_000}
 _MAX_OPERANDS = 16
 """Each operand has a column at once. With more, evaluating each distinct input once is cheaper."""
 
@@ -83,6 +84,9 @@ def _compile_operation(sources: ColumnSources, expression: Expression) -> Column
         case ir.Call(function="IN", arguments=(ir.Local() as node, ir.ListLiteral(members=members))) if members:
             kernel = partial(combine_truths, "OR")
             operands = [ir.Comparison("=", node, member, type=expression.type) for member in members]
+        case ir.Call(function="datetime", arguments=(ir.MapLiteral(entries=((unit, count),)),)) if unit in _EPOCH_UNITS:
+            kernel = partial(convert_epoch, _EPOCH_UNITS[unit])
+            operands = (count,)
         case ir.Call(function=function, arguments=operands):
             kernel = KERNELS.get((function, len(operands))) or KERNELS.get((function, None))
         case ir.Case(branches=branches, default=default):

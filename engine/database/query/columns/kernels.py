@@ -98,6 +98,14 @@ def _absolute(column: Column) -> Column | None:
     return Floats(np.abs(floats.numbers), floats.absent) if floats else None
 
 
+def convert_epoch(microseconds: int, column: Column) -> Column | None:
+    """Return the times that are so many units after 1970, each of so many `microseconds`."""
+    integers = as_floats(column, (INTEGER,))
+    if not integers or integers.absent.any() or np.abs(integers.numbers).max() * microseconds >= MAX_EXACT_INTEGER:
+        return None
+    return create_values(DATETIME, integers.numbers * microseconds, integers.absent)
+
+
 def compare(graph: LazyGraph, operator: str, left: Column, right: Column) -> Column | None:
     """Compare two columns of one type."""
     if isinstance(left, Nodes) and isinstance(right, Nodes) and operator in ("=", "<>"):
@@ -115,6 +123,12 @@ def compare(graph: LazyGraph, operator: str, left: Column, right: Column) -> Col
 
 
 def _compare_texts(operator: str, left: Column, right: Column) -> Mask:
+    assert isinstance(left, PropertyValues)
+    assert isinstance(right, PropertyValues)
+    if operator in ("=", "<>") and len(right.property_column.texts) == 1:
+        index = left.property_column.find_text(right.property_column.texts[0])
+        return np.asarray(COMPARISONS[operator](left.property_column.numbers.take(left.numbers), index))
+
     both = concat_columns([left, right])  # Equal texts then have equal indexes.
     assert isinstance(both, PropertyValues)
     keys = both.property_column.numbers.take(both.numbers)

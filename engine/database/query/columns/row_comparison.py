@@ -31,6 +31,7 @@ from memql.types.values import instant
 
 _MAX_COMBINED_KEY = 2**62
 _MIN_REPETITIONS = 2
+_MIN_SHARED_ROWS = 64
 _TEXTS_PER_SORTED_ROW = 64
 MIN_SORTED_IDS = 64
 """Fewer ids are read from their items, instead of keeping those of all versions in memory."""
@@ -49,6 +50,24 @@ def group_rows(columns: Sequence[Column], size: int) -> tuple[Indexes, Indexes]:
     group."""
     if not columns:
         return np.zeros(size, np.int64), np.zeros(min(size, 1), np.int64)
+    if size >= _MIN_SHARED_ROWS and (shared_rows := _find_shared_rows(columns)) is not None:
+        # A join repeats its nodes, so their values are compared once for each.
+        node_groups, node_rows = _group_values([Nodes(shared_rows)], size)
+        groups, firsts = _group_values([column.take(node_rows) for column in columns], len(node_rows))
+        return groups.take(node_groups), node_rows[firsts]
+    return _group_values(columns, size)
+
+
+def _find_shared_rows(columns: Sequence[Column]) -> Numbers | None:
+    """Return the nodes of which all columns are properties, if most of them occur several times."""
+    first = columns[0]
+    if not isinstance(first, PropertyValues) or np.ptp(first.numbers) * _MIN_REPETITIONS >= len(first):
+        return None
+    is_shared = all(isinstance(column, PropertyValues) and column.numbers is first.numbers for column in columns)
+    return first.numbers if is_shared else None
+
+
+def _group_values(columns: Sequence[Column], size: int) -> tuple[Indexes, Indexes]:
     numbers = _value_numbers(columns[0])
     for column in columns[1:]:
         column_numbers = _value_numbers(column)
@@ -65,7 +84,7 @@ def group_rows(columns: Sequence[Column], size: int) -> tuple[Indexes, Indexes]:
     first_rows = np.sort(first_row_by_key[first_row_by_key < size])
     group_by_key = np.empty(key_range, np.int64)
     group_by_key[numbers[first_rows]] = np.arange(len(first_rows))
-    return group_by_key[numbers], first_rows
+    return group_by_key.take(numbers), first_rows
 
 
 def _rank_numbers(numbers: Numbers) -> Numbers:
@@ -81,15 +100,8 @@ def _value_numbers(column: Column) -> Numbers:
     match column:
         case Nodes(identities=numbers) | Relations(identities=numbers) | Ids(roots=numbers):
             return numbers - numbers.min() if len(numbers) else numbers
-        case PropertyValues(property_column=property_column, numbers=rows) if len(rows) > _MIN_REPETITIONS and (
-            row_range := int(np.ptp(rows)) + 1
-        ) * _MIN_REPETITIONS < len(rows):
-            # A join repeats its nodes, so each one's value is numbered once.
-            offsets = rows - rows.min()
-            used = np.flatnonzero(np.bincount(offsets))
-            by_offset = np.zeros(row_range, np.int64)
-            by_offset[used] = _rank_numbers(_value_numbers(PropertyValues(property_column, used + rows.min())))
-            return by_offset.take(offsets)
+        case PropertyValues() if len(column) >= _MIN_SHARED_ROWS and _find_shared_rows([column]) is not None:
+            return group_rows([column], len(column))[0]
         case Floats(numbers=numbers, absent=absent):
             _, value_indexes = np.unique(np.where(absent, 0.0, numbers), return_inverse=True)
             return np.where(absent, 0, value_indexes + 1)

@@ -9,10 +9,20 @@ import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
-from engine.database.query.batch import Batch, Column, RelationChains, Values, concat_batches, dense_ids_of, row_numbers
+from engine.database.query.batch import (
+    Batch,
+    Column,
+    RelationChains,
+    Relations,
+    Values,
+    concat_batches,
+    dense_ids_of,
+    join_in_parts,
+    row_numbers,
+)
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
 from engine.database.query.operators.distinct_ends import ChainEnds, find_distinct_ends
-from engine.database.query.operators.neighbours import MAX_PART_STEPS, Neighbours, Steps, find_neighbours
+from engine.database.query.operators.neighbours import Neighbours, Steps, find_neighbours
 from engine.database.query.paths.bidirectional import Pairs, find_shortest_chains
 from memql import ir
 from memql.catalog.catalog import LASTING
@@ -46,9 +56,23 @@ def _expand_single(execution: QueryExecution, operator: Expand, batch: Batch) ->
     neighbours = _find_neighbours(execution, operator, operator.direction)
     roots = roots_of(execution, batch.columns[operator.origin])
     ends = roots_of(execution, batch.columns[operator.end]) if operator.end_is_bound else None
+    if operator.relation_is_bound and ends is None:
+        roots, ends = _find_bound_ends(execution, operator, batch, roots)
     for steps in neighbours.follow_in_parts(execution, roots, ends):
         if len(steps.rows):
             yield _join_steps(execution, operator, batch, steps)
+
+
+def _find_bound_ends(
+    execution: QueryExecution, operator: Expand, batch: Batch, roots: Numbers
+) -> tuple[Numbers, Numbers]:
+    """Return the origins from which each row's bound relation can be followed, else 0, and where it leads."""
+    rows = row_numbers(batch.columns[operator.step.variable])
+    sources = execution.view.adjacency.column("source")[rows]
+    targets = execution.view.adjacency.column("target")[rows]
+    is_outgoing = (sources == roots) & (operator.direction != "in")
+    is_incoming = (targets == roots) & (operator.direction != "out")
+    return np.where(is_outgoing | is_incoming, roots, 0), np.where(is_outgoing, targets, sources)
 
 
 def _join_steps(execution: QueryExecution, operator: Expand, batch: Batch, steps: Steps) -> Batch:
@@ -56,7 +80,11 @@ def _join_steps(execution: QueryExecution, operator: Expand, batch: Batch, steps
     view = execution.view_at(operator.time)
     step_count = len(steps.rows)
     for used_variable in operator.distinct_from:
-        steps = steps.select(unused_mask(execution, batch.columns[used_variable], steps.indexes, steps.rows))
+        used = batch.columns[used_variable]
+        if isinstance(used, Relations) and used.roots is None and used.time == execution.time_index(operator.time):
+            steps = steps.select(used.numbers.take(steps.indexes) != steps.rows)  # Each has one version at a time.
+        else:
+            steps = steps.select(unused_mask(execution, used, steps.indexes, steps.rows))
     if operator.relation_is_bound:
         # The variable keeps the version it was bound to; at other times another version is the same relation.
         bound_rows = row_numbers(batch.columns[operator.step.variable])[steps.indexes]
@@ -128,18 +156,11 @@ def _expand_chains(execution: QueryExecution, operator: Expand, batch: Batch) ->
         yield _chain_rows(execution, operator, batch, chains)
         return
 
-    # The chains of a part are in memory at once, so the next part is only as large as their number allows.
-    find_chains = _find_ends if operator.distinct_ends else _list_chains
-    start = 0
-    size = _FIRST_CHAIN_ROWS
-    while start < batch.size:
-        part = batch.take(np.arange(start, min(start + size, batch.size)))
-        chains = find_chains(execution, operator, part, condition)
-        yield _chain_rows(execution, operator, part, chains)
+    def expand_part(part: Batch) -> tuple[Batch, int]:
+        chains = (_find_ends if operator.distinct_ends else _list_chains)(execution, operator, part, condition)
+        return _chain_rows(execution, operator, part, chains), sum(len(rows) for rows, _, _ in chains)
 
-        start += size
-        chain_count = sum(len(rows) for rows, _, _ in chains)
-        size = max(1, min(8 * size, size * MAX_PART_STEPS // max(chain_count, 1)))
+    yield from join_in_parts(batch, _FIRST_CHAIN_ROWS, expand_part)
 
 
 def _list_chains(
@@ -314,10 +335,9 @@ def _chain_rows(
 
 def join_input_rows(batch: Batch, parts: Sequence[RowExtension]) -> Batch:
     """Return rows of a batch with their new columns, sorted by these rows and otherwise in their order."""
-    new_columns = concat_batches([Batch(len(rows), columns) for rows, columns in parts if len(rows)])
+    merged = concat_batches([batch.take(rows).with_columns(columns) for rows, columns in parts if len(rows)])
     input_rows = np.concatenate([np.empty(0, np.int64), *(rows for rows, _ in parts)])
-    order = np.argsort(input_rows, kind="stable")
-    return batch.take(input_rows[order]).with_columns(new_columns.take(order).columns)
+    return merged.take(np.argsort(input_rows, kind="stable"))
 
 
 def _scan_relations(execution: QueryExecution, operator: Expand, batches: Iterator[Batch]) -> Iterator[Batch]:

@@ -53,6 +53,7 @@ class Neighbours:
         self._lists: TypedLists | None = None
         self._are_lists_visible = False
         self._checked_entries = 0
+        self._compared_entries = 0
 
     def follow(self, execution: QueryExecution, roots: Numbers) -> Steps:
         """Return the steps from these roots, which may repeat or be 0."""
@@ -62,9 +63,11 @@ class Neighbours:
         """Like `follow`, with about `MAX_PART_STEPS` at once. With `ends`, only the steps to the end of each root."""
         counts = self._prepare_lists(roots)
         if ends is not None and self._lists is not None and self._are_lists_visible:
-            indexes, entries = self._lists.find_between(roots, ends, execution.check_array_size)
-            yield Steps(indexes, self._lists.rows[entries].astype(np.int64), ends[indexes])
-            return
+            self._compared_entries += int(counts.sum()) - len(roots)
+            if self._compared_entries > len(self._lists):  # Sorting the lists by both ends pays from here on.
+                indexes, entries = self._lists.find_between(roots, ends, execution.check_array_size)
+                yield Steps(indexes, self._lists.rows[entries].astype(np.int64), ends[indexes])
+                return
 
         totals = counts.cumsum()
         boundaries = totals.searchsorted(np.arange(MAX_PART_STEPS, totals[-1], MAX_PART_STEPS))

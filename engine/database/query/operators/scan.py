@@ -151,22 +151,20 @@ def _cross_join(execution: QueryExecution, operator: Scan, batch: Batch, dense_i
 
 def _visible_items(execution: QueryExecution, operator: Scan) -> Numbers:
     """Return the dense ids of the items of the scan's kinds, in order."""
-    scope, kinds = execution.view_at(operator.time).scope, operator.kinds
-    if not operator.includes_retired:
-        mask = scope.visible_mask if kinds is None else scope.visible_of_kinds(*kinds)
-        # The few items of one user are tested faster by the filter above.
-        for label in operator.labels if isinstance(scope.rows, slice) else ():
-            if (
-                has_label := find_label_mask(execution.view_at(operator.time), label, np.count_nonzero(mask))
-            ) is not None:
-                mask = mask & has_label
-        return scope.list_versions(mask)
-    if scope.history:
-        dense_ids = np.flatnonzero(scope.accessible_mask)
-    else:
-        roots = np.flatnonzero(scope.columns.column("root")[: scope.count] == np.arange(scope.count))
-        dense_ids = np.sort(scope.last_known_versions(roots[roots > 0]))
-    return dense_ids[(dense_ids > 0) & kind_mask(execution, dense_ids, kinds)]
+    view = execution.view_at(operator.time)
+    scope = view.scope
+    mask = scope.accessible_mask if operator.includes_retired else scope.visible_mask
+    if operator.kinds is not None:
+        mask = scope.of_kinds(mask, *operator.kinds)
+    # The few items of one user are tested faster by the filter above.
+    for label in operator.labels if isinstance(scope.rows, slice) else ():
+        if (has_label := find_label_mask(view, label, int(np.count_nonzero(mask)))) is not None:
+            mask = mask & has_label
+
+    dense_ids = scope.list_versions(mask)
+    if operator.includes_retired and not scope.history:
+        dense_ids = dense_ids[scope.last_known_versions(scope.columns.column("root")[dense_ids]) == dense_ids]
+    return dense_ids
 
 
 def plan_scan_calls(execution: QueryExecution, operator: Scan) -> list[StoreCall]:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers
-from engine.database.query.batch import Batch, list_relations
+from engine.database.query.batch import Batch, Relations, list_relations
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.expand import roots_of
 from memql.catalog.catalog import LASTING
@@ -32,6 +32,12 @@ def _visibility_mask(execution: QueryExecution, operator: VisibilityCheck, batch
     """Return the rows in which every retired or invalid item is reached by lasting relations."""
     view = execution.view_at(operator.time)
     scope, adjacency = view.scope, view.adjacency
+    if all(isinstance(batch.columns[variable], Relations) for variable in operator.relations):
+        # Without chains, the nodes are all the items of a match.
+        ends = (roots_of(execution, batch.columns[node]) for node in (*operator.nodes, *operator.prior_nodes))
+        if all(scope.visible_versions(roots).all() for roots in ends):
+            return np.ones(batch.size, np.bool_)
+
     parts = [list_relations(batch.columns[variable]) for variable in operator.relations]
     rows, relation_rows = np.concatenate([np.empty((2, 0), np.int64), *parts], axis=1)
     nodes = [roots_of(execution, batch.columns[node]) for node in operator.nodes]
