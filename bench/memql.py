@@ -1,11 +1,11 @@
 """Benchmark MemQL against the engines that it is built on, with the same data in one run.
 
-    python bench/memql.py [compile] [reads] [hybrid] [conditions] [patterns] [--size 100000] [--rebuild]
+    python bench/memql.py [compile] [reads] [hybrid] [conditions] [--size 100000] [--rebuild]
 
 - `compile`: compilation, with an empty and a filled cache.
 - `reads`: point reads and single relation steps, compared with the same Cypher on Kùzu.
 - `hybrid`: a hybrid query, compared with its parts and with Kùzu's vector index.
-- `conditions`, `patterns`: conditions on all memories and patterns of relations, compared with the same Cypher.
+- `conditions`: conditions on all memories, compared with the same Cypher. `bench.graph` compares patterns.
 
 Times are medians of process CPU time; the alternatives run alternately. Kùzu's vector index is only used for up to
 20,000 memories: larger ones take minutes to build.
@@ -87,20 +87,6 @@ CONDITIONS = {
     "a substring": "MATCH (m:Memory) WHERE m.text CONTAINS 'word4321' RETURN m.id AS id",
     "an optional filter": "MATCH (m:Memory) WHERE 'category 1' IS NULL OR m.category = 'category 1' RETURN count(*)",
     "a count by CASE": "MATCH (m:Memory) RETURN count(CASE WHEN m.importance * 2 > 1 THEN 1 END) AS n",
-}
-
-
-PATTERNS = {
-    "one step from a value": "MATCH (m:Memory {category: 'category 1'})-[r:SIMILAR_TO]->(x:Memory) "
-    "RETURN x.category AS c, sum(r.weight) AS n ORDER BY n DESC, c LIMIT 10",
-    "two steps from a value": "MATCH (m:Memory {category: 'category 1'})-[:SIMILAR_TO]->(y:Memory)-[:SIMILAR_TO]->"
-    "(x:Memory) RETURN x.category AS c, count(*) AS n ORDER BY n DESC, c LIMIT 10",
-    "every relation": "MATCH (m:Memory)-[r:SIMILAR_TO]->(x:Memory) RETURN avg(r.weight) AS mean",
-    "relations by weight": "MATCH (:Memory)-[r:SIMILAR_TO]->(:Memory) WHERE r.weight > 0.98 RETURN count(*) AS n",
-    "the most linked": "MATCH (m:Memory)<-[:SIMILAR_TO]-(:Memory) WITH m, count(*) AS n "
-    "RETURN n ORDER BY n DESC LIMIT 10",
-    "triangles at a value": "MATCH (a:Memory {category: 'category 1'})-[:SIMILAR_TO]->(b:Memory)-[:SIMILAR_TO]->"
-    "(c:Memory), (a)-[:SIMILAR_TO]->(c) RETURN count(*) AS n",
 }
 
 
@@ -287,12 +273,6 @@ def benchmark_conditions(runner: QueryRunner) -> None:
     compare_with_cypher(runner, CONDITIONS)
 
 
-def benchmark_patterns(runner: QueryRunner) -> None:
-    """Run patterns that start at many memories."""
-    print_line(f"patterns over {sum(map(len, runner.databases.content.targets)):,} relations")
-    compare_with_cypher(runner, PATTERNS)
-
-
 def compare_with_cypher(runner: QueryRunner, queries: Mapping[str, str]) -> None:
     for name, text in queries.items():
         start_time = time.process_time()
@@ -319,7 +299,6 @@ BENCHMARKS = {
     "reads": benchmark_point_reads,
     "hybrid": benchmark_hybrid_query,
     "conditions": benchmark_conditions,
-    "patterns": benchmark_patterns,
 }
 
 

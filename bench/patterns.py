@@ -13,7 +13,7 @@ from functools import partial
 
 from bench.harness.measure import ME, print_line
 from bench.harness.sample_databases import open_databases
-from bench.memql import PATTERNS, median_cpu_ms
+from bench.memql import median_cpu_ms
 from engine.database.query.execution import QueryExecution
 from engine.database.query.graph.store_choice import choose_store, estimate_times, write_statement
 from engine.database.query.lazy_values import LazyGraph
@@ -25,7 +25,17 @@ from memql.planner.operators import GraphMatch
 from memql.planner.traversal import walk_operators
 
 _FROM_VALUE = "MATCH (m:Memory {category: 'category 1'})"
-FURTHER_PATTERNS = {
+PATTERNS = {
+    "one step from a value": "MATCH (m:Memory {category: 'category 1'})-[r:SIMILAR_TO]->(x:Memory) "
+    "RETURN x.category AS c, sum(r.weight) AS n ORDER BY n DESC, c LIMIT 10",
+    "two steps from a value": "MATCH (m:Memory {category: 'category 1'})-[:SIMILAR_TO]->(y:Memory)-[:SIMILAR_TO]->"
+    "(x:Memory) RETURN x.category AS c, count(*) AS n ORDER BY n DESC, c LIMIT 10",
+    "every relation": "MATCH (m:Memory)-[r:SIMILAR_TO]->(x:Memory) RETURN avg(r.weight) AS mean",
+    "relations by weight": "MATCH (:Memory)-[r:SIMILAR_TO]->(:Memory) WHERE r.weight > 0.98 RETURN count(*) AS n",
+    "the most linked": "MATCH (m:Memory)<-[:SIMILAR_TO]-(:Memory) WITH m, count(*) AS n "
+    "RETURN n ORDER BY n DESC LIMIT 10",
+    "triangles at a value": "MATCH (a:Memory {category: 'category 1'})-[:SIMILAR_TO]->(b:Memory)-[:SIMILAR_TO]->"
+    "(c:Memory), (a)-[:SIMILAR_TO]->(c) RETURN count(*) AS n",
     "no such relation": "MATCH (m:Memory)-[:ABOUT]->(e) RETURN count(*)",
     "any kind from a value": f"{_FROM_VALUE}-->(x) RETURN count(*)",
     "both ways from a value": f"{_FROM_VALUE}-[:SIMILAR_TO]-(x) RETURN count(*)",
@@ -64,7 +74,7 @@ def main() -> None:
     statistics = tenant.statistics.statistics(ME, tenant.clock.now())
     print_line(f"patterns over {size:,} memories, and the store that is chosen")
     with tenant.read_view(ME) as view:
-        for name, text in (PATTERNS | FURTHER_PATTERNS).items():
+        for name, text in PATTERNS.items():
             measure_pattern(view, name, unwrap(compile_cached(text, tenant.catalog, statistics)))
     databases.close()
 
