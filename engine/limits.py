@@ -262,12 +262,13 @@ class Limits(BaseModel):
     contain long texts."""
     query_steps: int = Field(5_000_000, ge=1)
     """Steps of a query: the rows that its scans, expansions and UNWINDs produce, and for each row the parts of the
-    expressions that are evaluated. This takes about two seconds."""
+    expressions that are evaluated. Sixteen rows that are processed as arrays are one step. This takes a few seconds."""
     query_characters_held: int = Field(200_000_000, ge=1)
     """Characters of text, plus list members, that a query may hold in memory to sort or group. It complements
     `query_rows_held`, because rows can contain long texts."""
     query_rows_held: int = Field(1_000_000, ge=1)
-    """Rows that a query may hold in memory to sort, group or remove duplicates: a few hundred megabytes."""
+    """Rows that a query may hold in memory to sort, group or remove duplicates: a few hundred megabytes. Eight groups
+    whose keys are in columns count as one."""
     live_queries: int = Field(1_000, ge=1)
     """Subscriptions to live queries of a tenant: each different query runs again when data that it reads changes."""
     live_rows: int = Field(2_000, ge=1)

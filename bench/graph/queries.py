@@ -14,7 +14,8 @@ KUZU_TEXTS = {
     "a shortest path": "MATCH p = (:Person {id: 7})-[:FOLLOWING* SHORTEST]-(:Person {id: 700}) RETURN length(p)",
 }
 ANALYTIC = {
-    "groups with means": "MATCH (m:Post) RETURN m.language AS id, count(*) AS n, avg(m.words), max(m.written) ORDER BY id",
+    "groups with means": "MATCH (m:Post) "
+    "RETURN m.language AS id, count(*) AS n, avg(m.words), max(m.written) ORDER BY id",
     "groups by an expression": "MATCH (m:Post) RETURN m.words / 100 AS id, "
     "sum(CASE WHEN m.language = 'en' THEN 1 ELSE 0 END) ORDER BY id",
     "a part of a text": "MATCH (m:Post) WHERE m.title CONTAINS 'part 12' RETURN count(*)",
@@ -27,8 +28,10 @@ ANALYTIC = {
 }
 JOINS = {
     "all paths of two steps": "MATCH (:Person)-[:FOLLOWING]->(:Person)-[:FOLLOWING]->(:Person) RETURN count(*)",
-    "triangles": "MATCH (a:Person)-[:FOLLOWING]->(b:Person)-[:FOLLOWING]->(c:Person), (a)-[:FOLLOWING]->(c) RETURN count(*)",
-    "a cycle of three types": "MATCH (a:Person)-[:LIKES]->(:Post)<-[:WROTE]-(b:Person), (a)-[:FOLLOWING]->(b) RETURN count(*)",
+    "triangles": "MATCH (a:Person)-[:FOLLOWING]->(b:Person)-[:FOLLOWING]->(c:Person), (a)-[:FOLLOWING]->(c) "
+    "RETURN count(*)",
+    "a cycle of three types": "MATCH (a:Person)-[:LIKES]->(:Post)<-[:WROTE]-(b:Person), (a)-[:FOLLOWING]->(b) "
+    "RETURN count(*)",
     "many to many": "MATCH (p:Person)-[:LIKES]->(:Post)-[:TAGGED]->(t:Tag) "
     f"RETURN t.id AS id, count(DISTINCT p.id) AS n {_TOP}",
 }
