@@ -376,7 +376,7 @@ class Adjacency:
 
     def is_current(self, scope: Scope, rows: Numbers | slice) -> Mask:
         """Return which of these rows are the current version of a relation and valid at the valid time of `scope`."""
-        if isinstance(rows, slice) or len(rows) < BLOCK_ROWS // 8:
+        if isinstance(rows, slice) or len(rows) <= BLOCK_ROWS // 8:
             return self._test_current(scope, rows)
 
         blocks = rows // BLOCK_ROWS
