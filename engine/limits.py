@@ -103,7 +103,7 @@ class Limits(BaseModel):
     purge_delay_ms: int = Field(1_000, ge=0)
     """Shortest time from an erasure until the stores remove its content from their files, unless somebody waits for
     that: erasures that follow are purged with it. After a slow purge the next one waits longer, up to a minute."""
-    property_memory: int = Field(134_217_728, ge=0)
+    property_memory: int = Field(536_870_912, ge=0)
     """Bytes of property values that a tenant keeps in memory for filters over all items. Beyond this, filters on the
     least recently used property read the items instead."""
     item_memory: int = Field(33_554_432, ge=0)

@@ -23,9 +23,12 @@ from engine.database.journal.salvage import REPAIR_MARKER
 from engine.database.live.live_queries import LiveQueries
 from engine.database.projections.analysis_file import AnalysisFile
 from engine.database.projections.columns.checkpoint import CheckpointWriter, open_columns
-from engine.database.projections.columns.column_file import ColumnFile, ColumnWriter
+from engine.database.projections.columns.column_file import ColumnFiles
+from engine.database.projections.columns.column_writer import ColumnWriter
+from engine.database.projections.columns.key_index import KeyIndexes
 from engine.database.projections.columns.plain_names import PlainNameCollector
 from engine.database.projections.columns.property_cache import PropertyColumns
+from engine.database.projections.columns.shape_file import ShapeFile
 from engine.database.projections.columns.statistics import StatisticsCollector
 from engine.database.projections.columns.visibility import Scope
 from engine.database.projections.contract import Projection, StoreDamagedError
@@ -110,22 +113,24 @@ class Tenant:
         self.journal = journal = log.journal
         opened_columns = open_columns(directory, journal, index)
         self.columns, self.adjacency = opened_columns.columns, opened_columns.adjacency
-        column_file = ColumnFile(directory, journal.uid.hex(), self.columns)
-        self.properties = PropertyColumns(self.columns, column_file, self.limits)
+        self.column_files = ColumnFiles(directory, journal.uid.hex(), self.columns)
+        self.properties = PropertyColumns(self.columns, self.column_files, self.limits)
         self.relation_cache: VersionCache[RelationState] = VersionCache(self.columns, self.limits.relation_memory)
         self.analysis_file = AnalysisFile(directory, journal, self.columns, self._is_small)
         self.statistics = StatisticsCollector(self.columns, self.adjacency)
         self._plain_names = PlainNameCollector(journal, self.columns, self.adjacency, self.limits)
         self.retry_lock = threading.Lock()
         self.model_locks = KeyLocks()
-        self.committer = Committer(log, index, self.columns, self.adjacency, environment, self._on_commit)
+        key_indexes = KeyIndexes(self.columns, self.column_files)
+        self.committer = Committer(log, index, self.columns, self.adjacency, environment, self._on_commit, key_indexes)
         self._screening_cache = ScreeningCache(
             lambda position: self.readiness.wait(ReadOptions(stores=["vectors"]), position, WORKER)
         )
         self._read_prompt_rules = lru_cache(maxsize=1)(environment.read_prompt_rules)
         self._node_names = NodeNames(self.columns, self.parser.is_in_dictionary if self.parser else is_known_word)
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
-        self._column_writer = ColumnWriter(journal, self.columns, column_file, lambda: self.catalog, self.limits)
+        self._column_writer = ColumnWriter(journal, self.columns, self.column_files)
+        self._shape_file = ShapeFile(directory, journal, self.columns, self.adjacency, self._plain_names)
         self.checkpoint_writer = CheckpointWriter(directory, journal, opened_columns, self.committer.paused)
         self._sqlite_purger = SqlitePurger(self.committer, self.analysis_file, environment)
         self.stores = Stores.open(directory, journal.uid.hex(), environment, self._ids)
@@ -212,10 +217,11 @@ class Tenant:
         self.relation_cache.discard_erased()
         self.analysis_file.discard_erased()
         cache_new_items(self.item_cache, records, self.columns.erasure_count)
-        has_erased = self.properties.discard_erased()
-        if has_erased:
+        if self.properties.discard_erased():
             self.slow_queries.clear()
-        self._column_writer.notify(has_erased=has_erased)
+        self._column_writer.notify()
+        self._plain_names.note_shapes(records)
+        self._shape_file.notify()
         self.checkpoint_writer.notify()
         self._record_source.add(records)
         for worker in self._workers.values():
@@ -346,6 +352,8 @@ class Tenant:
         is_purged = self._sqlite_purger.purge() and is_purged
         try:
             self.checkpoint_writer.purge()
+            self.column_files.purge()
+            self._shape_file.purge()
             discard_erased_rollback_copy(self.directory, self.journal)
             sync_directories(self.directory)  # The stores don't sync the deletion of their files.
         except OSError:
@@ -593,6 +601,7 @@ class Tenant:
             with suppress(RefusedError):  # So that the next start does not take them for missed erasures.
                 self.search_counts.flush()
         self._column_writer.close()
+        self._shape_file.close()
         self.checkpoint_writer.close()
         self._sqlite_purger.close()
         if (marker := self.directory / PURGE_MARKER).exists() and "files" not in self.purge_files():

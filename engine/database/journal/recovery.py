@@ -54,6 +54,8 @@ EVIDENCE = "evidence"
 SEAL_FILES = ("graph.seal", "vectors.seal", "text.seal")
 TAIL_RECORDS = 200
 """Records checked each time a journal is opened: a crash or a failing disk damages the newest ones first."""
+TAIL_BYTES = 1_000_000
+"""The check ends with the record that reaches this size, since each record of a load has thousands of rows."""
 
 MIN_JOURNAL_BYTES = 4_096
 """Size of the smallest journal in bytes: one page."""
@@ -238,14 +240,25 @@ def _contains_commit(db: sqlite3.Connection, witness: commit_witness.WitnessStat
     return row is not None and row[0] == witness.hash
 
 
+def _find_tail(db: sqlite3.Connection) -> int:
+    """Return the position of the first record that is checked on opening."""
+    query = "SELECT position, length(header) + length(frames) FROM records ORDER BY position DESC LIMIT ?"
+    first = 1
+    total_bytes = 0
+    for position, size in db.execute(query, (TAIL_RECORDS,)).fetchall():
+        first = position
+        total_bytes += size or 0  # A damaged row may have nulls.
+        if total_bytes >= TAIL_BYTES:
+            break
+    return first
+
+
 def _check_last_records(db: sqlite3.Connection, position: int, expected_position: int) -> JournalDamage | bool:
     """Return whether the index matches the last records; the damage if one of them is damaged."""
-    first = db.execute(
-        "SELECT min(position) FROM (SELECT position FROM records ORDER BY position DESC LIMIT ?)", (TAIL_RECORDS,)
-    ).fetchone()[0]
+    first = _find_tail(db)
     row = db.execute("SELECT hash FROM records WHERE position < ? ORDER BY position DESC LIMIT 1", (first,)).fetchone()
     records: list[Record] = []
-    for entry in walk_records(db, (first or 1) - 1, row[0] if row else GENESIS):
+    for entry in walk_records(db, first - 1, row[0] if row else GENESIS):
         if isinstance(entry, RecordDamage):
             if entry.is_newer:
                 return describe_newer_record(entry, expected_position)

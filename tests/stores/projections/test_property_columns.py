@@ -11,8 +11,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from engine.database.projections.columns import column_file, property_cache
-from engine.database.projections.columns.column_file import FILE_NAME
+from engine.database.projections.columns import column_writer, property_cache
+from engine.database.projections.columns.column_file import FOLDER_NAME
 from engine.database.projections.columns.properties import read_properties
 from engine.database.projections.columns.property_cache import PropertyColumns
 from engine.database.query import execution as running
@@ -392,13 +392,13 @@ def test_columns_are_written_to_disk_during_writes(
     open_tenant: Callable[..., Tenant], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Some tenants never have a quiet second."""
-    monkeypatch.setattr(column_file, "MIN_NEW_VERSIONS", 5)
-    monkeypatch.setattr(column_file, "_QUIET_SECONDS", 0.05)
+    monkeypatch.setattr(column_writer, "MIN_NEW_VERSIONS", 5)
+    monkeypatch.setattr(column_writer, "_QUIET_SECONDS", 0.05)
     tenant = open_tenant()
 
     def write_once() -> bool:
         write(tenant, Remember(text="again"))
-        return tenant.properties._file.next_dense > 0
+        return tenant.column_files.version_count > 0
 
     wait_until(write_once)
 
@@ -407,8 +407,8 @@ def test_columns_are_written_to_disk_during_writes(
 def stored_columns(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Callable[[], Tenant]]:
     """Opens a tenant of ten memories whose columns are on disk, again and again."""
     monkeypatch.setattr(running, "MIN_COLUMN_ROWS", 0)
-    monkeypatch.setattr(column_file, "MIN_NEW_VERSIONS", 5)
-    monkeypatch.setattr(column_file, "_QUIET_SECONDS", 0)
+    monkeypatch.setattr(column_writer, "MIN_NEW_VERSIONS", 5)
+    monkeypatch.setattr(column_writer, "_QUIET_SECONDS", 0)
     tenants: list[Tenant] = []
 
     def reopen() -> Tenant:
@@ -422,7 +422,7 @@ def stored_columns(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[
     tenant = reopen()
     for n in range(10):
         write(tenant, Remember(text=f"m{n} ä\U0001f600", importance=n / 10))
-    wait_until(lambda: tenant.columns.count - tenant.properties._file.next_dense < 5)
+    wait_until(lambda: tenant.columns.count - 1 - tenant.column_files.version_count < 5)
     yield reopen
     tenants[-1].close()
 
@@ -436,7 +436,7 @@ def test_columns_are_read_from_disk_after_opening(
     """Only the versions that are not in the file are read from the items."""
     expected = [f"('m{n} ä\U0001f600',)" for n in range(6, 10)]
     tenant = stored_columns()
-    next_dense = tenant.properties._file.next_dense
+    next_dense = tenant.column_files.version_count + 1
     first_versions: list[int] = []
     original = read_properties
 
@@ -455,7 +455,7 @@ def test_columns_are_read_from_disk_after_opening(
 def test_damaged_columns_are_built_again(stored_columns: Callable[[], Tenant], tmp_path: Path) -> None:
     """Whichever byte is damaged, and wherever the file ends."""
     expected = run_query(stored_columns(), LATE_MEMORIES)
-    path = tmp_path / FILE_NAME
+    path = tmp_path / FOLDER_NAME / "1.columns"
     content = path.read_bytes()
     for position in range(0, len(content), max(1, len(content) // 12)):
         flipped = content[:position] + bytes([content[position] ^ 1]) + content[position + 1 :]
@@ -467,7 +467,7 @@ def test_damaged_columns_are_built_again(stored_columns: Callable[[], Tenant], t
 def test_erased_values_are_removed_from_disk(stored_columns: Callable[[], Tenant], tmp_path: Path) -> None:
     """At once, and also if the process ended between the erasure and the removal."""
     tenant = stored_columns()
-    path = tmp_path / FILE_NAME
+    path = tmp_path / FOLDER_NAME / "1.columns"
     content = path.read_bytes()
     assert b"m3 " in content
     result = run(tenant, "MATCH (m:Memory) WHERE m.text CONTAINS 'm3' RETURN m.id", {}, ME)

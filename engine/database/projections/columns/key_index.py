@@ -1,24 +1,39 @@
 """Hash indexes in memory, from the values of some properties to the versions that have them.
 
-An index is built when MERGE or MATCH first looks for these properties, and whoever uses it next adds the versions that
-were committed since. It has hashes of all versions of all owners, so callers check visibility and compare the values.
+An index is built when MERGE or MATCH first looks for these properties, from their columns on disk. Only the versions
+that those lack are read as items, and whoever uses it next adds the versions that were committed since. It has hashes
+of all versions of all owners, so callers check visibility and compare the values.
 """
 
 import re
 import threading
-from collections.abc import Callable, Iterable, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import NamedTuple, TypeAlias
 
 import numpy as np
+import orjson
 from cachetools import LRUCache
 
 from engine.database.journal.item_index import ItemIndex
+from engine.database.projections.columns.column_file import ColumnFiles, find_segment
 from engine.database.projections.columns.end_index import find_sorted
-from engine.database.projections.columns.visibility import Columns, Numbers
+from engine.database.projections.columns.properties import (
+    ABSENT,
+    INTEGER,
+    LABELS,
+    NOT_STORED,
+    STRING,
+    STRING_LIST,
+    PropertyColumn,
+    digits_column_name,
+)
+from engine.database.projections.columns.visibility import Columns, Mask, Numbers
 from engine.model.state import ItemState
+from memql.catalog.indexes import IndexDefinition
 from memql.types.comparison import as_time, group_key
 from memql.types.field_values import measure_time
-from memql.types.graph_values import Datum, Node, entity_property
+from memql.types.graph_values import NODE_PROPERTIES, Datum, Node, entity_property
+from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
 from memql.types.temporal import TEMPORAL_TYPES
 
 MAX_INDEXES = 64
@@ -26,8 +41,12 @@ MAX_INDEXES = 64
 _MAX_RECENT_ENTRIES = 4_096
 """New entries that are kept apart, so that adding one doesn't copy all the others."""
 _ROWS_PER_READ = 2_000
+_MIN_FILE_ROWS = 32
+"""Versions of a segment from which reading its columns is faster than reading them."""
 _INTEGER = re.compile(r"0|-?[1-9][0-9]{0,18}")
 _EMPTY = np.empty(0, np.int64)
+_Hashes: TypeAlias = tuple[Numbers, Numbers]
+"""Hashes of keys in any order, and the version of each."""
 
 
 def create_key(values: Iterable[Datum]) -> tuple[object, ...]:
@@ -48,6 +67,11 @@ def read_key(item: ItemState, names: Sequence[str]) -> tuple[object, ...]:
     """Return the key of these properties of a version."""
     node = Node(item.id, item.kind, item.labels, item.properties, item)
     return create_key([entity_property(node, name) for name in names])
+
+
+def _hash_items(items: Iterable[ItemState], names: Sequence[str]) -> _Hashes:
+    hashes = {item.dense: hash(key) for item in items if None not in (key := read_key(item, names))}
+    return np.fromiter(hashes.values(), np.int64), np.fromiter(hashes, np.int64)
 
 
 class _Entries(NamedTuple):
@@ -73,11 +97,18 @@ class KeyIndex:
         self.add(items)
 
     def add(self, items: Iterable[ItemState]) -> None:
-        pairs = sorted((hash(key), item.dense) for item in items if None not in (key := read_key(item, self.names)))
-        if pairs:
-            older, recent = self._parts[0], self._parts[1].merge(_Entries(*np.array(pairs, np.int64).T))
-            is_full = len(recent.hashes) > _MAX_RECENT_ENTRIES
-            self._parts = (older.merge(recent), _Entries()) if is_full else (older, recent)
+        self.add_hashes([_hash_items(items, self.names)])
+
+    def add_hashes(self, parts: Sequence[_Hashes]) -> None:
+        if not any(len(versions) for _, versions in parts):
+            return
+        hashes, versions = np.concatenate(parts, axis=1)
+        order = hashes.argsort()
+
+        older = self._parts[0]
+        recent = self._parts[1].merge(_Entries(hashes[order], versions[order]))
+        is_full = len(recent.hashes) > _MAX_RECENT_ENTRIES
+        self._parts = (older.merge(recent), _Entries()) if is_full else (older, recent)
 
     def find(self, keys: Sequence[tuple[object, ...]], count: int) -> tuple[Numbers, Numbers]:
         """Return the versions before the dense id `count` that may have one of these keys, as two arrays: the position
@@ -95,8 +126,9 @@ class KeyIndex:
 class KeyIndexes:
     """The indexes of one tenant. Thread-safe."""
 
-    def __init__(self, columns: Columns) -> None:
+    def __init__(self, columns: Columns, files: ColumnFiles | None = None) -> None:
         self._columns = columns
+        self._files = files
         self._cache: LRUCache[tuple[str | None, tuple[str, ...]], KeyIndex] = LRUCache(MAX_INDEXES)
         self._lock = threading.Lock()
 
@@ -111,10 +143,109 @@ class KeyIndexes:
             versions = np.arange(key_index.next_dense, count)
             if kind is not None:
                 versions = versions[self._columns.column("kind")[versions] == self._columns.codes.get(kind, -1)]
-            for start in range(0, len(versions), _ROWS_PER_READ):
-                check()
-                part = versions[start : start + _ROWS_PER_READ].tolist()
-                key_index.add(self._columns.read_items(index, part).values())
-                key_index.next_dense = part[-1] + 1
+
+            parts: list[_Hashes] = []
+            try:
+                for segment in _split_by_segment(versions):
+                    check()
+                    stored, unread = self._hash_stored(segment, names)
+                    parts += [stored, _hash_items(self._read_items(index, unread), names)]
+                    key_index.next_dense = int(segment[-1]) + 1
+            finally:
+                key_index.add_hashes(parts)
             key_index.next_dense = max(key_index.next_dense, count)
         return key_index
+
+    def build_for_constraints(
+        self, constraints: Sequence[IndexDefinition], versions: Numbers, index: ItemIndex
+    ) -> dict[IndexDefinition, KeyIndex]:
+        """Return a new index for each constraint, of those of the ascending versions that have its label or kind."""
+        parts: dict[IndexDefinition, list[_Hashes]] = {constraint: [] for constraint in constraints}
+        for segment in _split_by_segment(versions):
+            labels = self._read_column(LABELS, int(segment[0]))
+            items: dict[int, ItemState] = {}
+            for constraint, own_parts in parts.items():
+                labelled, undecided = self._select_by_label(segment, labels, constraint.label)
+                stored, unread = self._hash_stored(labelled, constraint.keys)
+
+                needed = np.concatenate([undecided, unread]).tolist()
+                items |= self._columns.read_items(index, [dense for dense in needed if dense not in items])
+                own = (item for item in map(items.__getitem__, needed) if constraint.label in (item.kind, *item.labels))
+                own_parts.extend([stored, _hash_items(own, constraint.keys)])
+
+        indexes = {constraint: KeyIndex(constraint.keys) for constraint in constraints}
+        for constraint, key_index in indexes.items():
+            key_index.add_hashes(parts[constraint])
+        return indexes
+
+    def _read_column(self, name: str, dense: int) -> PropertyColumn | None:
+        return self._files.read(name, dense) if self._files else None
+
+    def _read_items(self, index: ItemIndex, versions: Numbers) -> Iterator[ItemState]:
+        for start in range(0, len(versions), _ROWS_PER_READ):
+            yield from self._columns.read_items(index, versions[start : start + _ROWS_PER_READ].tolist()).values()
+
+    def _select_by_label(self, versions: Numbers, labels: PropertyColumn | None, label: str) -> tuple[Numbers, Numbers]:
+        """Return the versions of a segment with a label or kind, and those of which its column doesn't tell that."""
+        if labels is None:
+            return _EMPTY, versions
+        rows = versions - find_segment(int(versions[0])).start
+        lists = [number for number, text in enumerate(labels.texts) if label in orjson.loads(text)]
+        has_label = _has_type(labels, rows, STRING_LIST) & np.isin(labels.numbers.take(rows, mode="clip"), lists)
+        has_label |= self._columns.are_of_kinds(versions, [label])
+        return versions[has_label], versions[~has_label & _has_type(labels, rows, NOT_STORED)]
+
+    def _hash_stored(self, versions: Numbers, names: tuple[str, ...]) -> tuple[_Hashes, Numbers]:
+        """Return the hashes that the file of a segment has for these versions, and the versions that must be read."""
+        if len(versions) < _MIN_FILE_ROWS or not {LABELS, *ACCESS_PROPERTIES}.isdisjoint(names):
+            return (_EMPTY, _EMPTY), versions
+        columns = [column for name in names if (column := self._read_key_column(name, int(versions[0])))]
+        if not names or len(columns) < len(names):
+            return (_EMPTY, _EMPTY), versions
+
+        rows = versions - find_segment(int(versions[0])).start
+        is_unread = np.logical_or.reduce([_has_type(column, rows, NOT_STORED) for column in columns])
+        if any(name in NODE_PROPERTIES for name in names):  # Only plain nodes store properties with these names.
+            is_unread |= ~self._columns.are_of_kinds(versions, [PLAIN_KIND])
+        has_key = ~is_unread & ~np.logical_or.reduce([_has_type(column, rows, ABSENT) for column in columns])
+
+        keys = zip(*(_create_parts(column, rows[has_key]) for column in columns), strict=True)
+        return (np.fromiter(map(hash, keys), np.int64), versions[has_key]), versions[is_unread]
+
+    def _read_key_column(self, name: str, dense: int) -> PropertyColumn | None:
+        """Return a column of a segment, with its large integers as strings, which have the same keys."""
+        column = self._read_column(name, dense)
+        if column is None or column.is_complete:
+            return column
+        digits = self._read_column(digits_column_name(name), dense)
+        if digits is None or digits.next_dense != column.next_dense:  # The file may have been replaced meanwhile.
+            return column
+
+        is_large = digits.type_codes == STRING
+        type_codes = np.where(is_large, digits.type_codes, column.type_codes)
+        numbers = np.where(is_large, digits.numbers + len(column.texts), column.numbers)
+        return PropertyColumn(name, type_codes, numbers, column.texts + digits.texts)
+
+
+def _split_by_segment(versions: Numbers) -> Iterator[Numbers]:
+    while len(versions):
+        count = versions.searchsorted(find_segment(int(versions[0])).stop)
+        yield versions[:count]
+        versions = versions[count:]
+
+
+def _has_type(column: PropertyColumn, rows: Numbers, type_code: int) -> Mask:
+    """Return which rows of a segment have this type. Those that are newer than its file are `NOT_STORED`."""
+    mask: Mask = np.where(rows < column.next_dense, column.type_codes.take(rows, mode="clip"), NOT_STORED) == type_code
+    return mask
+
+
+def _create_parts(column: PropertyColumn, rows: Numbers) -> Sequence[object]:
+    """Return what the value in each of these rows is in a key."""
+    type_codes = column.type_codes[rows]
+    if (type_codes == INTEGER).all():
+        return list(column.numbers[rows].astype(np.int64).tolist())
+    if (type_codes == STRING).all():
+        parts = create_key(column.texts)
+        return [parts[number] for number in column.numbers[rows].astype(np.int64).tolist()]
+    return create_key(column.values(rows))

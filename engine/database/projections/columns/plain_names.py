@@ -5,40 +5,59 @@ Queries are compiled with the names of their principal, so that no warning or co
 
 import threading
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 import numpy as np
 from cachetools import LRUCache
 
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal
-from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.visibility import Columns, Numbers, visible_owners
+from engine.database.projections.columns.adjacency import BLOCK_ROWS, Adjacency
+from engine.database.projections.columns.shapes import Shape, ShapeTable, ShapeUse
+from engine.database.projections.columns.visibility import Columns, Mask, Numbers, visible_owners
 from engine.limits import Limits
 from engine.model.commands import Principal
+from engine.model.events import ItemRecorded, RelationRecorded
+from engine.model.record_format import Record
 from engine.model.references import DOMAINS
-from memql.catalog.catalog import Catalog
+from memql.catalog.catalog import LASTING, Catalog
 from memql.types.plain_nodes import PLAIN_KIND, PlainNames
 
 _Audience: TypeAlias = frozenset[str]
 """The owners for all of whom a principal must act to see something; none for items of the organization."""
 _ROWS_PER_READ = 2_000
 _MAX_PRINCIPALS = 256
+_MIN_NOTED_EVENTS = 64
+"""Events of a record from which its commit notes their shapes. Reading them later takes ten times as long."""
 _NO_NAMES = PlainNames()
+_ORGANIZATION = DOMAINS.index("organization")
+
+
+class ShapeSnapshot(NamedTuple):
+    """Copies of the shapes of all rows, after `removal_count` of them were removed by erasures."""
+
+    nodes: ShapeTable
+    relations: ShapeTable
+    removal_count: int
 
 
 class PlainNameCollector:
-    """The names of one tenant. Readers bring them up to date, so that they cost writers nothing. Thread-safe."""
+    """The names of one tenant. Readers bring them up to date, so that they cost small writes nothing. Thread-safe."""
 
     def __init__(self, journal: Journal, columns: Columns, adjacency: Adjacency, limits: Limits) -> None:
-        self._journal, self._columns, self._adjacency, self._limits = journal, columns, adjacency, limits
+        self._journal = journal
+        self._columns = columns
+        self._adjacency = adjacency
+        self._limits = limits
+        self._nodes = ShapeTable()
+        self._relations = ShapeTable()
         self._by_audience: dict[_Audience, PlainNames] = {}
         self._by_viewer: LRUCache[frozenset[str] | None, PlainNames] = LRUCache(_MAX_PRINCIPALS)
         self._catalogs: LRUCache[tuple[int, PlainNames], Catalog] = LRUCache(_MAX_PRINCIPALS)
-        self._next_dense = self._next_row = 1
-        self._erased_versions = columns.erased_dense_ids
+        self._erasure_count = -1  # Restored shapes may be from before an erasure.
+        self._removal_count = 0
         self._lock = threading.Lock()
 
     def extend_catalog(self, catalog: Catalog, principal: Principal) -> Catalog:
@@ -53,65 +72,159 @@ class PlainNameCollector:
                 self._catalogs[key] = replace(catalog, plain_names=names)
             return self._catalogs[key]
 
+    @property
+    def is_in_use(self) -> bool:
+        """Whether any shapes were restored, noted or read."""
+        return bool(self._nodes.shapes)
+
+    def restore(self, nodes: ShapeTable, relations: ShapeTable) -> None:
+        """Start with the tables of an earlier snapshot. Call this before any other method."""
+        self._nodes = nodes
+        self._relations = relations
+
+    def snapshot(self) -> ShapeSnapshot:
+        with self._lock:
+            self._update()
+            return ShapeSnapshot(self._nodes.copy(), self._relations.copy(), self._removal_count)
+
+    def count_removals(self) -> int:
+        """Return how many rows have lost their shapes by the erasures so far."""
+        with self._lock:
+            self._update()
+            return self._removal_count
+
+    def note_shapes(self, records: Sequence[Record]) -> None:
+        """Take the shapes from large records that the columns show already. A commit never waits for a reader here."""
+        for record in records if PLAIN_KIND in self._columns.codes else ():
+            if len(record.events) >= _MIN_NOTED_EVENTS and self._lock.acquire(blocking=False):
+                try:
+                    self._note_record(record)
+                finally:
+                    self._lock.release()
+
+    def _note_record(self, record: Record) -> None:
+        nodes: dict[int, Shape] = {}
+        relations: dict[int, Shape] = {}
+        for event in record.events:
+            if isinstance(event, RelationRecorded):
+                relations[event.row] = ((event.kind,), tuple(event.properties))
+            elif isinstance(event, ItemRecorded):
+                nodes[event.dense] = (tuple(event.labels), tuple(event.properties))
+
+        for table, shapes in ((self._nodes, nodes), (self._relations, relations)):
+            rows = np.fromiter(shapes, np.int64)
+            rows = self._select_plain(table, rows[rows >= table.next_row])
+            table.assign({row: shapes[row] for row in rows.tolist()})
+
     def _find_names(self, principal: Principal) -> PlainNames:
-        self._discard_erased()
-        self._read_new_versions()
+        self._update()
         if (owners := visible_owners(principal)) not in self._by_viewer:
             parts = (names for audience, names in self._by_audience.items() if owners is None or audience <= owners)
             self._by_viewer[owners] = _NO_NAMES.union(*parts)
         return self._by_viewer[owners]
 
-    def _discard_erased(self) -> None:
-        """Start again if a plain node was erased: its labels and the names of its properties are content."""
-        columns, erased_versions = self._columns, self._columns.erased_dense_ids
-        if erased_versions is not self._erased_versions:
-            if columns.has_plain_nodes(np.fromiter(erased_versions - self._erased_versions, np.int64)):
-                self._next_dense = self._next_row = 1
-                for cache in (self._by_audience, self._by_viewer, self._catalogs):
-                    cache.clear()
-            self._erased_versions = erased_versions
-
-    def _read_new_versions(self) -> None:
-        columns, adjacency = self._columns, self._adjacency
+    def _update(self) -> None:
+        columns = self._columns
+        erasure_count = columns.erasure_count
         # A record's relations appear before its items: leave out one that is being applied.
-        row_count = int(adjacency.column("born").searchsorted(columns.position, "right"))
-        kinds, code = columns.column("kind"), columns.codes[PLAIN_KIND]
-        versions = np.flatnonzero(kinds[self._next_dense :] == code) + self._next_dense
-        sources, targets = (adjacency.column(end)[self._next_row : row_count] for end in ("source", "target"))
-        rows = np.flatnonzero((kinds[sources] == code) | (kinds[targets] == code)) + self._next_row
-        if len(versions) or len(rows):
-            with self._journal.read_connection() as db:
-                self._add_names(ItemIndex(db), versions, rows[~adjacency.column("erased")[rows]])
-        self._next_dense, self._next_row = len(kinds), row_count
+        row_count = int(self._adjacency.column("born").searchsorted(columns.position, "right"))
+        self._count_new_rows(self._nodes, columns.count)
+        self._count_new_rows(self._relations, row_count)
 
-    def _add_names(self, index: ItemIndex, versions: Numbers, rows: Numbers) -> None:
+        if erasure_count != self._erasure_count:
+            self._discard_erased()
+            self._erasure_count = erasure_count
+
+    def _count_new_rows(self, table: ShapeTable, count: int) -> None:
+        table.reserve(count)
+        for start in range(table.next_row, count, BLOCK_ROWS):
+            rows = np.arange(start, min(start + BLOCK_ROWS, count))
+            is_unknown = (table.codes[rows] == 0) & ~self._get_erased(table)[rows]
+            table.assign(self._read_shapes(table, self._select_plain(table, rows[is_unknown])))
+
+            if len(plain_rows := rows[table.codes[rows] > 0]):
+                self._add_names(table, table.add(plain_rows, self._find_owners(table, plain_rows)))
+            table.next_row = start + len(rows)
+
+    def _discard_erased(self) -> None:
+        """Subtract the erased rows: labels, types and the names of properties are content."""
+        previous_count = self._removal_count
+        self._discard_erased_provenance()
+        for table in (self._nodes, self._relations):
+            erased = np.flatnonzero(self._get_erased(table)[: table.next_row])
+            self._remove_rows(table, erased[table.codes[erased] > 0])
+
+        if self._removal_count != previous_count:
+            for cache in (self._by_audience, self._by_viewer, self._catalogs):
+                cache.clear()
+            for table in (self._nodes, self._relations):
+                self._add_names(table, table.counts)
+
+    def _discard_erased_provenance(self) -> None:
+        """Read again the relations that an erasure leaves without properties, since no column marks these."""
+        table = self._relations
+        codes = [code for code, (types, properties) in table.shapes.items() if properties and types[0] in LASTING]
+        if not codes:
+            return
+
+        shapes = self._read_shapes(table, np.flatnonzero(np.isin(table.codes, codes)))
+        emptied = {row: shape for row, shape in shapes.items() if not shape[1]}
+        rows = np.fromiter(emptied, np.int64)
+        self._remove_rows(table, rows)
+        table.assign(emptied)
+        table.add(rows, self._find_owners(table, rows))
+
+    def _remove_rows(self, table: ShapeTable, rows: Numbers) -> None:
+        if len(rows):
+            table.remove(rows, self._find_owners(table, rows))
+            self._removal_count += len(rows)
+
+    def _read_shapes(self, table: ShapeTable, rows: Numbers) -> dict[int, Shape]:
+        shapes: dict[int, Shape] = {}
+        for start in range(0, len(rows), _ROWS_PER_READ):
+            part = rows[start : start + _ROWS_PER_READ].tolist()
+            with self._journal.read_connection() as db:
+                index = ItemIndex(db)
+                if table is self._nodes:
+                    for item in self._columns.read_items(index, part).values():
+                        shapes[item.dense] = (item.labels, tuple(item.properties))
+                else:
+                    for relation in index.relations(part).values():
+                        shapes[relation.row] = ((relation.kind,), tuple(relation.properties))
+        return shapes
+
+    def _add_names(self, table: ShapeTable, uses: Iterable[ShapeUse]) -> None:
         new_names: defaultdict[_Audience, list[PlainNames]] = defaultdict(list)
-        items = (item for part in _split(versions) for item in self._columns.read_items(index, part).values())
-        node_shapes = {
-            (each.owner, each.domain, each.labels, *each.properties): each for each in items if not each.erased
-        }
-        for item in node_shapes.values():
-            names = PlainNames(True, frozenset(item.labels), node_properties=frozenset(item.properties))
-            new_names[self._find_audience(item.root)].append(names)
-        relations = (relation for part in _split(rows) for relation in index.relations(part).values())
-        shapes = {
-            (self._find_audience(each.source, each.target), each.kind, tuple(each.properties)) for each in relations
-        }
-        for audience, kind, properties in shapes:
-            names = PlainNames(True, relation_types=frozenset({kind}), relation_properties=frozenset(properties))
-            new_names[audience].append(names)
+        for code, *owners in uses:
+            labels, properties = map(frozenset, table.shapes[code])
+            if table is self._nodes:
+                names = PlainNames(True, labels, node_properties=properties)
+            else:
+                names = PlainNames(True, relation_types=labels, relation_properties=properties)
+            new_names[frozenset(self._columns.names[owner] for owner in owners if owner)].append(names)
+
         for audience, parts in new_names.items():
             old_names = self._by_audience.get(audience, _NO_NAMES)
             if (names := old_names.union(*parts)) != old_names:
                 self._by_audience[audience] = names
                 self._by_viewer.clear()
 
-    def _find_audience(self, *roots: int) -> _Audience:
-        owners, domains = self._columns.column("owner"), self._columns.column("domain")
-        return frozenset(
-            self._columns.names[owners[root]] for root in roots if DOMAINS[domains[root]] != "organization"
-        )
+    def _get_erased(self, table: ShapeTable) -> Mask:
+        return (self._columns if table is self._nodes else self._adjacency).column("erased")
 
+    def _find_roots(self, table: ShapeTable, rows: Numbers) -> list[Numbers]:
+        """Return the roots of these nodes, or those of each end of these relations."""
+        if table is self._nodes:
+            return [self._columns.column("root")[rows]]
+        return [self._adjacency.column(end)[rows] for end in ("source", "target")]
 
-def _split(numbers: Numbers) -> Iterator[list[int]]:
-    return (numbers[start : start + _ROWS_PER_READ].tolist() for start in range(0, len(numbers), _ROWS_PER_READ))
+    def _select_plain(self, table: ShapeTable, rows: Numbers) -> Numbers:
+        ends = [rows] if table is self._nodes else self._find_roots(table, rows)
+        is_plain = np.logical_or.reduce([self._columns.are_of_kinds(nodes, [PLAIN_KIND]) for nodes in ends])
+        plain_rows: Numbers = rows[is_plain]
+        return plain_rows
+
+    def _find_owners(self, table: ShapeTable, rows: Numbers) -> list[Numbers]:
+        owners = self._columns.column("owner")
+        domains = self._columns.column("domain")
+        return [np.where(domains[roots] == _ORGANIZATION, 0, owners[roots]) for roots in self._find_roots(table, rows)]

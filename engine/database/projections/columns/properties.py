@@ -5,6 +5,7 @@ represent exactly is marked `NOT_STORED`, and its item is read instead.
 """
 
 import math
+import mmap
 import zlib
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -47,6 +48,10 @@ _MAX_LIST_CHARACTERS = 400
 """Longest JSON of a list that is stored, such as tags. The limits of a query count longer ones for each row."""
 _ROW_BYTES, _TEXT_BYTES = 9, 80
 """Bytes per row, and per text in addition to its characters."""
+_BLOCK_ROWS = 1_024
+"""Memory is counted in blocks of rows. One without values is never written, so the system gives it no memory. A column
+therefore costs little for the nodes of other labels, which are mostly loaded one label after the other."""
+_MIN_MAPPED_ROWS = 65_536
 
 _NO_TYPE_CODES: Final = np.zeros(1, np.int8)
 _NO_NUMBERS: Final = np.zeros(1, np.float64)
@@ -73,6 +78,12 @@ class PropertyColumn:
         """The index of each text, from the first time that values are appended."""
         self._character_count = sum(map(len, texts))
         self._ranks: NDArray[np.float64] = np.empty(0, np.float64)
+        self._used_blocks = set(range(math.ceil(len(type_codes) / _BLOCK_ROWS)))
+
+    @classmethod
+    def create_absent(cls, name: str, count: int) -> "PropertyColumn":
+        """Return a column with so many rows, from 0 on, that all lack the property."""
+        return cls(name, np.zeros(count, np.int8), np.zeros(count))
 
     @classmethod
     def from_values(cls, values: Sequence[Datum]) -> "PropertyColumn | None":
@@ -100,24 +111,55 @@ class PropertyColumn:
 
     @property
     def size_bytes(self) -> int:
-        return _ROW_BYTES * len(self.type_codes) + _TEXT_BYTES * len(self.texts) + self._character_count
+        return _ROW_BYTES * _BLOCK_ROWS * len(self._used_blocks) + _TEXT_BYTES * len(self.texts) + self._character_count
 
     def without(self, is_erased: NDArray[np.bool_]) -> "PropertyColumn":
-        """Return a copy in which these versions lack the property, and which has none of their texts."""
+        """Return a column in which these versions lack the property, and which has none of their texts."""
         count = self.next_dense
-        type_codes, numbers = self.type_codes[:count].copy(), self.numbers[:count].copy()
-        type_codes[is_erased[:count]], numbers[is_erased[:count]] = ABSENT, 0
-        is_text, is_used = (type_codes == STRING) | (type_codes == STRING_LIST), np.zeros(len(self.texts), np.bool_)
+        rows = np.flatnonzero(is_erased[:count])
+        rows = rows[self.type_codes[rows] != ABSENT]
+        if not len(rows):
+            return self
+
+        type_codes, numbers = self._copy_arrays(count)
+        type_codes[rows] = ABSENT
+        numbers[rows] = 0
+
+        is_text = (type_codes == STRING) | (type_codes == STRING_LIST)
+        is_used = np.zeros(len(self.texts), np.bool_)
         indexes = numbers[is_text].astype(np.int64)
         is_used[indexes] = True
         numbers[is_text] = is_used.cumsum()[indexes] - 1
-        return PropertyColumn(self.name, type_codes, numbers, list(compress(self.texts, is_used.tolist())))
+
+        column = PropertyColumn(self.name, type_codes, numbers, list(compress(self.texts, is_used.tolist())))
+        column._used_blocks = set(self._used_blocks)
+        return column
+
+    def append_column(self, other: "PropertyColumn", start: int) -> None:
+        """Append the rows of another column from `start` on, with all its texts."""
+        type_codes = other.type_codes[start : other.next_dense]
+        if not type_codes.any():
+            self.append_absent(len(type_codes))
+            return
+
+        numbers = other.numbers[start : other.next_dense].copy()
+        is_text = (type_codes == STRING) | (type_codes == STRING_LIST)
+        numbers[is_text] = np.array(self._index_texts(other.texts))[numbers[is_text].astype(np.int64)]
+
+        rows = self._claim_rows(len(type_codes))
+        self.type_codes[rows] = type_codes
+        self.numbers[rows] = numbers
+        self.is_complete = self.is_complete and other.is_complete
+        self.next_dense = rows.stop
 
     def append_values(self, values: list[Any]) -> None:
         """Append the values of the next versions, as JSON values from the index."""
         count = len(values)
-        self._reserve(count)
-        rows = slice(self.next_dense, self.next_dense + count)
+        if all(value is None for value in values):
+            self.append_absent(count)
+            return
+
+        rows = self._claim_rows(count)
         type_codes, numbers = self.type_codes[rows], self.numbers[rows]
         type_codes[:] = [_TYPE_CODES.get(type(value), NOT_STORED) for value in values]
         for type_code in np.unique(type_codes).tolist():
@@ -125,10 +167,10 @@ class PropertyColumn:
             selected_values = [values[place] for place in places.tolist()] if len(places) < count else values
             if type_code == STRING:
                 numbers[places] = self._index_texts(selected_values)
-            elif type_code in (FLOAT, BOOLEAN):
+            elif type_code in (FLOAT, BOOLEAN) or (type_code == INTEGER and _are_exact(selected_values)):
                 numbers[places] = selected_values
             elif type_code != ABSENT:
-                encoded_values = np.array([self._encode(from_json(value)) for value in selected_values])
+                encoded_values = self._encode_json(selected_values)
                 type_codes[places], numbers[places] = encoded_values.T
                 self.is_complete = self.is_complete and not (type_codes[places] == NOT_STORED).any()
         self.next_dense += count
@@ -137,6 +179,17 @@ class PropertyColumn:
         """Append versions that do not have the property."""
         self._reserve(count)
         self.next_dense += count
+
+    def _encode_json(self, values: Sequence[Any]) -> NDArray[np.float64]:
+        """Return the type code and the number of each JSON value."""
+        rows: list[tuple[int, float]] = []
+        previous = None
+        for value in values:
+            # Neighbours mostly have the same labels.
+            is_repeated = type(value) is list and value == previous
+            rows.append(rows[-1] if is_repeated else self._encode(from_json(value)))
+            previous = value
+        return np.array(rows, np.float64)
 
     def _encode(self, value: Datum) -> tuple[int, float]:
         """Return the type code and the number of a value. Its text is added to those of the column."""
@@ -152,8 +205,23 @@ class PropertyColumn:
         missing = self.next_dense + count - len(self.type_codes)
         if missing > 0:
             added = max(missing, len(self.type_codes), 1_024)
-            self.type_codes = np.concatenate([self.type_codes, np.zeros(added, np.int8)])
-            self.numbers = np.concatenate([self.numbers, np.zeros(added)])
+            self.type_codes, self.numbers = self._copy_arrays(len(self.type_codes) + added)
+
+    def _claim_rows(self, count: int) -> slice:
+        """Return the next rows, for writing."""
+        self._reserve(count)
+        end = self.next_dense + count
+        self._used_blocks.update(range(self.next_dense // _BLOCK_ROWS, math.ceil(end / _BLOCK_ROWS)))
+        return slice(self.next_dense, end)
+
+    def _copy_arrays(self, capacity: int) -> tuple[NDArray[np.int8], NDArray[np.float64]]:
+        type_codes = _allocate_zeros(capacity, np.int8)
+        numbers = _allocate_zeros(capacity, np.float64)
+        for block in self._used_blocks:
+            rows = slice(block * _BLOCK_ROWS, min((block + 1) * _BLOCK_ROWS, self.next_dense))
+            type_codes[rows] = self.type_codes[rows]
+            numbers[rows] = self.numbers[rows]
+        return type_codes, numbers
 
     def _index_texts(self, texts: Sequence[str]) -> list[int]:
         """Return the indexes of these texts, after adding those that the column does not have yet."""
@@ -195,6 +263,18 @@ class PropertyColumn:
 _TYPE_CODES = {type(None): ABSENT, float: FLOAT, int: INTEGER, str: STRING, bool: BOOLEAN}
 
 
+def _allocate_zeros(count: int, dtype: type[np.generic]) -> NDArray[Any]:
+    """Return an array whose pages take no memory until they are written. NumPy would reuse memory, or ask for huge
+    pages."""
+    if count < _MIN_MAPPED_ROWS:
+        return np.zeros(count, dtype)
+    return np.frombuffer(mmap.mmap(-1, count * np.dtype(dtype).itemsize, access=mmap.ACCESS_COPY), dtype)
+
+
+def _are_exact(integers: Sequence[int]) -> bool:
+    return max(map(abs, integers)) <= MAX_EXACT_INTEGER
+
+
 def _encode_scalar(value: Datum) -> tuple[int, float]:
     """Return the type code and the number of a value that needs no text."""
     match value:
@@ -233,6 +313,17 @@ def as_exact_float(value: Datum) -> float | None:
 def metadata_column_name(path: Sequence[str]) -> str:
     """Return the name of the column with the value at this path in the metadata of each version."""
     return _METADATA_PREFIX + orjson.dumps(path).decode()
+
+
+def digits_column_name(name: str) -> str:
+    """Return the name of the column on disk that has the integers of a property beyond `MAX_EXACT_INTEGER`, as strings.
+    Keys often are such integers."""
+    return f"\0digits {name}"
+
+
+def find_source_property(name: str) -> str:
+    """Return the property from which the column with this name takes its values."""
+    return "metadata" if name.startswith(_METADATA_PREFIX) else name
 
 
 def find_entry(value: Datum, path: Sequence[str]) -> Datum:
