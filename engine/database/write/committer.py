@@ -90,7 +90,7 @@ class Committer:
 
     def __init__(
         self, log: RecordLog, index: ItemIndex, columns: Columns, adjacency: Adjacency, environment: Environment,
-        on_commit: Callable[[Sequence[Record]], None],
+        on_commit: Callable[[Sequence[Record]], None], key_indexes: KeyIndexes | None = None,
     ) -> None:  # fmt: skip
         self.catalog = load_catalog(index)
         columns.has_copies = self.catalog.partition != HOME
@@ -106,8 +106,8 @@ class Committer:
         self._on_commit = on_commit
         self.item_cache: VersionCache[ItemState] = VersionCache(columns, self._limits.item_memory)
         """Items that were read or written lately, for reads and for the next commands."""
-        self.key_indexes = KeyIndexes(columns)
-        self._unique_keys = CommittedKeys(columns)
+        self.key_indexes = key_indexes or KeyIndexes(columns)
+        self._unique_keys = CommittedKeys(columns, self.key_indexes)
         self.failure_count = 0
         """Commands that were not written through no fault of their own, such as on a full disk."""
         self._queue: deque[PendingCommand] = deque()

@@ -12,8 +12,8 @@ from typing import TypeAlias
 import numpy as np
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.projections.columns.key_index import KeyIndex, read_key
-from engine.database.projections.columns.visibility import Columns, isin_codes
+from engine.database.projections.columns.key_index import KeyIndex, KeyIndexes, read_key
+from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
 from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
 from engine.model.commands import CommandRequest, Curate, Principal
 from engine.model.events import IndexDeclared, ItemRecorded, ItemRetired
@@ -49,14 +49,17 @@ class CommittedKeys:
     The committer has its own hash indexes: those of queries have all labels, and any reader can lock or evict them.
     """
 
-    def __init__(self, columns: Columns) -> None:
+    def __init__(self, columns: Columns, key_indexes: KeyIndexes) -> None:
         self.columns = columns
+        self._key_indexes = key_indexes
         self._indexes: dict[IndexDefinition, KeyIndex] = {}
         self._next_dense = 1
 
     def update_indexes(self, index: ItemIndex, catalog: Catalog) -> Mapping[IndexDefinition, KeyIndex]:
         if tuple(self._indexes) != catalog.constraints:
-            self._indexes, self._next_dense = {each: KeyIndex(each.keys) for each in catalog.constraints}, 1
+            versions = self._list_current(catalog, {constraint.label for constraint in catalog.constraints}, 1)
+            self._indexes = self._key_indexes.build_for_constraints(catalog.constraints, versions, index)
+            self._next_dense = self.columns.count
         for items in self.read_current(index, catalog, {each.label for each in self._indexes}, self._next_dense):
             for constraint, key_index in self._indexes.items():
                 # Also those that the open transaction has retired: it may be rolled back.
@@ -68,14 +71,17 @@ class CommittedKeys:
         self, index: ItemIndex, catalog: Catalog, labels: Set[str], start: int
     ) -> Iterator[list[ItemState]]:
         """Yield batches of the current versions that may have one of these labels, from the dense id `start` on."""
+        versions = self._list_current(catalog, labels, start)
+        for first in range(0, len(versions), _ROWS_PER_READ):
+            yield list(self.columns.read_items(index, versions[first : first + _ROWS_PER_READ].tolist()).values())
+
+    def _list_current(self, catalog: Catalog, labels: Set[str], start: int) -> Numbers:
         columns, kind_sets = self.columns, [catalog.kinds_with_labels((label,)) for label in labels]
         mask = columns.column("died")[start:] == NEVER
         if None not in kind_sets:
             codes = {columns.codes.get(kind, -1) for kinds in kind_sets for kind in kinds or ()}
             mask &= isin_codes(columns.column("kind")[start:], list(codes))
-        versions = np.flatnonzero(mask) + start
-        for first in range(0, len(versions), _ROWS_PER_READ):
-            yield list(columns.read_items(index, versions[first : first + _ROWS_PER_READ].tolist()).values())
+        return np.flatnonzero(mask) + start
 
 
 class GroupKeys:
