@@ -22,7 +22,7 @@ _ANSWER = (
 _GRANT = "id owner recipient name validTo includesSources awaitsAcceptance sharedItems(first: 0) { totalCount }"
 _TEXT = "id ... on Memory { text } ... on Fact { text }"
 _PAGE = "pageInfo { hasNextPage endCursor }"
-_TABLE = "columns { name type } rows notices"
+_TABLE = "columns { name type } rows notices plan"
 _WAIT = "$waitForMemories: Boolean! = false"
 
 

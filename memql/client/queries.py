@@ -131,7 +131,8 @@ class AsyncQueries:
 
     async def query(self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object) -> Table:
         """Run the MemQL query `text`. The dictionary `values` and the `parameters`, which take precedence, give the
-        values of its `$names`. Raise `StatementError`, which shows the place, if it has a mistake.
+        values of its `$names`. Raise `StatementError`, which shows the place, if it has a mistake. After EXPLAIN or
+        PROFILE, the result has the `plan`.
 
         >>> db.query("MATCH (f:Fact {predicate: $name}) RETURN f.text", name="works_at").to_pandas()
         >>> db.query("MATCH (f:Fact {predicate: $name}) RETURN f.text", {"name": "works_at"})
@@ -171,7 +172,7 @@ class AsyncQueries:
                 raise ClientError(_UNSTABLE_ROWS)
             rows[skip:] = page
             if len(page) < size:
-                return Table(page.types, rows, page.notices)
+                return Table(page.types, rows, page.notices, page.plan)
 
     async def execute(self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object) -> Table:
         """Run the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `values` and `parameters` as in

@@ -28,11 +28,15 @@ class Table(Sequence[Row]):
     ...     print(row["text"])
     """
 
-    def __init__(self, types: Mapping[str, str], rows: Iterable[Row], notices: Iterable[str] = ()) -> None:
+    def __init__(
+        self, types: Mapping[str, str], rows: Iterable[Row], notices: Iterable[str] = (), plan: str | None = None
+    ) -> None:
         self.types = dict(types)
         """The MemQL type of each column."""
         self.notices = tuple(notices)
         """Notes of the server, such as why a pattern can't match."""
+        self.plan = plan
+        """The plan as text, for EXPLAIN and PROFILE."""
         self._rows = list(rows)
 
     @classmethod
@@ -40,7 +44,7 @@ class Table(Sequence[Row]):
         types = _read_types(result)
         times = result.get("timeTypes") or {}
         rows = (_parse_row(types, values, times.get(str(index))) for index, values in enumerate(result["rows"]))
-        return cls(types, rows, result["notices"])
+        return cls(types, rows, result["notices"], result.get("plan"))
 
     @property
     def columns(self) -> list[str]:
@@ -124,11 +128,14 @@ class Table(Sequence[Row]):
         count = f"{SHOWN_ROWS} of {len(self):,} rows" if len(self) > SHOWN_ROWS else f"{len(self)} rows"
         return ["1 row" if len(self) == 1 else count, *map(_to_printable, self.notices)]
 
+    def _list_plan_lines(self) -> list[str]:
+        return list(map(_to_printable, (self.plan or "").splitlines()))
+
     def __repr__(self) -> str:
         cells = self._to_cells()
         widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
         lines = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in cells)
-        return "\n".join([*lines, *self._describe()])
+        return "\n".join([*lines, *self._describe(), *self._list_plan_lines()])
 
     def _repr_html_(self) -> str:
         # Notebooks would read what stands between dollar signs as a formula, unless it has this class.
@@ -136,6 +143,8 @@ class Table(Sequence[Row]):
         header = "".join(f"<th>{cell}</th>" for cell in head)
         body = "".join("<tr>" + "".join(f"<td>{cell}</td>" for cell in row) + "</tr>" for row in rows)
         notes = "".join(f"<p>{html.escape(line)}</p>" for line in self._describe())
+        if self.plan:
+            notes += "<pre>" + html.escape("\n".join(self._list_plan_lines())) + "</pre>"
         table = f"<table><thead><tr>{header}</tr></thead><tbody>{body}</tbody></table>"
         return f'<div class="tex2jax_ignore mathjax_ignore">{table}{notes}</div>'
 

@@ -84,3 +84,14 @@ def test_types_are_inferred_previewed_and_applied(memql_db):
     with pytest.raises(ConflictError, match="Tern"):
         memql_db.apply_typedefs(text.replace("String", "Int"), force=True)
     assert memql_db.apply_typedefs(None, force=True).breaking_changes == ("All types were removed.",)
+
+
+def test_explain_and_profile_return_the_plan(memql_db):
+    assert "Boat" in memql_db.execute("EXPLAIN CREATE (:Boat)").plan
+    text = "MATCH (m:Memory) RETURN count(m) AS memories"
+    assert memql_db.query(text).plan is None
+    assert "Scan" in repr(memql_db.query(f"EXPLAIN {text}"))
+
+    profile = memql_db.query(f"PROFILE {text}")
+    assert list(profile) == [{"memories": 0}]
+    assert "Scan" in profile.plan

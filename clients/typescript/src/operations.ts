@@ -18,7 +18,7 @@ const WORK = `id title status dueAt speaker isDerived ${SENTENCES}`;
 const TASK = `${WORK} category recurrence isReminder`;
 const TEXT = "id ... on Memory { text } ... on Fact { text }";
 const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
-const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
+const TABLE = `... on MemqlResult { columns { name } rows notices plan } ${PROBLEMS}`;
 const WAIT = "$waitForMemories: Boolean! = false";
 
 function query(name: string, variables: string, fields: string, directive = ""): Operation {

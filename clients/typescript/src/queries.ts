@@ -25,12 +25,15 @@ import { toExpiry, toParameters, toPayload } from "./variables.js";
 
 export type Row = Record<string, Json>;
 
+/** The result of a statement, with the notes of the server. After EXPLAIN or PROFILE, it has the `plan` as text. */
+export type Rows<T = Row> = T[] & { notices: string[]; plan?: string };
+
 /** The current rows of a live query, and how they differ from those before. At first, all rows are `added`. */
 export type LiveRows<T = Row> = Readonly<Record<"rows" | "added" | "changed" | "removed", readonly T[]>>;
 
 type Columns = readonly { readonly name: string }[];
 type Outcome<T> = T & { readonly problems?: readonly Problem[] };
-type TableJson = Outcome<{ columns: Columns; rows: Json[][]; notices: string[] }>;
+type TableJson = Outcome<{ columns: Columns; rows: Json[][]; notices: string[]; plan: string | null }>;
 type KeyedRows = readonly { readonly key: string; readonly row: Json[]; readonly place: number | null }[];
 /** A snapshot has `columns` and `rows`; a delta has the other lists. */
 type ChangeJson = Outcome<
@@ -132,7 +135,7 @@ export class Queries {
    * Runs the MemQL query `text`, with `params` as the values of its `$names`. Throws `StatementError`, which shows the
    * place, if it has a mistake.
    */
-  async query<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
+  async query<T = Row>(text: string, params: object = {}): Promise<Rows<T>> {
     const variables = { query: text, params: toParameters(params) };
     return toRows(await this.connection.read(operations.query, variables));
   }
@@ -141,7 +144,7 @@ export class Queries {
    * Runs the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `params` as in `query`. It takes effect
    * once.
    */
-  async execute<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
+  async execute<T = Row>(text: string, params: object = {}): Promise<Rows<T>> {
     const input = { statement: text, params: toParameters(params) };
     return toRows(await this.connection.read(operations.write, { input }));
   }
@@ -234,12 +237,10 @@ export class Queries {
   }
 }
 
-function toRows<T>({ problems, columns, rows, notices }: TableJson): T[] & { notices: string[] } {
+function toRows<T>({ problems, columns, rows, notices, plan }: TableJson): Rows<T> {
   if (problems) throw new StatementError(problems);
-  return withNotices(
-    rows.map((values) => toRow<T>(columns, values)),
-    notices,
-  );
+  const list = rows.map((values) => toRow<T>(columns, values));
+  return Object.defineProperty(withNotices(list, notices), "plan", { value: plan ?? undefined });
 }
 
 /** Adds the notes of the server to a list, which still equals one without them. */

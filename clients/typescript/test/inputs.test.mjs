@@ -28,6 +28,8 @@ test("a Date is a time in Cypher, and finds the text that it was stored as befor
   const sales = await shop.query("MATCH (s:Sale) WHERE s.at >= $at RETURN s.at AS at ORDER BY at", { at });
   assert.deepEqual([...sales], [{ at: at.toJSON() }, { at: "2027-01-01T00:00:00Z" }]);
   assert.match(sales.notices[0], /a string was compared/);
+  assert.equal(sales.plan, undefined);
+  assert.match((await shop.query("EXPLAIN MATCH (s:Sale) RETURN s.at")).plan, /Scan/);
   const map = { at: "2026-05-04", $types: { at: "date" } };
   const rows = await shop.query("RETURN $at.year AS year, $map AS map", { at, map });
   assert.deepEqual([...rows], [{ year: 2026, map }]);
