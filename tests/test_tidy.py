@@ -59,7 +59,8 @@ THIRD_PARTIES_OF_CLIENT = {
     "httpx": ("memql.client",),
     "pydantic": ("memql.client.core.values",),
     "pytest": ("memql.client.pytest_plugin",),
-    **dict.fromkeys(("networkx", "pandas", "polars", "pyarrow"), ("memql.client.table",)),
+    **dict.fromkeys(("networkx", "pandas", "polars"), ("memql.client.table",)),
+    "pyarrow": ("memql.client.table", "memql.client.tables.sources"),
 }
 """The modules of the client that may import a library. An adapter may import its framework."""
 

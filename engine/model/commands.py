@@ -505,11 +505,13 @@ class Curate(Command):
 
 
 class Undo(Command):
-    """Undo the record at `position`, with others of its principal up to `through`, or a `run` of consolidation."""
+    """Undo the record at `position`, with others of its principal up to `through`, or a `run` of consolidation, or
+    the deletion of the nodes with `item_ids`."""
 
     position: int | None = None
     through: int | None = None
     run: str | None = None
+    item_ids: tuple[str, ...] | None = None
     reason: str | None = None
 
 

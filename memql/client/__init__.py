@@ -36,6 +36,7 @@ from .grants import Grant
 from .results import Added, Change, Changes, Erased, Hit, Hits, Item, LaterSentence, Profile
 from .retention import RetentionPreview, RetentionTemplate
 from .table import LiveTable, Table
+from .tables.results import TableChange, TableError
 from .tool_definitions import Tool
 from .tools_sync import Tools
 from .tracked_items import Amount, Goal, GoalPeriod, Sentence, Task, Thread
@@ -65,6 +66,6 @@ __all__ = [
     "DisconnectedError", "Document", "DocumentChange", "Erased", "ExpectedLine", "ForbiddenError", "Goal", "GoalPeriod",
     "Grant", "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError",
     "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
-    "RetentionTemplate", "Retries", "Sentence", "ServerBusyError", "StatementError", "Table", "Task", "Thread", "Tool",
-    "Tools", "TypeAccess", "TypedefsChange", "UnavailableError", "User",
+    "RetentionTemplate", "Retries", "Sentence", "ServerBusyError", "StatementError", "Table", "TableChange",
+    "TableError", "Task", "Thread", "Tool", "Tools", "TypeAccess", "TypedefsChange", "UnavailableError", "User",
 ]  # fmt: skip

@@ -8,7 +8,7 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from numbers import Integral
 from pathlib import Path
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING, Literal, Self
 from uuid import UUID
 
 import httpx
@@ -20,6 +20,13 @@ from .local_server import PRIVATE_SETTINGS, LocalServer, to_options
 from .queries_sync import Queries
 from .results import Item
 from .retention import RetentionPreview, RetentionTemplate
+from .table_writer_sync import TableWriter
+from .tables.fields import FieldNames
+from .tables.progress import choose_callback
+from .tables.results import TableChange
+from .tables.rows import Rows
+from .tables.sources import read_cells
+from .tables.values import create_converter
 from .typedefs import TypedefsChange
 from .user_sync import User
 
@@ -182,6 +189,44 @@ class Database(Queries):
         """
         variables = {"input": {"text": text, "dryRun": preview, "force": force}}
         return TypedefsChange.parse((self._connection.execute(operations.APPLY_TYPEDEFS, variables))["result"])
+
+    def sync_table(
+        self,
+        type_name: str,
+        rows: object,
+        *,
+        key: str = "id",
+        columns: Mapping[str, str | None] | None = None,
+        delete: bool = False,
+        force: bool = False,
+        preview: bool = False,
+        owner: str | None = None,
+        progress: Callable[[int, int], object] | bool | None = None,
+        decimal: Literal[".", ","] | None = None,
+        date_order: Literal["dmy", "mdy"] | None = None,
+        time_zone: str | ZoneInfo | None = None,
+        encoding: str | None = None,
+    ) -> TableChange:
+        """Make the nodes of the type `type_name` equal to `rows`: the path of a CSV or Parquet file, a data frame, an
+        SQL cursor, or dictionaries. The field `key` identifies a row. Only what differs is written, and with `preview`
+        nothing. Raise `TableError` before any write if a row is bad.
+
+        >>> db.apply_typedefs("type Customer @node { code: String! @unique }")
+        >>> db.sync_table("Customer", [{"code": "ALFKI"}], key="code").created
+
+        `columns` maps names of columns to fields, or to None to leave them out. With `delete`, nodes that the table
+        lacks are deleted; if these are most, that needs `force`. `owner` has the nodes of private types, by default the
+        caller. `progress` turns the bar on or off, or is called with the numbers of written and of all changes.
+        `decimal`, `date_order`, `time_zone` and `encoding` say how to read what a file leaves open.
+        """
+        tables = (self._connection.execute(operations.TABLES, {}))["result"]["tables"]
+        names = FieldNames(tables["types"], type_name, columns or {})
+        converter = create_converter(tables, decimal, date_order, time_zone)
+        checked_rows = Rows(read_cells(rows, names.is_known, encoding), names, key, converter)
+
+        owner = tables["caller"] if owner is None else str(owner)
+        writer = TableWriter(self._connection, checked_rows, owner, choose_callback(progress))
+        return writer.run(delete=delete, force=force, preview=preview)
 
     @property
     def url(self) -> str:

@@ -187,6 +187,7 @@ RETENTION_PREVIEW = _query(
     f"retentionPreview(rule: $rule, first: $first) {{ query itemCount isCountExact derivedCount items {{ {_ITEM} }} }}",
 )
 TYPEDEFS = Document("Typedefs", "query Typedefs { result: typedefs { text } }")
+TABLES = Document("Tables", "query Tables { result: typedefs { tables } }")
 INFER_TYPEDEFS = Document("InferTypedefs", "query InferTypedefs { result: typedefs { inferred } }")
 
 APPLY_TYPEDEFS = _mutation(
@@ -205,6 +206,7 @@ REMOVE_DOCUMENT = _mutation("removeDocument", "... on RemoveDocumentPayload { re
 CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
 CORRECT_TASK = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ ... on Task {{ {_TASK} }} }} }}")
 PIN = _mutation("pinItem", f"... on PinItemPayload {{ item {{ {_VERSION} }} }}", has_key=False)
+UNDO = _mutation("undo", "... on UndoPayload { position }")
 UNDO_CHANGE = _mutation("undoChange", "... on UndoChangePayload { position undone }", has_key=False)
 FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
 FORGET_WITH_REPEATS = _mutation(

@@ -53,6 +53,11 @@ class Client:
         """The journal of a partitioned tenant that gave the last response, and to which its positions belong."""
 
     @property
+    def http(self) -> httpx.AsyncClient:
+        """The connection with its key and other headers, for commands that use the Python client."""
+        return self._http
+
+    @property
     def url(self) -> str:
         return str(self._http.base_url).rstrip("/")
 

@@ -22,6 +22,7 @@ MEMORY, QUERY_FILES, SETUP, MAINTENANCE = "Memory", "Queries in files, and typed
 COMMANDS: tuple[tuple[str, str, str], ...] = (
     (MEMORY, "serve", "serve.serve"),
     (MEMORY, "import", "import_.import_files"),
+    (MEMORY, "sync-table", "sync_table.sync_table"),
     (MEMORY, "export", "export.export"),
     (MEMORY, "search", "search.search"),
     (MEMORY, "context", "context.print_context"),

@@ -10,10 +10,23 @@ from server.codegen.python_source import to_sync_module
 from tests.harness.repository import ROOT
 
 CLIENT = ROOT / "memql" / "client"
-MODULES = ("core/transport", "connection", "context", "conversation", "queries", "tools", "user", "database")
+MODULES = (
+    "core/transport",
+    "connection",
+    "context",
+    "conversation",
+    "queries",
+    "table_writer",
+    "tools",
+    "user",
+    "database",
+)
 REPLACEMENTS = (
-    (r"\bAsync(Connection|Context|Conversation|Queries|Tools|User|Database)\b", r"\1"),
-    (r"from \.(core\.transport|connection|context|conversation|queries|tools|user) import", r"from .\1_sync import"),
+    (r"\bAsync(Connection|Context|Conversation|Queries|TableWriter|Tools|User|Database)\b", r"\1"),
+    (
+        r"from \.(core\.transport|connection|context|conversation|queries|table_writer|tools|user) import",
+        r"from .\1_sync import",
+    ),
     (r"asyncio\.to_thread\(([\w.]+)\)", r"\1()"),
     (r"\baclosing\b", "closing"),
     (r"# sync only: ", ""),

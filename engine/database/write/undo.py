@@ -23,6 +23,7 @@ from engine.database.write.decide.items import check_reason
 from engine.database.write.decide.own_items import check_own_items
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import MAX_PROBLEMS
+from engine.database.write.deleted_nodes import find_deleted_nodes, find_detached_relations, is_replaced
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.limits import Limits
 from engine.model.commands import CONSOLIDATION_ID, FoldState, Principal, RecordVectors, Undo
@@ -84,6 +85,8 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
     if isinstance(command, CheckHomeUndo):
         return _check_home_undo(view, data, command, principal)
     check_reason(view, command.reason)
+    if command.item_ids is not None:
+        return _undo_deletions(view, data, command, principal)
     records = _select_records(view, data, command, principal)
     if len(records) == 1 and principal.admin and _find_types(records[0]):
         return _undo_types(data, records[0].position)
@@ -106,6 +109,29 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
     _check_result(view, result, remaining_changes, principal)
     ids = tuple(event.id for event in result.events if isinstance(event, _ChangeEvent))
     return Decision((*result.events, *(RecordUndone(record.position) for record in records)), ids)
+
+
+def _undo_deletions(view: DecisionView, data: StoredItems, command: Undo, principal: Principal) -> Decision:
+    """Restore deleted nodes with their relations. What else their records did stays as it is."""
+    if (command.position, command.through, command.run) != (None, None, None):
+        message = "this names both nodes and records"
+        raise RefusedError(invalid("BAD_SELECTION", message, "itemIds", "give `itemIds` alone"))
+    result = StagedView(view)
+    changes: dict[str, _Change] = {}
+
+    def restore(state: VersionState, deletion: _ChangeEvent) -> None:
+        changes[state.id] = _Change(state, state.died, deletion, state.died, state)
+        result.add_events([_restore(result, changes[state.id], command.reason or "")])
+
+    nodes = find_deleted_nodes(view, data, command.item_ids or (), principal)
+    for node in nodes:
+        restore(node, ItemRetired(node.id, node.root, node.dense, 0, ""))
+    for relation in find_detached_relations(result, data, nodes, principal):
+        if not is_replaced(result, relation, principal):
+            restore(relation, RelationRetired(relation.id, relation.root, relation.row, ""))
+
+    _check_result(view, result, changes, principal)
+    return Decision(tuple(result.events), tuple(changes))
 
 
 def _check_home_undo(view: DecisionView, data: StoredItems, command: CheckHomeUndo, principal: Principal) -> Decision:

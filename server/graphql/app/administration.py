@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import strawberry
 from graphql import DocumentNode, OperationDefinitionNode, find_breaking_changes, separate_operations, validate
+from strawberry.scalars import JSON
 
 from engine.database.read.read_options import ReadOptions
 from engine.runtime.refusals import unwrap
@@ -15,6 +16,8 @@ from server.graphql.policy.cost import Cost
 from server.graphql.schema_printer import format_schema
 from server.typedefs.definitions import TypeDefinitions
 from server.typedefs.inference import infer_typedefs
+from server.typedefs.parser import parse_typedefs
+from server.typedefs.table_description import describe_tables
 
 
 async def _read_text(info: ResolverInfo) -> str | None:
@@ -32,11 +35,25 @@ async def _infer(info: ResolverInfo) -> str:
     return await info.context.read(lambda builder: infer_typedefs(builder.view), options)
 
 
+async def _describe_tables(info: ResolverInfo) -> JSON:
+    options = ReadOptions(session_position=info.context.session_position)
+    text, limits = await info.context.read(
+        lambda builder: (builder.view.catalog.typedefs, builder.view.limits), options
+    )
+    types = unwrap(await asyncio.to_thread(parse_typedefs, text)) if text else None
+    return JSON(describe_tables(types, info.context.principal.id, limits))
+
+
 @strawberry.type(description="The type definitions of a tenant's own graph, from which `/graphql/app` is generated.")
 class Typedefs:
     text: str | None = strawberry.field(resolver=_read_text, description="The applied file; null if there is none.")
     schema: str | None = strawberry.field(
         resolver=_print_schema, description="The schema of `/graphql/app`, in GraphQL; null without definitions."
+    )
+    tables: JSON = strawberry.field(
+        resolver=_describe_tables,
+        description="What a client needs to sync a table: the `types` with their stored fields, the `caller`, and the "
+        "limits of values.",
     )
     inferred: str = strawberry.field(
         resolver=_infer,

@@ -1,0 +1,106 @@
+"""The command `memql sync-table`: keep the nodes of a type equal to the rows of a file."""
+
+from dataclasses import asdict
+from typing import TYPE_CHECKING, Annotated, Literal
+
+import orjson
+import typer
+
+from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
+from server.cli.output import replace_control_characters
+
+if TYPE_CHECKING:
+    from memql.client import TableChange
+    from server.cli.connection import Client
+
+_SHOWN_KEYS = 10
+
+
+def sync_table(
+    connection: ConnectionOptions,
+    type_name: Annotated[str, typer.Argument(metavar="TYPE", help="A type of the tenant's type definitions.")],
+    file: Annotated[str, typer.Argument(metavar="FILE", help="The table, as CSV, TSV or Parquet.")],
+    key: Annotated[str, typer.Option(metavar="FIELD", help="The field that identifies a row.")] = "id",
+    column: Annotated[
+        list[str] | None,
+        typer.Option(metavar="NAME=FIELD", help="The field of a column; NAME= leaves it out. May be repeated."),
+    ] = None,
+    delete: Annotated[bool, typer.Option("--delete", help="Delete the nodes that the table lacks.")] = False,
+    force: Annotated[bool, typer.Option("--force", help="Delete them even if they are most of all.")] = False,
+    dry_run: Annotated[bool, typer.Option("--dry-run", help="Show what would change, and write nothing.")] = False,
+    owner: Annotated[
+        str | None, typer.Option(metavar="NAME", help="Who has the nodes of private types. Default: yourself.")
+    ] = None,
+    decimal: Annotated[
+        Literal[".", ","] | None, typer.Option(metavar="MARK", help="The decimal mark: a point or a comma.")
+    ] = None,
+    date_order: Annotated[
+        Literal["dmy", "mdy"] | None, typer.Option(metavar="ORDER", help="How to read 01/02/2026: dmy or mdy.")
+    ] = None,
+    time_zone: Annotated[
+        str | None, typer.Option(metavar="ZONE", help="The zone of times without one, such as Europe/Lisbon.")
+    ] = None,
+    encoding: Annotated[
+        str | None, typer.Option(metavar="NAME", help="Encoding of a file that is not Unicode, such as cp1251.")
+    ] = None,
+    as_json: Annotated[bool, typer.Option("--json", help="Print the keys of all changed rows as JSON.")] = False,
+) -> None:
+    """Keep the nodes of a type equal to the rows of a file.
+
+    Values are converted by the type's fields, and foreign keys become relations. All rows are checked first, and only
+    what differs is written.
+
+    Exit codes: 0 done · 1 the table has an error or was refused · 4 it stopped after it had written.
+
+    [bold]memql sync-table Film films.csv --key id --delete --dry-run[/bold]
+    """
+    from memql.client import AsyncDatabase, ClientError
+
+    columns = dict(map(_parse_column, column or ()))
+
+    async def send(client: "Client") -> "TableChange | ClientError":
+        database = AsyncDatabase.connect(client.url, tenant=client.tenant, http=client.http)
+        try:
+            return await database.sync_table(
+                type_name,
+                file,
+                key=key,
+                columns=columns,
+                delete=delete,
+                force=force,
+                preview=dry_run,
+                owner=owner,
+                decimal=decimal,
+                date_order=date_order,
+                time_zone=time_zone,
+                encoding=encoding,
+            )
+        except ClientError as error:  # A server in this process must be closed in order.
+            return error
+
+    result = connection.run("sync-table", send)
+    if isinstance(result, ClientError):
+        notes = getattr(result, "__notes__", [])
+        exit_with_problems([*str(result).splitlines(), *notes], ExitCode.PARTLY if notes else ExitCode.FAILED)
+
+    if as_json:
+        typer.echo(orjson.dumps(asdict(result), default=str, option=orjson.OPT_PASSTHROUGH_DATETIME))
+    elif dry_run:
+        _print_preview(result)
+    else:
+        typer.echo(result)
+
+
+def _parse_column(assignment: str) -> tuple[str, str | None]:
+    name, equals, field = assignment.rpartition("=")
+    if not equals:
+        raise typer.BadParameter(f"{assignment!r} has no field: write NAME=FIELD", param_hint="--column")
+    return name, field or None
+
+
+def _print_preview(change: "TableChange") -> None:
+    typer.echo(f"would be {change}")
+    for name in ("created", "updated", "restored", "deleted", "missing"):
+        if keys := getattr(change, name):
+            rest = ", …" if len(keys) > _SHOWN_KEYS else ""
+            typer.echo(replace_control_characters(f"  {name}: {', '.join(map(str, keys[:_SHOWN_KEYS]))}{rest}"))
