@@ -55,8 +55,11 @@ def db(memql_db):
     return prepare(memql_db)
 
 
-def read_position(db):
-    return db.graphql('{ memql(query: "RETURN 1") { ... on MemqlResult { position } } }')["memql"]["position"]
+def read_history(db):
+    """Return all versions of films and their relations. The journal's position also moves with background work."""
+    nodes = db.query("MATCH (f:Film) WITH HISTORY RETURN id(f), retired_at(f)")
+    relations = db.query("MATCH (:Film)-[r]-() WITH HISTORY RETURN id(r), retired_at(r)")
+    return sorted(map(str, [*nodes, *relations]))
 
 
 def read_links(db):
@@ -64,19 +67,19 @@ def read_links(db):
 
 
 def list_problems(db, rows, **options):
-    position = read_position(db)
+    history = read_history(db)
     with pytest.raises(TableError) as error:
         db.sync_table("Film", rows, **options)
-    assert read_position(db) == position
+    assert read_history(db) == history
     return [(problem.code, problem.place) for problem in error.value.problems]
 
 
 def test_only_differences_are_written(db):
     rows = [FILMS[0] | {"price": None}, FILMS[1] | {"director_id": 7}, FILMS[2], {"id": 4, "title": "New"}]
-    position = read_position(db)
+    history = read_history(db)
     assert db.sync_table("Film", FILMS).unchanged_count == 3
     preview = db.sync_table("Film", rows, preview=True)
-    assert (preview.created, preview.updated, read_position(db)) == ((4,), (1, 2), position)
+    assert (preview.created, preview.updated, read_history(db)) == ((4,), (1, 2), history)
 
     reports = []
     assert db.sync_table("Film", rows, progress=lambda *counts: reports.append(counts)) == preview

@@ -130,6 +130,15 @@ def test_erasure_removes_its_names_and_keeps_the_rest(directory):
         check_films(tenant)
 
 
+def test_relation_that_outlasts_an_erasure_loses_its_names(directory):
+    with open_tenant(directory) as tenant:
+        query(tenant, "MATCH (n:Zanzibar), (f:Film {id: 2}) CREATE (n)-[:DERIVED_FROM {wombat: 2}]->(f)", ANA)
+    with open_tenant(directory) as tenant:
+        erase_private_node(tenant)
+        assert tenant.catalog_for(ANA).plain_names.relation_properties == {"gap"}
+    assert not find_secrets(directory.rglob("*"))
+
+
 def test_files_from_before_an_erasure_are_purged_at_the_start(directory):
     contents = {path: path.read_bytes() for path in list_files(directory)}
     with open_tenant(directory) as tenant:
