@@ -8,12 +8,14 @@ from typing import Annotated, Any, ClassVar, Literal, Self
 from pydantic import (
     BeforeValidator,
     Field,
+    InstanceOf,
     PlainSerializer,
     SerializerFunctionWrapHandler,
     model_serializer,
     model_validator,
 )
 
+from engine.model.bulk_rows import BulkRows
 from engine.model.references import Domain, FrozenModel, ItemReference, Reference
 from engine.model.write_budget import WriteBudget
 from memql.catalog.catalog import PROPERTY_NAME, STATE
@@ -492,7 +494,7 @@ class Curate(Command):
 
     Requests with equal `statement` and `parameters` are the same. The steps were computed at the position `read_at`; if
     an item or relation in `read` has changed since, or one of `absences` has appeared, the command is refused.
-    `new_ids` are for what the first steps create.
+    `new_ids` are for what the first steps create. The rows of `bulk` count as steps before all others.
     """
 
     statement: str
@@ -502,6 +504,7 @@ class Curate(Command):
     steps: tuple[Command, ...] = Field(exclude=True)
     absences: Absences | None = Field(None, exclude=True)
     new_ids: tuple[str, ...] = Field((), exclude=True)
+    bulk: InstanceOf[BulkRows] | None = Field(None, exclude=True)
 
 
 class Undo(Command):

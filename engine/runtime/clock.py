@@ -3,12 +3,14 @@
 import os
 import time
 import uuid
+from collections.abc import Callable, Sequence
 from functools import lru_cache
 from typing import Protocol
 
 _DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 """The digits of Crockford's base 32."""
 _DIGIT_OF_BYTE = _DIGITS.encode() * 8
+_DIGIT_PAIRS = [first + second for first in _DIGITS for second in _DIGITS]
 ULID_ENTROPY_BYTES = 16
 """Random bytes of a ULID, one for each of its random digits."""
 
@@ -81,3 +83,14 @@ def create_uuid(clock: Clock) -> str:
 def generate_id(prefix: str, timestamp: int, entropy: bytes) -> str:
     """Return a public id: the prefix of its kind and a ULID, so that the ids of a kind sort by creation time."""
     return f"{prefix}_{ulid(timestamp, entropy)}"
+
+
+def generate_ascending_ids(prefixes: Sequence[str], timestamp: int, draw_entropy: Callable[[int], bytes]) -> list[str]:
+    """Return an id with each of these prefixes. Up to 1,024 share their random digits, and count up in the last two:
+    such ids are inserted into an index faster, and take little space in a compressed record."""
+    ids: list[str] = []
+    for start in range(0, len(prefixes), len(_DIGIT_PAIRS)):
+        stem = ulid(timestamp, draw_entropy(ULID_ENTROPY_BYTES - 2))
+        part = prefixes[start : start + len(_DIGIT_PAIRS)]
+        ids += [f"{prefix}_{stem}{pair}" for prefix, pair in zip(part, _DIGIT_PAIRS, strict=False)]
+    return ids

@@ -235,8 +235,8 @@ class Tenant:
 
     def _ids(self, roots: Sequence[int]) -> list[str]:
         with self.journal.read_connection() as db:
-            items = ItemIndex(db, self._names).items(roots)
-        return [items[root].id for root in roots]
+            ids = ItemIndex(db, self._names).item_ids(roots)
+        return [ids[root] for root in roots]
 
     @property
     def position(self) -> int:

@@ -2,10 +2,12 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 from typing import Any
 
 from engine.database.query.batch import Batch
 from engine.database.query.errors import locate_refusal
+from engine.model.bulk_rows import BulkRows
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
     Absences,
@@ -29,6 +31,7 @@ _COMMAND_TYPES: Mapping[str, type[NewItem]] = {
     command_type.kind_name: command_type
     for command_type in (Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity)
 }
+_COMPOUND_TYPES = frozenset({Node, Relation, Path, list, dict})
 _ITEM_FIELDS = frozenset({"owner", "domain", "external_key", "metadata"})
 _PROPERTY_FIELDS = frozenset(
     {"due_at", "remind_at", "happened_from", "happened_to", "payload", "ends", "on_existing_key"}
@@ -60,6 +63,12 @@ class Draft:
     hints: dict[int, str] = field(default_factory=dict)
     """What to add if the command with that number is invalid."""
     result_rows: list[tuple[Any, ...]] = field(default_factory=list)
+    bulk: BulkRows | None = None
+    """What is created without commands. Its rows are the first steps, also in `spans`."""
+
+    @property
+    def step_count(self) -> int:
+        return len(self.commands) + (len(self.bulk.rows) if self.bulk else 0)
 
     def add_command(self, command: Command, span: Span) -> str:
         """Add a command, and return the reference to what it creates or finds."""
@@ -105,6 +114,10 @@ def parse_step(command_type: type[Command] | str, body: Mapping[str, Any], span:
 def find_ids(values: Iterable[Datum]) -> Iterator[str]:
     """Yield the ids of all items and relations in these values. Rows often share a list, which is read once."""
     pending, visited = list(values), set()
+    if set(map(type, pending)) == {dict}:  # The rows of a load: most have only scalars.
+        maps = dict(zip(map(id, pending), pending, strict=True)).values()
+        if _COMPOUND_TYPES.isdisjoint(map(type, chain.from_iterable(map(dict.values, maps)))):
+            return
     while pending:
         value = pending.pop()
         if type(value) in (Node, Relation):

@@ -34,6 +34,7 @@ from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Li
 from engine.model.events import (
     IndexDeclared,
     ItemRecorded,
+    ItemRetired,
     RelationRecorded,
     RelationRetired,
     TypesDeclared,
@@ -176,6 +177,15 @@ class CommitGroup:
         )
         return list(items.values()), list(relations.values())
 
+    def are_current(self, versions: Sequence[int]) -> bool:
+        numbers = np.array(versions, np.int64)
+        if (self.columns.column("died")[numbers] != NEVER).any() or self.columns.column("erased")[numbers].any():
+            return False
+        # An erasure is alone in its group.
+        events = (event for record in self.records for event in record.events)
+        changed_roots = {event.root for event in events if isinstance(event, ItemRecorded | ItemRetired)}
+        return changed_roots.isdisjoint(self.columns.column("root")[numbers].tolist())
+
     def stream_items(self, stream: int, last: int = 0) -> list[int]:
         columns = self.columns
         versions = columns.by_stream.find([stream], columns.count)[-last:]
@@ -269,6 +279,7 @@ class CommitGroup:
         command = request.command
         if not isinstance(command, EraseItem | Undo | RecordVectors | CopyRecord):
             self.read_items = self._read_link_targets(command)
+            self._read_bulk_ends(request)
             return decide(self, request)
         data = StoredItems(self.index, self.columns, self.adjacency, self.catalog, self.record)
         match command:
@@ -292,6 +303,13 @@ class CommitGroup:
         query = "SELECT current FROM ids WHERE id IN (SELECT value FROM json_each(?))"
         versions = [dense for (dense,) in self.index.db.execute(query, (orjson.dumps(ids).decode(),))]
         return {item.id: item for item in self._read_newest(versions) if not item.retired}
+
+    def _read_bulk_ends(self, request: CommandRequest) -> None:
+        """Read the stored ends of a bulk write in one query, if a rule will look at each of them."""
+        bulk = request.command.bulk if isinstance(request.command, Curate) else None
+        if bulk and (self.catalog.types.nodes or self.catalog.partitions or request.principal.is_end_user):
+            items = (*self.read_items.values(), *self._read_newest(bulk.read_versions))
+            self.items_by_root.update((item.root, item) for item in items if not item.retired)
 
     def _read_newest(self, dense_ids: Sequence[int]) -> Iterable[ItemState]:
         """Return these versions, each the newest of its item, if they exist."""

@@ -1,6 +1,7 @@
 """The view on which a command is decided while others are committed. It notes all that is read, for the check in
 `prepared_decision`. A decision whose reads have changed is discarded, so the view needs no snapshot, and can cache."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -84,6 +85,10 @@ class TrackingView(CommitGroup):
     def versions_after(self, position: int) -> tuple[list[ItemState], list[RelationState]]:
         self.reads.is_complete = False
         return [], []
+
+    def are_current(self, versions: Sequence[int]) -> bool:
+        self.reads.is_complete = False
+        return False
 
     def is_granted(self, version: ItemState, principal: Principal) -> bool:
         self.reads.is_complete = False

@@ -3,7 +3,7 @@
 There is one object for each node and relation, which is changed in place. Nothing is stored before the commit.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -18,7 +18,7 @@ from engine.database.read.draft_view import create_draft_view
 from engine.database.read.read_view import ReadView
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.model.write_budget import WriteBudget
-from engine.runtime.clock import ULID_ENTROPY_BYTES, generate_id
+from engine.runtime.clock import ULID_ENTROPY_BYTES, generate_ascending_ids, generate_id
 from memql.errors import Span
 from memql.types.graph_values import Change, Datum, Node, Path, Relation
 from memql.types.plain_nodes import PLAIN_KIND
@@ -47,7 +47,7 @@ class DraftGraph(LazyGraph):
         self,
         view: ReadView,
         entropy: Callable[[int], bytes],
-        known_ids: Iterable[str],
+        known_ids: Sequence[str],
         suggest_batches: Callable[[], str],
     ) -> None:
         self.suggest_batches = suggest_batches
@@ -56,6 +56,7 @@ class DraftGraph(LazyGraph):
         self._now = view.scope.valid_at or 0
         super().__init__(self.stored, self._now, entropy)
         self._draw_entropy, self._known_ids = entropy, iter(known_ids)
+        self.is_repeated = bool(known_ids)
         self.edits: dict[str, Edit] = {}
         """By id, in the order of the first change."""
         self.budget = WriteBudget(view.limits.write_bytes)
@@ -126,6 +127,10 @@ class DraftGraph(LazyGraph):
         if len(self.edits) > (maximum := self.stored.limits.curated_steps):
             message = f"the statement would write more than {maximum:,} nodes and relations"
             raise limit_error("curated_steps", message, self.suggest_batches())
+
+    def generate_ids(self, prefixes: Sequence[str]) -> list[str]:
+        """Return an id with each of these prefixes, for rows that are created in bulk."""
+        return generate_ascending_ids(prefixes, self._now, self._draw_entropy)
 
     def _generate_id(self, prefix: str) -> str:
         known_id = next(self._known_ids, None)

@@ -81,27 +81,13 @@ class PatternMatcher:
         return max(range(len(nodes)), key=lambda each: (len(inputs[0].node_values[each]), len(self._labels[each])))
 
     def _fits(self, node: Node, position: int, row: MergeInput) -> bool:
-        return self._has_labels(node, position) and _has_values(node, row.node_values[position])
-
-    def _has_labels(self, node: Node, position: int) -> bool:
-        return all(label in node.labels or label == node.kind for label in self._labels[position])
+        return _has_labels(node, self._labels[position]) and _has_values(node, row.node_values[position])
 
     # Nodes
 
     def _find_stored(self, position: int, names: tuple[str, ...], inputs: Sequence[MergeInput]) -> list[list[Node]]:
-        graph, view = self._graph, self._graph.stored
-        kinds = view.catalog.kinds_with_labels(self._labels[position])
         values = [[row.node_values[position][name] for name in names] for row in inputs]
-        candidates = find_by_values(view, kinds, names, values, graph.check)
-        distinct_lists = {id(versions): versions for versions in candidates}
-        numbers = [dense for versions in distinct_lists.values() for dense in versions]
-        self._execution.count(len(numbers))
-        nodes = graph.nodes(np.array(numbers, np.int64))
-        labelled = {node.state.dense: node for node in nodes if node and self._has_labels(node, position)}
-        lists = {
-            key: [labelled[each] for each in versions if each in labelled] for key, versions in distinct_lists.items()
-        }
-        return [lists[id(versions)] for versions in candidates]
+        return find_stored_nodes(self._execution, self._graph, self._labels[position], names, values)
 
     def _find_written(self, names: tuple[str, ...], key: tuple[object, ...]) -> Iterable[Node]:
         log = self._graph.node_log
@@ -158,6 +144,32 @@ class PatternMatcher:
             ends: Sequence[NodeTemplate] = self._path.nodes[position : position + 2]
             roots = frozenset(row.bound[end.variable].state.root for end in ends if end.variable in row.bound)
             self._absences.relations.add((relation.kind, roots))
+
+
+def find_stored_nodes(
+    execution: QueryExecution,
+    graph: DraftGraph,
+    labels: Sequence[str],
+    names: tuple[str, ...],
+    values: Sequence[Sequence[Datum]],
+) -> list[list[Node]]:
+    """Return for each row of values the stored nodes with these labels that may have them in the properties `names`."""
+    kinds = graph.stored.catalog.kinds_with_labels(labels)
+    candidates = find_by_values(graph.stored, kinds, names, values, graph.check)
+    distinct_lists = {id(versions): versions for versions in candidates}
+    numbers = [dense for versions in distinct_lists.values() for dense in versions]
+    execution.count(len(numbers))
+
+    nodes = graph.nodes(np.array(numbers, np.int64))
+    labelled = {node.state.dense: node for node in nodes if node and _has_labels(node, labels)}
+    lists = {
+        key: [labelled[dense] for dense in versions if dense in labelled] for key, versions in distinct_lists.items()
+    }
+    return [lists[id(versions)] for versions in candidates]
+
+
+def _has_labels(node: Node, labels: Iterable[str]) -> bool:
+    return all(label in node.labels or label == node.kind for label in labels)
 
 
 def _has_values(entity: Entity, values: Mapping[str, Datum]) -> bool:

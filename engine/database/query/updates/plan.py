@@ -1,7 +1,7 @@
 """Run a plan with updating clauses to its end, before anything is committed: a RETURN that fails writes nothing."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import dropwhile
 from typing import NamedTuple
 
@@ -10,11 +10,13 @@ from engine.database.query.draft import Draft, find_ids
 from engine.database.query.errors import limit_error, query_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.plan_runner import collect_rows, run_operator
+from engine.database.query.updates.bulk.statement import draft_in_bulk
 from engine.database.query.updates.clauses import ClauseRunner, Findings
 from engine.database.query.updates.commands import add_commands
 from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.merge import Bindings
 from engine.database.query.updates.values import ACCESS_HINT
+from engine.model.bulk_rows import NewNode
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM
 from memql.compiler import CompiledQuery
 from memql.ir import updates
@@ -54,7 +56,8 @@ def read_transaction_rows(execution: QueryExecution, compiled: CompiledQuery) ->
     size = execution.constant(clause.rows)
     if type(size) is not int or size < 1:
         raise query_error("Q213", "a transaction has at least 1 row", clause.rows.span, "write OF 1000 ROWS")
-    return RowBatch(list(_read_rows(execution, operator, Draft(UNIT))), execution.view.position), size
+    rows = _list_rows(execution, operator, _read_batches(execution, operator, UNIT), Draft(UNIT))
+    return RowBatch(rows, execution.view.position), size
 
 
 def draft_updates(
@@ -63,6 +66,7 @@ def draft_updates(
     """Return the commands of the statement, and the rows of its RETURN. A `batch` replaces the rows before the
     first write."""
     draft, runner = Draft(UNIT, position=graph.stored.position), ClauseRunner(execution, graph)
+    findings = runner.findings
     monotonic = execution.monotonic or float
     started_at = monotonic()
     for operator in compiled.write_operators:
@@ -73,36 +77,55 @@ def draft_updates(
                 {variable: graph.refresh(value, batch.read_at) for variable, value in row.items()} for row in batch.rows
             ]
             draft.read_ids.update(find_ids(value for row in rows for value in row.values()))
+            batches = [_create_batch(rows)]
         else:
-            rows = list(_read_rows(execution, operator, draft))
-        rows = runner.run(operator.clauses, rows)
-        columns = {variable: Values([row[variable] for row in rows]) for variable in (rows[0] if rows else ())}
-        draft.rows, draft.has_rows = Batch(len(rows), columns), draft.has_rows or bool(rows)
-        execution.costs[id(operator)] = len(rows), monotonic() - started_at
+            batches = list(_read_batches(execution, operator, draft.rows))
+
+        is_only_write = operator is compiled.write_operators[-1] and not (graph.edits or findings.merged_ids)
+        if is_only_write and (bulk_findings := draft_in_bulk(execution, graph, compiled, batches, draft)):
+            findings = bulk_findings
+        else:
+            draft.rows = _create_batch(runner.run(operator.clauses, _list_rows(execution, operator, batches, draft)))
+        draft.has_rows |= draft.rows.size > 0
+        execution.costs[id(operator)] = draft.rows.size, monotonic() - started_at
     if not isinstance(compiled.plan, operators.Update):
         _show_edits(execution, graph, compiled.plan)
         draft.result_rows = collect_rows(execution, compiled.plan, compiled.columns, draft.rows)
-    findings = runner.findings
     if batch is None:
         _check_change_count(graph, findings)
     _detach_deleted_nodes(graph, findings)
     add_commands(draft, graph)
     draft.read_ids = draft.read_ids.union(findings.merged_ids, graph.edits).difference(draft.new_ids)
     draft.absences = findings.absences
-    draft.notices = (*execution.notices, *_describe_owners(graph), *_describe_deletions(graph))
+    draft.notices = (*execution.notices, *_describe_owners(graph, draft), *_describe_deletions(graph))
     return draft
 
 
-def _read_rows(execution: QueryExecution, operator: operators.Update, draft: Draft) -> Iterator[Bindings]:
-    read_variables = used_variables(operator)
-    for batch in run_operator(execution, operator.source, draft.rows):
-        columns = batch.select(execution.required_variables[id(operator)]).columns
+def _read_batches(execution: QueryExecution, operator: operators.Update, argument: Batch) -> Iterator[Batch]:
+    for batch in run_operator(execution, operator.source, argument):
+        required = batch.select(execution.required_variables[id(operator)])
         execution.hold_rows(batch.size)
-        execution.hold_values(columns.values())
-        values = {variable: column.datums(execution.graph) for variable, column in columns.items()}
+        execution.hold_values(required.columns.values())
+        yield required
+
+
+def _list_rows(
+    execution: QueryExecution, operator: operators.Update, batches: Iterable[Batch], draft: Draft
+) -> list[Bindings]:
+    """Return the rows of the batches, and note in the draft what the operator reads of them."""
+    read_variables = used_variables(operator)
+    rows: list[Bindings] = []
+    for batch in batches:
+        values = {variable: column.datums(execution.graph) for variable, column in batch.columns.items()}
         for variable in read_variables & values.keys():
             draft.read_ids.update(find_ids(values[variable]))
-        yield from ({variable: column[row] for variable, column in values.items()} for row in range(batch.size))
+        rows += ({variable: column[row] for variable, column in values.items()} for row in range(batch.size))
+    return rows
+
+
+def _create_batch(rows: Sequence[Bindings]) -> Batch:
+    variables = rows[0] if rows else ()
+    return Batch(len(rows), {variable: Values([row[variable] for row in rows]) for variable in variables})
 
 
 def _show_edits(execution: QueryExecution, graph: DraftGraph, operator: Operator) -> None:
@@ -197,10 +220,12 @@ def suggest_transactions(compiled: CompiledQuery) -> str:
     return f"write them in batches: {text[start:middle]}CALL (*) {{ {text[middle:end]} }} IN TRANSACTIONS"
 
 
-def _describe_owners(graph: DraftGraph) -> Iterator[str]:
+def _describe_owners(graph: DraftGraph, draft: Draft) -> Iterator[str]:
     """Yield a notice if plain nodes are given to somebody without items: the script may have meant a property."""
     scope = graph.stored.scope
     owners = {node.state.owner for node in graph.new_nodes.values() if node.kind == PLAIN_KIND}
+    if draft.bulk:
+        owners.update(row.owner for row in draft.bulk.rows if isinstance(row, NewNode))
     strangers = [
         each
         for each in owners

@@ -25,9 +25,7 @@ _LINK_FIELDS = {"Goal": ("part_of",), "Task": ("part_of", "depends_on"), "Fact":
 def create_node(graph: DraftGraph, template: NodeTemplate, values: Mapping[str, Datum]) -> Node:
     principal, span = graph.stored.scope.principal, template.span
     owner = principal.id if values.get("owner") is None else values["owner"]
-    types = graph.stored.catalog.types.by_label if graph.stored.catalog.is_own_kind(template.kind) else {}
-    default_domain = next((types[each].domain for each in (template.kind, *template.labels) if each in types), "user")
-    domain = default_domain if values.get("domain") is None else values["domain"]
+    domain = find_default_domain(graph.stored.catalog, template) if values.get("domain") is None else values["domain"]
     if not (isinstance(owner, str) and owner and (principal.admin or principal.owns(owner))):
         raise query_error(
             "Q313", f"you cannot act for the owner {describe_value(owner)}", span, ACCESS_HINT.format("owner")
@@ -38,6 +36,11 @@ def create_node(graph: DraftGraph, template: NodeTemplate, values: Mapping[str, 
     defaults = {"status": "open"} if template.kind in WORK_KINDS else {}
     set_properties(graph, node, defaults | {name: value for name, value in values.items() if value is not None}, span)
     return node
+
+
+def find_default_domain(catalog: Catalog, template: NodeTemplate) -> str:
+    types = catalog.types.by_label if catalog.is_own_kind(template.kind) else {}
+    return next((types[label].domain for label in (template.kind, *template.labels) if label in types), "user")
 
 
 def set_properties(

@@ -129,6 +129,8 @@ def draft_statement(statement: WriteStatement, view: ReadView, known_ids: Sequen
 def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> Iterator[str]:
     """Yield notices of what a statement forgets without naming it, and of memories and facts that stay although they
     tell the same as what it forgets."""
+    if not draft.commands:
+        return
     dependents = [event for event in events if isinstance(event, ItemRetired) and event.reason == FOLLOWED_SOURCE]
     if dependents:
         first_items = view.last_known_items([event.root for event in dependents[:MAX_LISTED_ITEMS]])
@@ -156,7 +158,7 @@ def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult:
         return QueryResult(columns, [], view.position, compiled.notices, explain_query(compiled, stage))
     draft = draft_statement(statement, view)
     events: tuple[Event, ...] = ()
-    if draft.commands:
+    if draft.step_count:
         decision = statement.tenant.preview(_build_command(statement, draft), statement.principal)
         if isinstance(decision, Refusal):
             raise RefusedError(_locate_at_verb(decision, draft))
@@ -179,6 +181,7 @@ def _build_command(statement: WriteStatement, draft: Draft) -> Curate:
             "steps": tuple(draft.commands),
             "absences": draft.absences,
             "new_ids": draft.new_ids,
+            "bulk": draft.bulk,
         }
     )
 
@@ -227,7 +230,7 @@ def _write_draft(
     statement: WriteStatement, draft: Draft, key: str | None, budget: WriteBudget
 ) -> Receipt | Refusal | None:
     """Write the draft and return the receipt; None if there is nothing to write."""
-    if not draft.commands:
+    if not draft.step_count:
         return None
     tenant = statement.tenant
     started_at = tenant.clock.monotonic()
@@ -253,7 +256,7 @@ def build_result(statement: WriteStatement, view: ReadView, draft: Draft, receip
     """Return the rows of RETURN or, without it, how many items and relations were changed."""
     compiled, operator = statement.compiled, statement.write_operator
     notices = [*compiled.notices, *draft.notices]
-    events = _recorded_events(statement.tenant.record(receipt.position), draft) if receipt else ()
+    events = _recorded_events(receipt.record or statement.tenant.record(receipt.position), draft) if receipt else ()
     if not events:
         notices.append(NOTHING_CHANGED if receipt or draft.has_rows else NOTHING_MATCHED)
     notices += _describe_effects(view, draft, events)
@@ -261,7 +264,7 @@ def build_result(statement: WriteStatement, view: ReadView, draft: Draft, receip
     rows: list[tuple[Any, ...]] = []
     if compiled.plan is operator:
         rows = [count_actions(events)]
-    elif receipt is not None and len(ids) != len(draft.commands):
+    elif receipt is not None and len(ids) != draft.step_count:
         notices.append(RESULT_UNAVAILABLE)
     elif isinstance(operator, operators.Write):
         rows = _read_after_write(statement, view, operator, draft, ids)

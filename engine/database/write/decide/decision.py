@@ -1,6 +1,6 @@
 """The data that a decision may read (`DecisionView`), and the resulting `Decision`."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal, Protocol
 
@@ -59,6 +59,10 @@ class DecisionView(Protocol):
 
     def versions_after(self, position: int) -> tuple[list[ItemState], list[RelationState]]:
         """Return the versions of items and of relations that the records after a position hold."""
+        ...
+
+    def are_current(self, versions: Sequence[int]) -> bool:
+        """Return whether no record has ended or erased one of these committed versions."""
         ...
 
     def record(self, position: int) -> Record: ...

@@ -144,6 +144,9 @@ class StagedView:
     def versions_after(self, position: int) -> tuple[list[ItemState], list[RelationState]]:
         return self._view.versions_after(position)
 
+    def are_current(self, versions: Sequence[int]) -> bool:
+        return self._view.are_current(versions)
+
     def record(self, position: int) -> Record:
         return self._view.record(position)
 

@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping
 
 from engine.database.projections.columns.key_index import read_key
 from engine.database.write.decide import items
+from engine.database.write.decide.bulk_rows import decide_bulk_rows
 from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
 from engine.database.write.decide.staged_view import StagedView
 from engine.model.commands import (
@@ -44,7 +45,15 @@ def decide_statement(
     if command.absences and _has_appeared(view, command.absences, command.read_at, principal):
         message = "another writer has added a match while the statement ran; nothing was written"
         raise RefusedError(conflict("CHANGED", message, "", "run the statement again"))
-    staged_view, byte_size = StagedView(view), 0
+
+    statement_event = StatementExecuted(command.read_at, command.statement)
+    bulk_events = decide_bulk_rows(view, command.bulk) if command.bulk else []
+    bulk_ids = tuple(command.bulk.ids) if command.bulk else ()
+    if bulk_events and not command.steps:
+        return Decision((statement_event, *bulk_events), bulk_ids)
+
+    staged_view = StagedView(view, bulk_events)
+    byte_size = 0
     # Items are retired last, so that the other steps can still link them.
     for number, step in sorted(enumerate(command.steps), key=lambda entry: isinstance(entry[1], _RETIREMENTS)):
         staged_view.reserved_id = command.new_ids[number] if number < len(command.new_ids) else ""
@@ -59,10 +68,9 @@ def decide_statement(
                 byte_size += budget.measure_events(decision.events)
                 budget.check(byte_size)
         except RefusedError as error:
-            raise RefusedError(with_step_number(error.refusal, number)) from error
+            raise RefusedError(with_step_number(error.refusal, len(bulk_ids) + number)) from error
         staged_view.add_decision(number, decision)
-    ids = tuple(staged_view.ids[number] for number in range(len(command.steps)))
-    statement_event = StatementExecuted(command.read_at, command.statement)
+    ids = bulk_ids + tuple(staged_view.ids[number] for number in range(len(command.steps)))
     return Decision((statement_event, *staged_view.events) if staged_view.events else (), ids)
 
 
