@@ -1,6 +1,5 @@
 """Evaluate and check the properties of many rows at once."""
 
-import math
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain, repeat
 from typing import TypeAlias
@@ -12,7 +11,7 @@ from engine.model.write_budget import WriteBudget
 from memql import ir
 from memql.catalog.catalog import COMMON_PROPERTIES
 from memql.types.graph_values import Datum
-from memql.types.values import INT64, ValueMismatch, check_text, convert_value
+from memql.types.values import ValueMismatch, are_valid_scalars, convert_value
 
 Properties: TypeAlias = dict[str, Datum]
 
@@ -69,14 +68,9 @@ class PropertyReader:
 
         values = list(chain.from_iterable(map(dict.values, maps)))
         types = set(map(type, values))
-        if str in types:
-            texts = [value for value in values if type(value) is str]
-            require(max(map(len, texts)) <= self._limits.text_characters and not check_text("".join(texts)))
-        if int in types:
-            integers = [value for value in values if type(value) is int]
-            require(min(integers) in INT64 and max(integers) in INT64)
-        if float in types:
-            require(all(math.isfinite(value) for value in values if type(value) is float))
+        require(are_valid_scalars(values))
+        if self._budget.spent > self._limits.text_characters:
+            require(all(len(value) <= self._limits.text_characters for value in values if type(value) is str))
         if not types <= _SCALAR_TYPES:
             for properties in maps:
                 self._convert_lists_and_times(properties)

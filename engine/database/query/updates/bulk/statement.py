@@ -63,7 +63,7 @@ def draft_in_bulk(
     draft.bulk = BulkRows(runner.rows, ids, runner.labels, runner.relation_kinds, read_versions)
     draft.spans += runner.spans
     draft.read_ids |= read_ids
-    draft.rows = batch if compiled.plan is operator else _bind_variables(batch, runner, ids)
+    draft.rows = batch if compiled.plan is operator else _bind_variables(graph, batch, runner, ids)
     return runner.findings
 
 
@@ -105,14 +105,16 @@ def _list_reads(graph: DraftGraph, runner: BulkRunner, batch: Batch) -> tuple[se
     return ids, sorted(versions)
 
 
-def _bind_variables(batch: Batch, runner: BulkRunner, ids: Iterable[str]) -> Batch:
+def _bind_variables(graph: DraftGraph, batch: Batch, runner: BulkRunner, ids: Iterable[str]) -> Batch:
     """Return the rows with the variables of the clauses. New nodes and relations have no state yet."""
     entities: dict[Target, Entity] = dict(zip(runner.rows, map(_create_entity, runner.rows, ids), strict=True))
     columns = {
         variable: Values([entities.get(target, target) for target in targets])
         for variable, targets in runner.bindings.items()
     }
-    return batch.with_columns(columns)
+    # The stored columns of properties lack the assignments, so RETURN must read the nodes themselves.
+    matched = {variable: Values(column.datums(graph)) for variable, column in batch.columns.items()}
+    return Batch(batch.size, matched | columns)
 
 
 def _create_entity(row: NewRow, id_: str) -> Entity:
