@@ -8,7 +8,7 @@ proves that nothing else was changed.
 
 import hashlib
 import struct
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any, TypeAlias
@@ -74,11 +74,26 @@ class Record:
     ids: tuple[str, ...] = ()
     key: bytes = b""
     request: bytes = b""
+    item_events: tuple[ItemRecorded, ...] = field(init=False, compare=False, repr=False)
+    relation_events: tuple[RelationRecorded, ...] = field(init=False, compare=False, repr=False)
+    other_events: tuple[Event, ...] = field(init=False, compare=False, repr=False)
+    """The events in three groups, each in its order: a dozen readers look for one of them in every record."""
+
+    def __post_init__(self) -> None:
+        items: list[Event] = []
+        relations: list[Event] = []
+        others: list[Event] = []
+        for event in self.events:
+            group = relations if type(event) is RelationRecorded else items if type(event) is ItemRecorded else others
+            group.append(event)
+        object.__setattr__(self, "item_events", tuple(items))
+        object.__setattr__(self, "relation_events", tuple(relations))
+        object.__setattr__(self, "other_events", tuple(others))
 
     @property
     def erases_content(self) -> bool:
         """Whether the record removed content of earlier records."""
-        return not _ERASURES.isdisjoint(map(type, self.events))
+        return not _ERASURES.isdisjoint(map(type, self.other_events))
 
     @property
     def is_copy(self) -> bool:
@@ -191,6 +206,8 @@ def decode_constraints(data: Any) -> TypeConstraints:
 
 def encode_content(event: Event) -> bytes:
     """Return the bytes of a frame: the length of the JSON, the JSON, then the numbers of the vector."""
+    if type(event) is RelationRecorded and not (event.properties or event.reason):
+        return b""
     content: dict[str, Any] = {name: value for name in _CONTENT_FIELDS[type(event)] if (value := getattr(event, name))}
     if not isinstance(properties := content.get("properties", ()), tuple):  # Those of a declaration are a tuple.
         content["properties"] = properties_to_json(properties)
@@ -277,9 +294,10 @@ def chain_hash(previous: bytes, header: bytes) -> bytes:
     return hashlib.sha256(previous + header).digest()
 
 
-def _required_version(events: Iterable[Event]) -> int:
-    """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
+def _required_version(record: Record) -> int:
+    """Return the oldest record version that can hold its events, so that an older MemQL refuses only the records that
     it would misread."""
+    events = record.item_events + record.other_events
     types = set(map(type, events))
     if types & {TenantPartitioned, RecordCopied, DependentsFollowed}:
         return 8
@@ -302,22 +320,30 @@ def _required_version(events: Iterable[Event]) -> int:
     return 2 if types & {VersionsErased, RelationsErased} else 1
 
 
-def encode_record(record: Record, previous: bytes, entropy: Callable[[int], bytes]) -> StoredRecord:
-    """Encode `record` for the journal, after the record whose hash is `previous`. `entropy` returns random bytes, for
-    salts."""
-    entropy_bytes = entropy(SALT_BYTES * len(record.events))
-    salts = [entropy_bytes[start : start + SALT_BYTES] for start in range(0, len(entropy_bytes), SALT_BYTES)]
-    contents = [encode_content(event) for event in record.events]
+def _encode_frames(events: Sequence[Event], entropy: Callable[[int], bytes]) -> tuple[bytes, bytes]:
+    """Return the frames of these events, and their digests."""
+    salts = entropy(SALT_BYTES * len(events))
     frames: list[bytes] = []
-    for event, salt, content in zip(record.events, salts, contents, strict=True):
+    digests: list[bytes] = []
+    for start, event in zip(range(0, len(salts), SALT_BYTES), events, strict=True):
+        content = encode_content(event)
+        salted = salts[start : start + SALT_BYTES] + content
+        digests.append(hashlib.sha256(salted).digest())
         # A journal that is imported from an export has versions whose content was erased before.
         if type(event) is ItemRecorded and event.erased:
             frames.append(struct.pack("<I", ERASED_LENGTH))
         else:
-            frames += (len(content).to_bytes(4, "little"), salt, content)
+            frames += (len(content).to_bytes(4, "little"), salted)
+    return b"".join(frames), b"".join(digests)
+
+
+def encode_record(record: Record, previous: bytes, entropy: Callable[[int], bytes]) -> StoredRecord:
+    """Encode `record` for the journal, after the record whose hash is `previous`. `entropy` returns random bytes, for
+    salts."""
+    frames, digests = _encode_frames(record.events, entropy)
     header = orjson.dumps(
         {
-            "v": _required_version(record.events),
+            "v": _required_version(record),
             "position": record.position,
             "at": record.recorded_at,
             "actor": record.actor,
@@ -326,10 +352,10 @@ def encode_record(record: Record, previous: bytes, entropy: Callable[[int], byte
             "key": record.key.hex(),
             "request": record.request.hex(),
             "events": [_encode_structure(event) for event in record.events],
-            "digests": b"".join(map(digest, salts, contents)).hex(),
+            "digests": digests.hex(),
         }
     )
-    return StoredRecord(record.position, record.recorded_at, header, b"".join(frames), chain_hash(previous, header))
+    return StoredRecord(record.position, record.recorded_at, header, frames, chain_hash(previous, header))
 
 
 def read_record_version(stored_record: StoredRecord) -> int:

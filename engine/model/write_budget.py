@@ -60,14 +60,18 @@ class WriteBudget:
     def measure_events(self, events: Iterable[Event]) -> int:
         """Return the bytes of the content of events. Vectors don't count: their size is the operator's choice."""
         content: list[object] = []
+        empty_count = 0
         for event in events:
             if isinstance(event, ItemRecorded):
                 content += (dict(event.properties), event.reason, *event.labels)
             elif isinstance(event, RelationRecorded):
-                content += (dict(event.properties), event.reason)
+                if event.properties or event.reason:
+                    content += (dict(event.properties), event.reason)
+                else:
+                    empty_count += 2
             elif isinstance(event, ItemRetired | RelationRetired):
                 content.append(event.reason)
-        return self.measure(content)
+        return self.measure(content) + _MEMBER_BYTES * empty_count
 
 
 def _measure_text(text: str) -> int:

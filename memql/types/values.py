@@ -5,10 +5,11 @@ Internally a time is an integer, the microseconds since 1970 in UTC.
 
 import math
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, timedelta
 from functools import lru_cache
+from itertools import chain
 from typing import Any, TypeAlias
 
 from memql.types.temporal import TEMPORAL_TYPES as TEMPORAL
@@ -42,6 +43,8 @@ PARAMETER_TYPES = (*SCALARS, *_PARAMETER_ONLY_TYPES, "map", "any")
 """Types that a parameter can be declared with, also followed by []."""
 MAX_NESTING = 32
 """Maximum depth of lists and maps within a value, well below the limit of Python's stack."""
+_MIN_TABLE_ROWS = 16
+"""Maps in a list from which all are checked at once."""
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]")
 
@@ -216,6 +219,8 @@ def _convert_any(value: object, depth: int) -> "Value | ValueMismatch":
         case list() | tuple():
             if set(map(type, value)) == {float} and all(map(math.isfinite, value)):
                 return list(value)  # A vector, like most long lists: checked as a whole, not by member.
+            if depth + 2 <= MAX_NESTING and _is_table(value) and _are_storable(value):
+                return list(map(dict, value))
             members: list[Value] = []
             for index, member in enumerate(value):
                 converted = _convert_any(member, depth + 1)
@@ -236,6 +241,30 @@ def _convert_any(value: object, depth: int) -> "Value | ValueMismatch":
     if type(value) in TEMPORAL:
         return to_python(from_python(value))  # type: ignore[arg-type]
     return ValueMismatch(f"a {type(value).__name__} cannot be stored")
+
+
+def _is_table(rows: Sequence[Any]) -> bool:
+    """Return whether a list has many maps, all with scalars of JSON alone, like the rows of a load."""
+    if len(rows) < _MIN_TABLE_ROWS or set(map(type, rows)) != {dict}:
+        return False
+    return _JSON_TYPES.issuperset(map(type, chain.from_iterable(map(dict.values, rows))))
+
+
+def _are_storable(rows: Sequence[dict[Any, Any]]) -> bool:
+    names = list(set(chain.from_iterable(rows)))
+    values = chain.from_iterable(map(dict.values, rows))
+    return all(type(name) is str for name in names) and are_valid_scalars([*names, *values])
+
+
+def are_valid_scalars(values: Sequence[Any]) -> bool:
+    """Return whether all strings, integers and floats among these values can be stored."""
+    types = set(map(type, values))
+    if str in types and any(check_text(value) for value in values if type(value) is str and not value.isascii()):
+        return False
+    integers = [value for value in values if type(value) is int] if int in types else [0]
+    if min(integers) not in INT64 or max(integers) not in INT64:
+        return False
+    return float not in types or all(math.isfinite(value) for value in values if type(value) is float)
 
 
 def type_of(value: "Value") -> str:
@@ -317,6 +346,9 @@ def to_json(value: "Value") -> Any:
         case date():
             return {"$date": value.isoformat()}
         case list():
+            rows: list[Any] = value
+            if _is_table(rows) and not any(name.startswith("$") for name in set(chain.from_iterable(rows))):
+                return list(map(dict, rows))
             return [to_json(member) for member in value]
         case dict():
             entries = {key: to_json(member) for key, member in value.items()}

@@ -5,7 +5,7 @@ SQLite does not detect a flipped byte. Each row therefore has a checksum of its 
 
 import struct
 import zlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import cache
 from itertools import chain
 from operator import mul
@@ -38,6 +38,8 @@ _CHECKSUM_FACTORS = tuple((0x9E3779B97F4A7C15 * (2 * n + 1)) & _UINT64_MASK for 
 _SIGNED_FACTORS = np.array(_CHECKSUM_FACTORS, np.uint64).view(np.int64)
 _MIN_ARRAY_ROWS = 8
 """Rows from which an array computes their checksums faster than Python does."""
+_MIN_COLUMN_ROWS = 64
+"""Rows from which that array is filled faster by column."""
 
 _DOLLAR = ord("$")
 """A character in every value that JSON lacks, as `to_json` encodes it. Most items have none."""
@@ -63,6 +65,22 @@ def row_checksums(rows: Sequence[Sequence[int]]) -> list[int]:
     numbers = np.fromiter(chain.from_iterable(rows), np.int64, count * len(rows)).reshape(-1, count)
     checksums: list[int] = (numbers @ _SIGNED_FACTORS[:count]).tolist()
     return checksums
+
+
+def column_checksums(columns: Sequence[Sequence[int]]) -> list[int]:
+    """Return the checksums of the numbers of several rows, which are given by column."""
+    count = len(columns[0])
+    if count < _MIN_COLUMN_ROWS:
+        return row_checksums(list(zip(*columns, strict=True)))
+    numbers = np.empty((len(columns), count), np.int64)
+    for index, column in enumerate(columns):
+        numbers[index] = column[0] if column[0] == column[-1] and column.count(column[0]) == count else column
+    checksums: list[int] = (_SIGNED_FACTORS[: len(columns)] @ numbers).tolist()
+    return checksums
+
+
+def content_checksums(ids: Iterable[str], bodies: Iterable[bytes]) -> list[int]:
+    return list(map(zlib.crc32, bodies, map(zlib.crc32, map(str.encode, ids))))
 
 
 def content_checksum(id_: str, body: bytes | None) -> int:

@@ -5,7 +5,9 @@ import hashlib
 import sqlite3
 import struct
 import zlib
+from array import array
 from collections.abc import Callable, Iterable, Sequence
+from operator import attrgetter
 from typing import TypeAlias
 
 import numpy as np
@@ -18,7 +20,9 @@ from engine.database.journal.index_rows import (
     RELATION_COLUMNS,
     WEIGHT_COLUMN,
     check_numbers,
+    column_checksums,
     content_checksum,
+    content_checksums,
     decode_contents,
     decode_items,
     decode_relations,
@@ -28,6 +32,7 @@ from engine.database.journal.index_rows import (
 )
 from engine.database.journal.journal import JournalError
 from engine.database.journal.name_index import DOMAIN_NUMBERS, delete_names, find_roots, insert_names
+from engine.database.journal.row_insertion import insert_columns
 from engine.model.events import (
     DECLARATION_EVENTS,
     ItemErased,
@@ -50,8 +55,9 @@ from memql.types.values import properties_to_json
 
 _ITEM = ", ".join(f"i.{name}" for name in ITEM_COLUMNS)
 _RELATION = ", ".join(f"r.{name}" for name in RELATION_COLUMNS)
-_INSERT_ITEM = f"INSERT INTO items VALUES ({', '.join('?' * (len(ITEM_COLUMNS) + 3))})"
-_INSERT_RELATION = f"INSERT INTO relations VALUES ({', '.join('?' * (len(RELATION_COLUMNS) + 3))})"
+_RELATION_FIELDS = attrgetter(
+    "id", "row", "root", "version", "kind", "source", "target", "weight", "valid_from", "valid_to", "read_version"
+)
 _SET_CURRENT = "UPDATE ids SET current = ? WHERE id = ?"
 _SET_KEY_HOLDER = "INSERT OR REPLACE INTO externals VALUES (?, ?)"
 _ADD_KEY = "INSERT INTO keys VALUES (?, ?, ?)"
@@ -118,15 +124,17 @@ class ItemIndex:
         """Add a record to the index. The record was decided on this state of the index, so it always fits."""
         has_declarations = False
         erased_authors: dict[int, int] = {}
-        frames = zip(record.events, split_frames(stored_record.frames), strict=True)
-        self._insert_items([(event, frame) for event, (_, frame) in frames if isinstance(event, ItemRecorded)], record)
-        if relations := [event for event in record.events if isinstance(event, RelationRecorded)]:
-            self._insert_relations(relations, record)
-        self._end_versions("items", [it.dense for it in record.events if isinstance(it, ItemRetired)], record)
-        self._end_versions("relations", [it.row for it in record.events if isinstance(it, RelationRetired)], record)
-        for event in record.events:
+        if record.item_events:
+            frames = zip(record.events, split_frames(stored_record.frames), strict=True)
+            self._insert_items([(event, frame) for event, (_, frame) in frames if type(event) is ItemRecorded], record)
+        if record.relation_events:
+            self._insert_relations(record.relation_events, record)
+        others = record.other_events
+        self._end_versions("items", [event.dense for event in others if isinstance(event, ItemRetired)], record)
+        self._end_versions("relations", [event.row for event in others if isinstance(event, RelationRetired)], record)
+        for event in others:
             match event:
-                case ItemRecorded() | RelationRecorded() | ItemRetired() | RelationRetired():
+                case ItemRetired() | RelationRetired():
                     continue
                 case ItemErased():
                     erased_authors |= self._erase_versions(event, self.versions(event.root))
@@ -141,8 +149,8 @@ class ItemIndex:
                     self.db.execute(_ADD_KEY, (create_copy_key(event.position), b"", record.position))
                 case _:
                     has_declarations = has_declarations or isinstance(event, DECLARATION_EVENTS)
-        for event in record.events:
-            if isinstance(event, ItemRecorded) and event.version > 1 and (key := scoped_key(event)):
+        for event in record.item_events:
+            if event.version > 1 and (key := scoped_key(event)):
                 self._reclaim_key(key, event)
         for code in set(erased_authors.values()) - {0}:
             self._erase_name(code, list(erased_authors))
@@ -159,10 +167,12 @@ class ItemIndex:
             for event, frame in versions
         ]
         numbers = [self._item_numbers(event, body, record) for event, body in contents]
-        rows = zip(numbers, row_checksums(numbers), contents, strict=True)
-        self.db.executemany(_INSERT_ITEM, [(*each, checksum, event.id, body) for each, checksum, (event, body) in rows])
+        columns = list(zip(*numbers, strict=True))
+        ids = [event.id for event, _ in contents]
+        insert_columns(self.db, "items", [*columns, column_checksums(columns), ids, [body for _, body in contents]])
+        self._insert_ids("items", "dense", min(columns[0]))
+
         new_items = [event for event, _ in versions if event.version == 1]
-        self.db.executemany("INSERT INTO ids VALUES (?, ?, ?)", [(e.id, e.root, e.dense) for e in new_items])
         external_keys = [(_key_digest(*key), event.root) for event in new_items if (key := scoped_key(event))]
         if external_keys:
             self.db.executemany(_SET_KEY_HOLDER, external_keys)
@@ -170,6 +180,11 @@ class ItemIndex:
         if later := [event for event, _ in versions if event.version > 1]:
             self._end_versions("items", [event.previous for event in later], record)
             self.db.executemany(_SET_CURRENT, [(event.dense, event.id) for event in later])
+
+    def _insert_ids(self, table: str, number: str, first: int) -> None:
+        """Add the ids of the first versions among the rows that were just inserted, from the number `first` on."""
+        selection = f"SELECT id, root, {number} FROM {table} WHERE {number} >= ? AND version = 1"
+        self.db.execute(f"INSERT OR FAIL INTO ids {selection}", (first,))
 
     def _reclaim_key(self, key: tuple[str, str], event: ItemRecorded) -> None:
         """Let a key that another item took over lead to this one again, if it lasts longer than the other."""
@@ -200,29 +215,25 @@ class ItemIndex:
 
     def _insert_relations(self, versions: Sequence[RelationRecorded], record: Record) -> None:
         """Insert all relation versions of a record."""
-        bodies = [orjson.dumps(properties_to_json(event.properties)) for event in versions]
-        numbers = [self._relation_numbers(event, body, record) for event, body in zip(versions, bodies, strict=True)]
-        rows = zip(numbers, row_checksums(numbers), versions, bodies, strict=True)
-        self.db.executemany(
-            _INSERT_RELATION,
-            [
-                (*each[:WEIGHT_COLUMN], event.weight, *each[WEIGHT_COLUMN + 1 :], checksum, event.id, body)
-                for each, checksum, event, body in rows
-            ],
-        )
-        new_relations = [(event.id, event.root, event.row) for event in versions if event.version == 1]
-        self.db.executemany("INSERT INTO ids VALUES (?, ?, ?)", new_relations)
+        fields = zip(*map(_RELATION_FIELDS, versions), strict=True)
+        ids, rows, roots, numbers, kinds, sources, targets, weights, valid_from, valid_to, read_versions = fields
+        bodies = [
+            orjson.dumps(properties_to_json(event.properties)) if event.properties else b"{}" for event in versions
+        ]
+        codes = {kind: self.code_of(kind) for kind in dict.fromkeys(kinds)}
+        born, recorded_at, never = ([value] * len(ids) for value in (record.position, record.recorded_at, NEVER))
+
+        before = (rows, roots, numbers, [codes[kind] for kind in kinds], sources, targets)
+        after = (born, never, valid_from, valid_to, recorded_at, never, read_versions, content_checksums(ids, bodies))
+        # SQLite stores -0.0 as 0.0, and so does the addition.
+        weight_bits = array("q", array("d", [weight + 0.0 for weight in weights]).tobytes())
+        checksums = column_checksums([*before, weight_bits, *after])
+        insert_columns(self.db, "relations", [*before, weights, *after, checksums, ids, bodies])
+        self._insert_ids("relations", "row", min(rows))
+
         if later := [event for event in versions if event.version > 1]:
             self._end_versions("relations", [event.previous for event in later], record)
             self.db.executemany(_SET_CURRENT, [(event.row, event.id) for event in later])
-
-    def _relation_numbers(self, event: RelationRecorded, body: bytes, record: Record) -> tuple[int, ...]:
-        """Return the numbers of a row, with the weight as the bits of its float."""
-        return (
-            event.row, event.root, event.version, self.code_of(event.kind), event.source, event.target,
-            float_bits(event.weight), record.position, NEVER, event.valid_from, event.valid_to,
-            record.recorded_at, NEVER, event.read_version, content_checksum(event.id, body),
-        )  # fmt: skip
 
     def _end_versions(self, table: str, numbers: Sequence[int], record: Record) -> None:
         """End versions: they were the current ones until the position before this record. One that ended earlier was

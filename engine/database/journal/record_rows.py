@@ -37,6 +37,8 @@ _DICTIONARY = (
 """What most headers contain; each is too short to be compressed well alone. It is a part of the file's format."""
 _WINDOW_BITS, _MEMORY_LEVEL, _LEVEL = -12, 4, 6
 """Raw deflate with a small window: events resemble those just before them, and a larger one takes long to set up."""
+_LARGE_HEADER_BYTES = 65_536
+"""The events of a larger header are so alike that the fastest level compresses them almost as well."""
 _HAS_PACKED_VECTORS = 1 << 31
 """A flag in the length of a frame. Its JSON is then followed by the width of its vectors, and these packed."""
 
@@ -66,9 +68,10 @@ def _pack_header(header: bytes) -> bytes:
     if not 0 < start < end or any(event in header for event in _SEARCHED_EVENTS):
         return header
     hexadecimal = header[end + len(_DIGESTS) : -len(_END)]
-    if not header.endswith(_END) or len(hexadecimal) % 2 or hexadecimal.strip(b"0123456789abcdef"):
+    if not header.endswith(_END) or len(hexadecimal) % 2 or hexadecimal.translate(None, b"0123456789abcdef"):
         return header
-    compressor = zlib.compressobj(_LEVEL, wbits=_WINDOW_BITS, memLevel=_MEMORY_LEVEL, zdict=_DICTIONARY)
+    level = _LEVEL if end < _LARGE_HEADER_BYTES else zlib.Z_BEST_SPEED
+    compressor = zlib.compressobj(level, wbits=_WINDOW_BITS, memLevel=_MEMORY_LEVEL, zdict=_DICTIONARY)
     fields = compressor.compress(header[start:end]) + compressor.flush()
     return b"".join((header[:start], b"\0", fields, unhexlify(hexadecimal)))
 

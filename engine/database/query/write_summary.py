@@ -41,15 +41,11 @@ def count_actions(events: Iterable[Event]) -> tuple[int, ...]:
 
 
 def _action_of(event: Event) -> str:
+    if type(event) is RelationRecorded:
+        return "linked" if event.version == 1 else "corrected"
+    if type(event) is ItemRecorded:
+        return "superseded" if event.by else "remembered" if event.version == 1 else "corrected"
     match event:
-        case ItemRecorded(by=by) if by:
-            return "superseded"
-        case ItemRecorded(version=1):
-            return "remembered"
-        case RelationRecorded(version=1):
-            return "linked"
-        case ItemRecorded() | RelationRecorded():
-            return "corrected"
         case ItemRetired(by=by):
             return "superseded" if by else "forgotten"
         case RelationRetired():

@@ -386,14 +386,12 @@ class CommitGroup:
         self.read_items, self.items_by_root = {}, {}
         self.records.append(record)
         self.batch.append(stored_record)
-        for event in record.events:
-            match event:
-                case ItemRecorded():
-                    self.next_dense = event.dense + 1
-                case RelationRecorded():
-                    self.next_row = event.row + 1
-                case _:
-                    self.catalog = apply_declaration(self.catalog, event)
+        if record.item_events:
+            self.next_dense = record.item_events[-1].dense + 1
+        if record.relation_events:
+            self.next_row = record.relation_events[-1].row + 1
+        for event in record.other_events:
+            self.catalog = apply_declaration(self.catalog, event)
         self.recorded_at = record.recorded_at + 1
 
 

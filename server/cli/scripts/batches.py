@@ -4,6 +4,7 @@ A refused batch has written nothing, so it is halved and sent again. That finds 
 else the one row that is at fault, with all rows before it written.
 """
 
+from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import accumulate, islice
@@ -71,5 +72,5 @@ async def send_batches(
 
 
 def _limit_characters(rows: list[CsvRow]) -> list[CsvRow]:
-    count = sum(total <= BATCH_CHARACTERS for total in accumulate(row.characters for row in rows))
+    count = bisect_right(list(accumulate([row.characters for row in rows])), BATCH_CHARACTERS)
     return rows[: max(1, count)]

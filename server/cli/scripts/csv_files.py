@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any
 from urllib.parse import unquote
 
 from memql.errors import Problem
@@ -24,7 +24,8 @@ _FILE_SCHEME = re.compile(r"file:(?://localhost/)?/*", re.IGNORECASE)
 _ARCHIVE_SIGNATURES = (b"PK\x03\x04", b"\x1f\x8b")
 
 
-class CsvRow(NamedTuple):
+@dataclass(slots=True)
+class CsvRow:
     """A row, with its number among the rows below the header and that of its first line. Both start at 1."""
 
     number: int
@@ -50,9 +51,11 @@ class CsvFile:
                     problem = Problem("INVALID_CSV", f"{count} columns are called `{name}`", hint="rename them")
                     raise RefusedInputError(problem, line=line)
         counts, first_lines = Counter[str](), dict[str, int]()
+        usual_length = len(self.columns) if self.columns and all(self.columns) else -1
         for line, fields in records:
             self.row_count += 1
-            if mismatch := self._describe_mismatch(fields):
+            is_usual = len(fields) == usual_length and fields[0]
+            if not is_usual and (mismatch := self._describe_mismatch(fields)):
                 counts[mismatch] += 1
                 first_lines.setdefault(mismatch, line)
         for mismatch, count in counts.items():
@@ -65,11 +68,13 @@ class CsvFile:
             next(records, None)
         header_characters = sum(map(len, self.columns or ()))
         for number, (line, fields) in enumerate(records, 1):
-            characters = header_characters + sum(map(len, filter(None, fields)))
+            characters = header_characters + len("".join(filter(None, fields)))
             if self.columns is None:
                 yield CsvRow(number, line, fields, characters)
                 continue
-            value = dict.fromkeys(self.columns) | dict(zip(self.columns, fields, strict=False))
+            if len(fields) < len(self.columns):
+                fields.extend([None] * (len(self.columns) - len(fields)))
+            value = dict(zip(self.columns, fields, strict=False))
             value.pop("", None)
             yield CsvRow(number, line, value, characters)
 
@@ -88,6 +93,18 @@ class CsvFile:
 
     def _read_records(self) -> Iterator[tuple[int, list[str | None]]]:
         """Yield the first line and the fields of each record. Empty lines are none."""
+        csv.field_size_limit(max(csv.field_size_limit(), len(self._text)))
+        return self._read_quoted_records() if '"' in self._text or "\r" in self._text else self._read_plain_records()
+
+    def _read_plain_records(self) -> Iterator[tuple[int, list[str | None]]]:
+        """Without quotes, each line is a record, and each empty field is null."""
+        lines = map(re.Match.group, _LINE.finditer(self._text))
+        records: Iterator[list[Any]] = csv.reader(lines, delimiter=self._delimiter)
+        for line, fields in enumerate(records, 1):
+            if fields:
+                yield line, [text or None for text in fields] if "" in fields else fields
+
+    def _read_quoted_records(self) -> Iterator[tuple[int, list[str | None]]]:
         record_lines: list[str] = []
 
         def read_lines() -> Iterator[str]:
@@ -95,7 +112,6 @@ class CsvFile:
                 record_lines.append(match[0])
                 yield match[0]
 
-        csv.field_size_limit(max(csv.field_size_limit(), len(self._text)))
         line = 1
         try:
             for fields in csv.reader(read_lines(), delimiter=self._delimiter, strict=True):

@@ -7,6 +7,7 @@ limits of its own in graphql-core.
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
+from itertools import chain
 from typing import Any, NamedTuple
 
 from graphql import (
@@ -98,11 +99,9 @@ def check_variables(variables: Mapping[str, Any] | None, limits: RequestLimits) 
     value_count = depth = 0
     while level:
         depth += 1
-        next_level: list[Any] = []
-        for container in level:
-            members = container.values() if isinstance(container, dict) else container
-            value_count += len(members)
-            next_level += [member for member in members if isinstance(member, dict | list)]
+        members = list(chain.from_iterable(part.values() if isinstance(part, dict) else part for part in level))
+        value_count += len(members)
+        container_types = {type_ for type_ in set(map(type, members)) if issubclass(type_, dict | list)}
         for name, maximum, actual in (
             ("variable_depth", limits.variable_depth, depth),
             ("variable_values", limits.variable_values, value_count),
@@ -110,7 +109,7 @@ def check_variables(variables: Mapping[str, Any] | None, limits: RequestLimits) 
             if actual > maximum:
                 message = f"the variables exceed `requests.{name}` ({maximum:,}); send less at once"
                 return GraphQLError(message, extensions={"code": "LIMIT_EXCEEDED"})
-        level = next_level
+        level = [member for member in members if type(member) in container_types] if container_types else []
     return None
 
 

@@ -287,7 +287,7 @@ class Columns:
         if item_events:
             self._append_versions(item_events, record)
         erasures: list[ItemErased | VersionsErased] = []
-        for event in record.events if len(item_events) < len(record.events) else ():
+        for event in record.other_events:
             match event:
                 case ItemRetired():
                     self._columns["died"][event.dense] = record.position

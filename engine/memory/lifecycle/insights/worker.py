@@ -80,7 +80,7 @@ class InsightWorker(Worker):
         events = [
             event
             for record in records
-            for event in record.events
+            for event in record.item_events + record.other_events
             if isinstance(event, ItemRecorded | ItemRetired | ItemErased) and event.id.startswith(("mem_", "fact_"))
         ]
         doubted_facts = self._find_doubted_facts(records)

@@ -23,7 +23,6 @@ from engine.memory.lifecycle.retention.learning import (
     plan_search_counts,
 )
 from engine.model.commands import Principal
-from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
@@ -48,7 +47,7 @@ class UsageWorker(Worker):
         self._has_searches = False
 
     def notify(self, records: Sequence[Record]) -> None:
-        if any(isinstance(event, ItemRecorded) and event.kind == ANSWER_KIND for r in records for event in r.events):
+        if any(event.kind == ANSWER_KIND for record in records for event in record.item_events):
             self._note_answers()
 
     def wake(self) -> None:

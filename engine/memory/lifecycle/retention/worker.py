@@ -37,7 +37,7 @@ class RetentionWorker(Worker):
 
     def notify(self, records: Sequence[Record]) -> None:
         """Start with the first rule."""
-        for event in (event for record in records for event in record.events):
+        for event in (event for record in records for event in record.item_events + record.other_events):
             if isinstance(event, ItemRecorded) and event.kind == RULE_KIND:
                 has_deadline = bool(event.properties.get("erase_after_days"))
             elif isinstance(event, TenantConfigured) and event.default_ttl_days:

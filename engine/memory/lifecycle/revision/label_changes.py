@@ -20,7 +20,6 @@ from engine.memory.lifecycle.revision.derivation import derive_again, revise_eve
 from engine.memory.lifecycle.tracking.steps import track_group
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import StateInput
-from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.runtime.turns import InTurns
@@ -33,7 +32,7 @@ _EVENTS_PER_TURN = 32
 
 def find_changed_streams(record: Record) -> list[int]:
     """Return the roots of the streams whose mark of fiction a record may have changed."""
-    return [it.root for it in record.events if isinstance(it, ItemRecorded) and it.version > 1 and it.kind == "Stream"]
+    return [event.root for event in record.item_events if event.version > 1 and event.kind == "Stream"]
 
 
 def find_outdated_streams(tenant: TenantInterface, key: GroupKey | None = None) -> list[int]:

@@ -16,11 +16,13 @@ from engine.model.references import DOMAINS, Domain
 from engine.text.gazetteer import ORGANIZATION
 from memql.catalog.catalog import READING_KIND
 
+_ITEM_CHANGES = (ItemRecorded, ItemRetired, ItemErased)
+
 
 def find_changed_memories(record: Record) -> list[int]:
     """Return the roots of the memories that a record corrects, forgets, erases or restores, and those of the
     readings that it writes or removes. A repeating task that a person changes counts too: its next one may be due."""
-    events = [event for event in record.events if isinstance(event, ItemRecorded | ItemRetired | ItemErased)]
+    events = [event for event in record.events if isinstance(event, _ITEM_CHANGES)]
     readings = [event.root for event in events if event.id.startswith("reading_")]
     if record.actor == CONSOLIDATION_ID:  # It only changes a memory that it has read again.
         events = [event for event in events if isinstance(event, ItemRecorded)]

@@ -21,7 +21,6 @@ from engine.memory.lifecycle.pipeline import write_memories
 from engine.memory.lifecycle.revision.derivation import plan_missing_facts
 from engine.memory.lifecycle.state import ConsolidationState
 from engine.model.commands import FoldState, Link, Remember, StateInput
-from engine.model.events import ItemRecorded
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import known_until, utc_offset
 from engine.model.record_format import Record
@@ -58,7 +57,7 @@ class AttachmentWorker(RetryingWorker):
         """The last result by its key, until it is written: an embedder that fails must not cause another call."""
 
     def notify(self, records: Sequence[Record]) -> None:
-        items = (event for record in records for event in record.events if isinstance(event, ItemRecorded))
+        items = (event for record in records for event in record.item_events)
         if any(self._tag in tags for item in items if isinstance(tags := item.properties.get("tags"), list)):
             self.wake()
 

@@ -22,7 +22,6 @@ from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.lifecycle.batch import WORKER, PendingEvent, is_temporary
 from engine.memory.lifecycle.similar_memories import relate_memories
 from engine.model.commands import RecordVectors, VectorInput
-from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, describe_bug, unwrap
@@ -69,7 +68,7 @@ class VectorWorker(Worker):
     def notify(self, records: Sequence[Record]) -> None:
         """Start again for plain nodes without a vector. Other texts are embedded when they are written."""
         if PLAIN_KIND in self._tenant.columns.codes:
-            items = (event for record in records for event in record.events if isinstance(event, ItemRecorded))
+            items = (event for record in records for event in record.item_events)
             if any(item.kind == PLAIN_KIND and item.vector is None for item in items):
                 self.wake()
 

@@ -24,7 +24,6 @@ from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.catalog_commands import ConfigureTenant
 from engine.model.commands import AcceptProposal, Curate, RecordEvents, Undo
 from engine.model.document_commands import PutDocument
-from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.priorities import Priority
@@ -66,7 +65,7 @@ class _OpenBatch(NamedTuple):
 def has_events(record: Record) -> bool:
     """Return whether a record has events that may need a memory: new ones, or those that an undo restores."""
     if record.command in (Curate.__name__, AcceptProposal.__name__, Undo.__name__, PutDocument.__name__):
-        return any(isinstance(event, ItemRecorded) and event.kind == "Event" for event in record.events)
+        return any(event.kind == "Event" for event in record.item_events)
     return record.command == RecordEvents.__name__
 
 
