@@ -36,6 +36,7 @@ from engine.database.query.columns.distinct_inputs import (
     find_distinct_inputs,
     fold_constants,
 )
+from engine.database.query.columns.field_access import read_fields
 from engine.database.query.columns.identities import identity_mask, streams_of
 from engine.database.query.columns.version_overlap import overlap_mask
 from engine.database.query.errors import limit_error, query_error
@@ -343,7 +344,13 @@ class PreparedExpression:
             raise evaluation_error(error, self._expression.span) from None
 
     def datums(self, batch: Batch) -> list[Datum]:
-        return list(self.iterate_values(batch))
+        return self._read_fields(batch) or list(self.iterate_values(batch))
+
+    def _read_fields(self, batch: Batch) -> list[Datum] | None:
+        values = read_fields(self._expression, batch) if batch.size >= MIN_COLUMN_ROWS else None
+        if values:
+            self._execution.count(batch.size * self._traits.steps)
+        return values
 
     def mask(self, batch: Batch) -> Mask:
         """Return the rows for which the condition is true."""
@@ -379,6 +386,8 @@ class PreparedExpression:
         return self._interpret_condition(batch)
 
     def _interpret_condition(self, batch: Batch) -> Mask:
+        if isinstance(self._expression, ir.Comparison) and (truths := self._read_fields(batch)):
+            return np.array(truths, np.bool_)
         condition = self._condition
         return np.fromiter((condition(row) for row in self._argument_rows(batch)), np.bool_, batch.size)
 

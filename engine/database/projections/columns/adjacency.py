@@ -6,6 +6,7 @@ Expanding from many start nodes takes half a millisecond here and fifty millisec
 from collections.abc import Iterable, Iterator, Sequence, Set
 from copy import copy
 from dataclasses import dataclass
+from operator import attrgetter
 from typing import Any, Literal, Self
 
 import numpy as np
@@ -44,6 +45,8 @@ _COLUMN_TYPES: dict[str, type[np.generic]] = {
     "valid_to": np.int64,
 }
 _FAR_ENDS: dict[Direction, str] = {"out": "target", "in": "source"}
+_MIN_APPENDED_ROWS = 32
+"""Relations of a record from which they are added faster by column."""
 BLOCK_ROWS = 65_536
 """Relations that are read at once when all are: their columns fit in the processor's cache."""
 
@@ -140,7 +143,8 @@ class Adjacency:
 
     def apply(self, record: Record) -> None:
         """Add the relations of a committed record, and mark those that it ends."""
-        for event in record.events:
+        is_load = len(record.relation_events) >= _MIN_APPENDED_ROWS and self._append_new(record)
+        for event in record.other_events if is_load else record.events:
             match event:
                 case RelationRecorded():
                     self._add_relation(event, record.position)
@@ -151,6 +155,26 @@ class Adjacency:
         self.position = record.position
         if self.count - self.ends["source"].end_row > MAX_UNSORTED_ROWS:
             self.ends = {end: index.extend(self.column(end)) for end, index in self.ends.items()}
+
+    def _append_new(self, record: Record) -> bool:
+        """Add the relations of a record by column, if all are first versions. Return whether they are."""
+        events = record.relation_events
+        end = self.count + len(events)
+        if [event.root for event in events] != list(range(self.count, end)):
+            return False
+        while end > len(self._arrays["root"]):
+            double_capacity(self._arrays)
+
+        rows = slice(self.count, end)
+        for name in ("source", "target", "weight", "valid_from", "valid_to"):
+            self._arrays[name][rows] = list(map(attrgetter(name), events))
+        codes = {kind: self._columns.code(kind) for kind in dict.fromkeys(map(attrgetter("kind"), events))}
+        self._arrays["kind"][rows] = [codes[event.kind] for event in events]
+        self._arrays["root"][rows] = np.arange(self.count, end)
+        self._arrays["born"][rows] = record.position
+        self._arrays["died"][rows] = NEVER
+        self.count = end
+        return True
 
     def _add_relation(self, event: RelationRecorded, position: int) -> None:
         if event.row >= len(self._arrays["root"]):
