@@ -42,9 +42,13 @@ def list_labels(kind: str, labels: Sequence[str]) -> list[str]:
 
 def join_texts(properties: Mapping[str, object]) -> str:
     """Return the text by which a plain node is searched: its strings, also those in lists, one on each line."""
-    values = (properties.get(name) for name in dict.fromkeys((*_LEADING_PROPERTIES, *properties)))
-    members = (each for value in values for each in (value if isinstance(value, list) else (value,)))
-    return "\n".join(dict.fromkeys(each for each in members if each and isinstance(each, str)))[:_MAX_TEXT_CHARACTERS]
+    texts: dict[str, None] = {}
+    for value in (*map(properties.get, _LEADING_PROPERTIES), *properties.values()):
+        if isinstance(value, str):
+            texts[value] = None
+        elif isinstance(value, list):
+            texts.update((member, None) for member in value if isinstance(member, str))
+    return "\n".join(filter(None, texts))[:_MAX_TEXT_CHARACTERS]
 
 
 def rename_hint(kind: str) -> str:

@@ -370,6 +370,7 @@ class Committer:
                 self._adjacency.apply(record)
                 self.grants.apply(record, catalog)
                 self._columns.apply(record)
+                self._unique_keys.add_record(record)
         except Exception as error:
             raise JournalError(f"committed records could not be shown ({type(error).__name__})") from error
         self._must_truncate_log |= records[0].erases_content

@@ -17,6 +17,7 @@ from engine.database.projections.columns.visibility import Columns, isin_codes
 from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
 from engine.model.commands import CommandRequest, Curate, Principal
 from engine.model.events import IndexDeclared, ItemRecorded, ItemRetired
+from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState, create_item_state
 from memql.catalog.catalog import Catalog
@@ -63,6 +64,18 @@ class CommittedKeys:
                 key_index.add(item for item in items if _has_label(item, constraint.label))
         self._next_dense = self.columns.count
         return self._indexes
+
+    def add_record(self, record: Record) -> None:
+        """Add the versions of a record that was just committed, if they come next. That spares reading them again."""
+        events = record.item_events
+        if not self._indexes or not events or events[0].dense != self._next_dense:
+            return
+        labels = {label for event in events for label in (event.kind, *event.labels)}
+        for constraint, key_index in self._indexes.items():
+            if constraint.label in labels:
+                items = (create_item_state(event, record.position, record.recorded_at) for event in events)
+                key_index.add(item for item in items if _has_label(item, constraint.label))
+        self._next_dense = events[-1].dense + 1
 
     def read_current(
         self, index: ItemIndex, catalog: Catalog, labels: Set[str], start: int
@@ -148,7 +161,10 @@ def _find_duplicates(
     if not written:
         return
     owners = {item.owner for _, item in written}
-    stored = keys.find_holders(view.catalog, constraint, list(dict(written)), owners, view.next_dense)
+    distinct_keys = list(dict(written))
+    stored = keys.find_holders(view.catalog, constraint, distinct_keys, owners, view.next_dense)
+    if not stored and len(distinct_keys) == len(written):
+        return
     previous = {(_read_unique_key(constraint, item), item.root): item for item in stored}
     unchanged = [(key, item) for (key, root), item in previous.items() if key and root not in results]
     holders: defaultdict[tuple[Key, str | None], list[ItemState]] = defaultdict(list)

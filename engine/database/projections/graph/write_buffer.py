@@ -171,9 +171,10 @@ class WriteBuffer:
 
     def add_event(self, event: Event) -> None:
         """Add one event. The graph ignores retirements of relations, label declarations, state and accepted losses."""
+        if type(event) is RelationRecorded:  # Most events of a load; a pattern takes longer to match.
+            self._add_relation(event)
+            return
         match event:
-            case RelationRecorded():
-                self._add_relation(event)
             case ItemRecorded():
                 self._add_item(event)
             case ItemErased():

@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
 import numpy as np
+import orjson
 from numpy.typing import NDArray
 from tantivy import (
     DocAddress,
-    Document,
     FieldType,
     Index,
     Query,
@@ -106,23 +106,18 @@ def occurrence_term(word: str, occurrence: int) -> str:
     return f"{word}{_FILLER}{occurrence}" if occurrence in COUNTED_OCCURRENCES else _FILLER
 
 
-def create_document(passage: Passage) -> tuple[Document, tuple[int, ...]]:
-    """Return the document of a passage, and its values for `DocumentNumbers`."""
+def create_document(passage: Passage) -> tuple[str, tuple[int, ...]]:
+    """Return the document of a passage as JSON, and its values for `DocumentNumbers`."""
     dense, root, audience, start, text = passage
     words = tokenize(text)
-    counts = Counter(words)
-    terms = list(counts)
+    terms = list(dict.fromkeys(words))
     if len(terms) < len(words):
+        counts = Counter(words)
         terms += [occurrence_term(word, n) for word, count in counts.items() for n in range(2, count + 1)]
     numbers = dense, audience, len(words), round(100 * question_share(text)), count_names(text)
-    document = Document()
-    for name, value in zip(DocumentNumbers._fields, numbers, strict=True):
-        document.add_integer(name, value)
-    document.add_integer("root", root)
-    document.add_integer("start", start)
-    document.add_integer("end", start + len(text))
-    document.add_text("words", " ".join(terms))
-    return document, numbers
+    document: dict[str, int | str] = dict(zip(DocumentNumbers._fields, numbers, strict=True))
+    document.update(root=root, start=start, end=start + len(text), words=" ".join(terms))
+    return orjson.dumps(document).decode(), numbers
 
 
 def read_field(searcher: Searcher, name: str, addresses: list[DocAddress]) -> NDArray[np.int64]:

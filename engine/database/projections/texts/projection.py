@@ -18,6 +18,7 @@ import shutil
 from collections.abc import Iterable, Iterator, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
+from itertools import islice
 from pathlib import Path
 from weakref import WeakKeyDictionary
 
@@ -72,6 +73,8 @@ UNREAD_DELAY_FACTOR = 40
 """Private documents that no read needs stay pending for this many times `limits.text_commit_ms`."""
 MAX_UNREAD_DOCUMENTS = 200
 """Pending documents beyond which they don't, since the next read of any of their owners waits for all of them."""
+_DOCUMENTS_PER_HANDOVER = 256
+"""Documents that Tantivy gets in a row. One by one, each would wake its thread."""
 _USUAL_MATCHES = 100
 PURGE_STEP_SECONDS = 0.02
 """Time for which a step of a purge waits for the rewrite of a segment, and new texts wait for the step."""
@@ -263,11 +266,15 @@ class TextIndex(Projection):
         """Delete the erased documents and write the pending ones."""
         with self._write() as (writer, sizes):
             self._delete_erased(writer, sizes)
+            passages = (
+                passage
+                for passage in self._pending_documents
+                if passage.root not in self._erased_roots and passage.dense not in self._erased_versions
+            )
             rows = []
-            for passage in self._pending_documents:
-                if passage.root not in self._erased_roots and passage.dense not in self._erased_versions:
-                    document, numbers = create_document(passage)
-                    writer.add_document(document)
+            while documents := list(map(create_document, islice(passages, _DOCUMENTS_PER_HANDOVER))):
+                for document, numbers in documents:
+                    writer.add_json(document)
                     rows.append(numbers)
             added = DocumentNumbers(*np.array(rows, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)
             self.traits.add(added)

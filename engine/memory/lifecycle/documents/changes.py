@@ -23,13 +23,13 @@ def find_changed_documents(columns: Columns, record: Record) -> set[int]:
         states = (event for event in record.events if isinstance(event, StateFolded))
         return {root for event in states for root, position in event.set.get(LINKED_STATE, ()) if position}
     linked, streams = columns.state.get(LINKED_STATE, {}), set[int]()
-    for event in record.events:
+    later_versions = (event for event in record.item_events if event.version > 1)
+    for event in (*later_versions, *record.other_events):
         if isinstance(event, StateFolded):
             streams.update(root for root, position in event.set.get(LINKED_STATE, ()) if not position)
         elif isinstance(event, ItemRecorded | ItemRetired | ItemErased) and record.actor != CONSOLIDATION_ID:
-            is_new = isinstance(event, ItemRecorded) and event.version == 1
             stream = event.root if event.id.startswith("str_") else int(columns.column("stream")[event.root])
-            if stream and not is_new and (stream in linked or record.command in _DOCUMENT_COMMANDS):
+            if stream and (stream in linked or record.command in _DOCUMENT_COMMANDS):
                 streams.add(stream)
     return streams
 
