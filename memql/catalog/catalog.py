@@ -669,6 +669,10 @@ class Catalog:
         """Return whether the items of a kind are the tenant's own data: it is plain, or isn't built in."""
         return name not in self.kinds or self.kinds[name].is_declared
 
+    def gets_vectors(self, kind: str, labels: Sequence[str]) -> bool:
+        """Return False if an item has a type that does without vectors."""
+        return self.types.labels_without_vectors.isdisjoint((kind, *labels)) or not self.is_own_kind(kind)
+
     def is_built_in(self, kind: str, id_: str) -> bool:
         """Return whether an item is of one of `ADDED_KINDS`, and not of the tenant's own kind with that name."""
         return kind in _ADDED_PREFIXES and not is_lookalike(kind, id_) and not self.is_declared(kind)

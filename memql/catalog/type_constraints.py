@@ -88,11 +88,14 @@ class NameProperty:
 
 @dataclass(frozen=True, slots=True)
 class NodeConstraint:
-    """The properties of the nodes with a label, and the domain of new ones."""
+    """The properties of the nodes with a label, the domain of new ones, and whether their new versions get vectors
+    and entries in the text index."""
 
     label: str
     domain: Literal["user", "agent", "organization"]
     properties: tuple[PropertyConstraint, ...]
+    has_vectors: bool = True
+    has_words: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,6 +128,14 @@ class TypeConstraints:
     @cached_property
     def by_label(self) -> Mapping[str, NodeConstraint]:
         return {each.label: each for each in self.nodes}
+
+    @cached_property
+    def labels_without_vectors(self) -> frozenset[str]:
+        return frozenset(node.label for node in self.nodes if not node.has_vectors)
+
+    @cached_property
+    def labels_without_words(self) -> frozenset[str]:
+        return frozenset(node.label for node in self.nodes if not node.has_words)
 
     @cached_property
     def by_relation_type(self) -> Mapping[str, tuple[RelationConstraint, ...]]:

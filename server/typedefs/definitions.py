@@ -119,6 +119,8 @@ class NodeType(PropertiesType):
     relations: tuple[RelationField, ...]
     computed: tuple[ComputedField, ...]
     is_screened: bool = True
+    has_vectors: bool = True
+    has_words: bool = True
     former_plural: str | None = None
     """The name that 0.6.0 gave to the list, if that was another."""
 
@@ -168,10 +170,14 @@ class TypeDefinitions:
     def build_constraints(self) -> TypeConstraints:
         nodes = self.nodes.values()
         return TypeConstraints(
-            tuple(NodeConstraint(each.label, each.domain, self._constrain_properties(each)) for each in nodes),
+            tuple(map(self._constrain_node, nodes)),
             tuple(constraint for each in nodes for constraint in self._constrain_relations(each)),
             tuple(NameProperty(each.label, it.property, it.has_ordinary_words) for each in nodes for it in each.names),
         )
+
+    def _constrain_node(self, node: NodeType) -> NodeConstraint:
+        properties = self._constrain_properties(node)
+        return NodeConstraint(node.label, node.domain, properties, node.has_vectors, node.has_words)
 
     def _constrain_properties(self, type_: PropertiesType | None) -> tuple[PropertyConstraint, ...]:
         return tuple(

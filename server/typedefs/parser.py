@@ -59,7 +59,13 @@ D = TypeVar("D", bound=Definition)
 INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE = "INVALID_TYPEDEFS", "UNSUPPORTED_DIRECTIVE"
 
 _SCHEMA = build_schema("""
-    directive @node(labels: [String!], domain: Domain! = USER, screened: Boolean! = true) on OBJECT
+    directive @node(
+        labels: [String!]
+        domain: Domain! = USER
+        screened: Boolean! = true
+        vectors: Boolean! = true
+        words: Boolean! = true
+    ) on OBJECT
     directive @plural(value: String!) on OBJECT
     directive @context(fields: [String!]) on OBJECT
     directive @relationshipProperties on OBJECT
@@ -219,6 +225,8 @@ class _Parser:
             relations=tuple(field for field in fields if isinstance(field, RelationField)),
             computed=tuple(field for field in fields if isinstance(field, ComputedField)),
             is_screened=is_screened,
+            has_vectors=options.get("vectors", True),
+            has_words=options.get("words", True),
         )
 
     def _read_context(

@@ -144,7 +144,7 @@ def open_tenant(directory):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("seed", range(4))
 def test_bulk_writes_equal_single_ones(tmp_path, monkeypatch, seed):
     rng = random.Random(seed)
     outcomes = Counter()

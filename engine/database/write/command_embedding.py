@@ -80,4 +80,6 @@ def _searchable_text(command: NewItem | ReviseItem, catalog: Catalog) -> str:
     else:
         kind = command.kind if isinstance(command, AddItem) else command.kind_name
         properties = {name: getattr(command, name) for name in type(command).model_fields} | dict(command.properties)
-    return "" if kind in _NOT_EMBEDDED else catalog.text_of(kind, properties)
+    if kind in _NOT_EMBEDDED or not catalog.gets_vectors(kind, command.labels or ()):
+        return ""
+    return catalog.text_of(kind, properties)

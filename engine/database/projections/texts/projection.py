@@ -60,7 +60,15 @@ from engine.database.projections.texts.statistics import (
 from engine.database.projections.texts.terms import tokenize, tokenize_query
 from engine.database.projections.texts.word_query import WordQuery
 from engine.limits import Limits
-from engine.model.events import Event, ItemErased, ItemRecorded, KindDeclared, VersionsErased, apply_declaration
+from engine.model.events import (
+    Event,
+    ItemErased,
+    ItemRecorded,
+    KindDeclared,
+    TypesDeclared,
+    VersionsErased,
+    apply_declaration,
+)
 from engine.model.record_format import Record
 from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_passages
 from memql.catalog.catalog import Catalog, Kind
@@ -126,6 +134,7 @@ class TextIndex(Projection):
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
         self._folder = folder / "text"
         self._kinds_path = self._folder / "kinds.json"
+        self._skipped_labels_path = self._folder / "skipped_labels.json"
         self._limits = limits
         self.flush_delay_ms = limits.text_commit_ms
         self._seal = StoreSeal(
@@ -134,7 +143,7 @@ class TextIndex(Projection):
             file_format=FORMAT,
             base=folder,
             pattern="text/*",
-            copied_files=("meta.json", ".managed.json", self._kinds_path.name),
+            copied_files=("meta.json", ".managed.json", self._kinds_path.name, self._skipped_labels_path.name),
             optional_files=(CHECKPOINT_FILE,),
         )
         self._reset()
@@ -154,6 +163,8 @@ class TextIndex(Projection):
         self.traits = TextTraits()
         self._granted_texts: WeakKeyDictionary[SharedAccess, GrantedTexts] = WeakKeyDictionary()
         self._catalog = Catalog()
+        self._skipped_labels: frozenset[str] = frozenset()
+        """Those of the types that do without words, as of the last record that was applied."""
         self.position = 0
         self._applied_position = 0
         self._is_consistent = True
@@ -170,6 +181,8 @@ class TextIndex(Projection):
         if self._kinds_path.exists():
             for name, text in orjson.loads(self._kinds_path.read_bytes()).items():
                 self._catalog = self._catalog.with_kind(Kind(name, "", None, text, {}, is_declared=True))
+        if self._skipped_labels_path.exists():
+            self._skipped_labels = frozenset(orjson.loads(self._skipped_labels_path.read_bytes()))
         if (self._folder / REWRITE_FOLDER).exists():
             shutil.rmtree(self._folder / REWRITE_FOLDER)
         if (self._folder / "meta.json").exists():
@@ -223,7 +236,7 @@ class TextIndex(Projection):
         for record in records:
             if record.position <= self._applied_position:
                 continue
-            for event in record.events:
+            for event in record.events if record.item_events else record.other_events:
                 if (audience := self._add_event(event)) is not None:
                     self._pending_since.setdefault(audience, record.position)
             # Commit only between records: after a seal within a record, the rest of it would be applied twice.
@@ -239,7 +252,7 @@ class TextIndex(Projection):
     def _add_event(self, event: Event) -> int | None:
         """Buffer what an event changes. Return the audience that sees the change, if there is one."""
         if isinstance(event, ItemRecorded):
-            if text := searchable_text(self._catalog, event):
+            if not self._is_skipped(event) and (text := searchable_text(self._catalog, event)):
                 audience = SHARED if event.domain == "organization" else audience_of(event.owner)
                 self._pending_documents += [
                     Passage(event.dense, event.root, audience, start, text[start:end])
@@ -255,7 +268,12 @@ class TextIndex(Projection):
             return SHARED
         elif isinstance(event, KindDeclared):
             self._catalog = apply_declaration(self._catalog, event)
+        elif isinstance(event, TypesDeclared):
+            self._skipped_labels = event.constraints.labels_without_words
         return None
+
+    def _is_skipped(self, item: ItemRecorded) -> bool:
+        return not self._skipped_labels.isdisjoint((item.kind, *item.labels)) and self._catalog.is_own_kind(item.kind)
 
     def settle(self) -> None:
         if self._pending_since:
@@ -357,6 +375,9 @@ class TextIndex(Projection):
             if kinds := {kind.name: kind.text for kind in self._catalog.kinds.values() if kind.is_declared}:
                 self._folder.mkdir(parents=True, exist_ok=True)
                 self._kinds_path.write_bytes(orjson.dumps(kinds))
+            if self._skipped_labels or self._skipped_labels_path.exists():
+                self._folder.mkdir(parents=True, exist_ok=True)
+                self._skipped_labels_path.write_bytes(orjson.dumps(sorted(self._skipped_labels)))
             self._checkpoint.update(self.traits, self._snapshot.sizes, self._snapshot.searcher.num_docs)
             self._seal.write(self.position)
 

@@ -10,8 +10,10 @@ import time
 from collections.abc import Sequence
 
 import numpy as np
+import orjson
 import structlog
 
+from engine.database.projections.columns.properties import LABELS, STRING_LIST
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.read.read_options import ReadOptions
@@ -63,6 +65,8 @@ class VectorWorker(Worker):
         """The position up to which all versions have vectors."""
         self.remaining_count = 0
         """Items whose vectors are still missing, without plain nodes: searches show this number to all users."""
+        self._is_behind = False
+        """Whether any vectors are missing, also those of plain nodes."""
         self._problem = ""
 
     def notify(self, records: Sequence[Record]) -> None:
@@ -74,7 +78,7 @@ class VectorWorker(Worker):
 
     def status(self) -> WorkerStatus | None:
         """Return the progress, or None if no vectors are missing."""
-        if not self.remaining_count:
+        if not self._is_behind:
             return None
         target = self._tenant.position
         return WorkerStatus(self.name, WorkerPhase.FOLLOWING, self._position, target, self._problem)
@@ -119,8 +123,10 @@ class VectorWorker(Worker):
             missing = view.stores.vectors.find_missing(self._embedder.model, later, has_copies=has_copies)
             if view.stores.vectors.position < view.position:
                 return True  # A rebuild has just cleared the store, so vectors only seem to be missing.
+            missing = _remove_exempt(view, missing)
             scanned = view.items(np.union1d(missing, self._find_older_messages(view))[:_SCANNED_ITEMS].tolist())
-            without_vector = set(missing[:_SCANNED_ITEMS].tolist())
+            exempt = {item.dense for item in scanned if not view.catalog.gets_vectors(item.kind, item.labels)}
+            without_vector = set(missing[:_SCANNED_ITEMS].tolist()) - exempt
             items = [item for item in scanned if item.dense in without_vector or _has_sentences(item)][:_BATCH_ITEMS]
             texts = [view.catalog.text_of(item.kind, item.properties) for item in items]
         columns = self._tenant.columns
@@ -128,6 +134,7 @@ class VectorWorker(Worker):
         if not self.remaining_count and missing_count:
             log.info("computing missing vectors", items=missing_count, model=self._embedder.model)
         self.remaining_count = missing_count
+        self._is_behind = len(missing) > 0
         if not scanned:
             return False
         with_text = [(item, text) for item, text in zip(items, texts, strict=True) if text.strip()]
@@ -175,6 +182,22 @@ class VectorWorker(Worker):
             else:
                 vectors.append(VectorInput(id=item.id, dense=item.dense, embedding=result))
         return vectors
+
+
+def _remove_exempt(view: ReadView, versions: Numbers) -> Numbers:
+    """Leave out the nodes whose types do without vectors, as far as columns tell that. Each start would read them."""
+    exempt_labels = view.catalog.types.labels_without_vectors
+    if not exempt_labels or not len(versions):
+        return versions
+    columns = view.scope.columns
+    is_exempt = columns.are_of_kinds(versions, list(filter(view.catalog.is_own_kind, exempt_labels)))
+
+    labels = view.properties.get_column(LABELS, view.scope.count, len(versions), view.index, lambda: None)
+    if labels is not None:
+        lists = [number for number, text in enumerate(labels.texts) if not exempt_labels.isdisjoint(orjson.loads(text))]
+        has_label = (labels.type_codes[versions] == STRING_LIST) & np.isin(labels.numbers[versions], lists)
+        is_exempt |= has_label & columns.are_of_kinds(versions, [PLAIN_KIND])
+    return versions[~is_exempt]
 
 
 def _has_sentences(item: ItemState) -> bool:
