@@ -222,6 +222,10 @@ def encode_content(event: Event) -> bytes:
     return len(text).to_bytes(4, "little") + text + (vector.data if vector else b"")
 
 
+def may_have_vectors(frames: bytes) -> bool:
+    return b'"model":' in frames
+
+
 def content_json(frame: bytes) -> bytes:
     """Return the JSON of a frame's content, without the vector after it; empty bytes if there is none."""
     return frame[4 : 4 + int.from_bytes(frame[:4], "little")]

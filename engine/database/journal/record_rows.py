@@ -15,7 +15,7 @@ from typing import Any, TypeAlias
 import numpy as np
 import orjson
 
-from engine.model.record_format import ERASED_LENGTH, SALT_BYTES, StoredRecord, content_json
+from engine.model.record_format import ERASED_LENGTH, SALT_BYTES, StoredRecord, content_json, may_have_vectors
 from engine.model.rounded_vectors import pack_vectors, packed_type, unpack_vectors
 
 RecordRow: TypeAlias = tuple[int, int, bytes, bytes, bytes]
@@ -103,7 +103,7 @@ def _pack_frames(frames: bytes) -> bytes:
         return _HAS_PACKED_VECTORS, content[:start] + vectors.shape[1].to_bytes(4, "little") + packed.tobytes()
 
     try:
-        return _convert_frames(frames, pack_content) if b'"model":' in frames else frames
+        return _convert_frames(frames, pack_content) if may_have_vectors(frames) else frames
     except ValueError:  # An imported vector may have too few numbers for its passages.
         return frames
 

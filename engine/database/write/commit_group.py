@@ -157,7 +157,7 @@ class CommitGroup:
         return require_intact(decode_record(self.stored_record(position)))
 
     def vector(self, item: ItemState) -> Vector | None:
-        return self.vectors.find(item, self.record)
+        return self.vectors.find(item, self.stored_record)
 
     def content_positions(self, root: int) -> tuple[int, ...]:
         versions = self.recorded_versions(root)
@@ -369,10 +369,10 @@ class CommitGroup:
             return None
         if not request.key or len(request.key) > MAX_KEY_CHARACTERS:
             return invalid("BAD_KEY", f"an idempotency key has 1 to {MAX_KEY_CHARACTERS} characters", "idempotency_key")
-        key, digest = digest_request(request)
+        key = _digest_key(request)
         if (previous := self.index.find_request(key)) is None:
             return None
-        if previous[0] != digest:
+        if previous[0] != digest_request(request)[1]:
             message = "this idempotency key was already used for a different request"
             return conflict("KEY_REUSED", message, "idempotency_key", "use a new key for a new request")
         record = self.record(previous[1])
@@ -400,13 +400,16 @@ def _record_too_large(size: int, maximum: int) -> Refusal:
     return Refusal(Reason.LIMIT, (Problem("LIMIT_EXCEEDED", message, "", "send less at once"),))
 
 
+def _digest_key(request: CommandRequest) -> bytes:
+    assert request.key is not None
+    return hashlib.sha256(f"{request.principal.id}\0{request.key}".encode()).digest()[:16]
+
+
 def digest_request(request: CommandRequest) -> tuple[bytes, bytes]:
     """Return digests of the principal's idempotency key and of the request, by which a repeated one is recognized.
     Neither can be reversed."""
-    assert request.key is not None
-    key = hashlib.sha256(f"{request.principal.id}\0{request.key}".encode()).digest()[:16]
     # The embedding is left out: a second embedding of the same text differs in its last bits, or uses another model.
     # Default values are left out: a field added by a later version then does not change the digest of old requests.
     command_json = request.command.model_dump_json(exclude={"embedding"}, exclude_defaults=True)
     body = f"{type(request.command).__name__}\0{command_json}"
-    return key, hashlib.sha256(body.encode()).digest()[:16]
+    return _digest_key(request), hashlib.sha256(body.encode()).digest()[:16]

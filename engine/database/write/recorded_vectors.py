@@ -7,13 +7,14 @@ before, so that an erasure finds all of them.
 from collections.abc import Callable, Iterator
 from typing import TypeAlias
 
+from engine.database.journal.journal import require_intact
 from engine.database.projections.columns.visibility import Columns
 from engine.database.write.decide.decision import Decision, DecisionView
 from engine.database.write.decide.validation import Validator
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.commands import RecordVectors
 from engine.model.events import Event, ItemRecorded, StateFolded, Vector, VectorRecorded
-from engine.model.record_format import Record
+from engine.model.record_format import Record, StoredRecord, decode_record, may_have_vectors
 from engine.model.state import ItemState
 
 VECTOR_POSITION = "vector_position"
@@ -32,18 +33,25 @@ class RecordedVectors:
     def __init__(self, columns: Columns) -> None:
         self._columns = columns
         self._cache: dict[int, dict[int, Vector | None]] = {}
+        self._positions_without_vectors: set[int] = set()
 
-    def find(self, item: ItemState, read_record: RecordReader) -> Vector | None:
+    def find(self, item: ItemState, read_record: Callable[[int], StoredRecord]) -> Vector | None:
         """Return the last vector that was recorded for this version."""
         added = _last_position(self._columns, item.root)
         vector = self._vectors_at(added, read_record).get(item.dense) if added else None
         return vector or self._vectors_at(item.born, read_record).get(item.dense)
 
-    def _vectors_at(self, position: int, read_record: RecordReader) -> dict[int, Vector | None]:
+    def _vectors_at(self, position: int, read_record: Callable[[int], StoredRecord]) -> dict[int, Vector | None]:
+        if position in self._positions_without_vectors:
+            return {}
         if position not in self._cache:
+            stored_record = read_record(position)
+            if not may_have_vectors(stored_record.frames):  # The record of a load takes milliseconds to decode.
+                self._positions_without_vectors.add(position)
+                return {}
             if len(self._cache) >= _MAX_CACHED_RECORDS:
                 self._cache.clear()
-            events = read_record(position).events
+            events = require_intact(decode_record(stored_record)).events
             self._cache[position] = {
                 event.dense: event.vector for event in events if isinstance(event, ItemRecorded | VectorRecorded)
             }
