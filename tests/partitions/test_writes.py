@@ -264,3 +264,13 @@ def test_typed_api(memql_db, users):
     assert (data.pop("products"), data.pop("none")) == ({"totalCount": 1}, None)
     assert data == {code: {"code": code} for code in ("c0", "c1", "c2", "mine")}
     assert call("{ carts { totalCount } }")["errors"][0]["extensions"]["code"] == "PARTITION_REQUIRED"
+
+
+def test_a_bulk_load_is_copied_and_private_rows_stay_in_their_partition(memql_db):
+    rows = "UNWIND range(1, 60) AS i"
+    shared = "{id: i, domain: 'organization'}"
+    memql_db.execute(f"{rows} CREATE (:Buoy {shared})-[:MARKS]->(:Port {shared})")
+    memql_db.user(ADA).execute(f"{rows} MATCH (p:Port {{id: i}}) CREATE (:Boat {{id: i}})-[:MOORED_AT]->(p)")
+
+    query = "MATCH ()-[r]->(:Port) RETURN count(r) AS n"
+    assert [memql_db.user(name).query(query)[0]["n"] for name in (ADA, BEN)] == [120, 60]

@@ -11,7 +11,9 @@ from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import wait_until
 
 ROWS = 200
-WRITE = "mutation ($text: String!, $params: JSON) { memqlWrite(input: {query: $text, params: $params}) { __typename } }"
+WRITE = (
+    "mutation ($text: String!, $params: JSON) { memqlWrite(input: {statement: $text, params: $params}) { __typename } }"
+)
 LOAD = "UNWIND $rows AS row CREATE (:Port {batch: $batch, name: row.name})-[:ROUTE {note: row.note}]->(:Buoy)"
 ERASE = "mutation ($id: ID!) { erase(input: {selection: {ids: [$id]}}) { __typename } }"
 

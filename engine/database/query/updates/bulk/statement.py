@@ -113,7 +113,7 @@ def _bind_variables(graph: DraftGraph, batch: Batch, runner: BulkRunner, ids: It
         for variable, targets in runner.bindings.items()
     }
     # The stored columns of properties lack the assignments, so RETURN must read the nodes themselves.
-    matched = {variable: Values(column.datums(graph)) for variable, column in batch.columns.items()}
+    matched = {variable: Values(list(column.datums(graph))) for variable, column in batch.columns.items()}
     return Batch(batch.size, matched | columns)
 
 
