@@ -34,6 +34,7 @@ from engine.database.projections.graph.database import (
 from engine.database.projections.graph.file_copy import CopyInterruptedError, copy_graph, create_schema
 from engine.database.projections.graph.write_buffer import (
     PAGE_CACHE_BYTES_PER_ROW,
+    ROWS_PER_NODE,
     VERSION_BYTES,
     NodeRow,
     RelationRows,
@@ -77,6 +78,10 @@ CHECK_DELAY_MS = 10_000
 _COMPACTION_GROWTH, _BUSY_COMPACTION_GROWTH = 1.5, 2.0
 """The file is compacted once it has grown by this factor since the last time. The engine doubles the room of a column
 that is full, and leaves the old room unused, so a file that is still being written soon has some of that again."""
+_MIN_LOADED_ROWS = 100_000
+"""So many new rows in one write are packed about as tightly as a copy would pack them."""
+_LOADED_BYTES_PER_ROW = 24
+"""A little less than such a row takes: 209,000 nodes and 964,000 relations took 58 MiB, and 57 after a compaction."""
 _MIN_COMPACTED_BYTES, _MIN_BUSY_COMPACTED_BYTES = 8 << 20, 64 << 20
 """A smaller file gains little."""
 _MIN_COMPACTED_BYTES_ON_CLOSING, _MAX_COMPACTED_BYTES_ON_CLOSING = 32 << 20, 256 << 20
@@ -117,7 +122,7 @@ class GraphStore(Projection):
         self._stale_marker = directory / "graph.kuzu.stale"
         """Exists, and is sealed, while the file has stale bytes. To read this from the file would mean to open it."""
         self._compact_size_file = directory / "graph.kuzu.size"
-        """Has the bytes of the file after its last compaction, and is sealed with it."""
+        """Has the bytes of the file after its last compaction, plus those of later loads. It is sealed with it."""
         self._lock = RLock()
         self._open_timer: Timer | None = None
         self._is_checked = self._is_closed = False
@@ -279,12 +284,15 @@ class GraphStore(Projection):
         size = self._file.path.stat().st_size
         if size < max(min_bytes, growth * self._failed_copy_size) or is_interrupted():
             return
-        compact_size = int(self._compact_size_file.read_text()) if self._compact_size_file.exists() else 0
+        compact_size = self._read_compact_size()
         # A copy that filled the disk would make the journal refuse writes.
         if growth * compact_size <= size < shutil.disk_usage(self._file.path).free:
             self._checkpoint()  # So that a crash during the copy costs no rebuild.
             if copy := self._copy_file(is_interrupted):
                 self._replace_file(copy)
+
+    def _read_compact_size(self) -> int:
+        return int(self._compact_size_file.read_text()) if self._compact_size_file.exists() else 0
 
     def release_memory(self) -> None:
         """Close the file after the reads that are running; its engine takes most of the memory of an idle tenant."""
@@ -454,6 +462,7 @@ class GraphStore(Projection):
 
     def _write(self) -> None:
         buffer = self._buffer
+        new_rows = ROWS_PER_NODE * len(buffer.nodes) + sum(map(len, buffer.relations.values()))
         if buffer:
             self._open_to_write()
             # In Kùzu, COPY ends with a checkpoint, which fails while a read is running. Without a transaction beside
@@ -473,6 +482,9 @@ class GraphStore(Projection):
             self._unsealed_versions += buffer.version_count
             buffer.clear()
         self.position = self.written_position = self._applied_position
+        if new_rows >= _MIN_LOADED_ROWS:
+            self._compact_size_file.write_text(str(self._read_compact_size() + new_rows * _LOADED_BYTES_PER_ROW))
+            self._checkpoint()
         # Until a checkpoint, Ladybug keeps what was written in its page cache, and fails when that is full. Kùzu keeps
         # each version for readers that began before it, whether there are any or not.
         is_full = self._unsealed_rows >= buffer.max_rows
