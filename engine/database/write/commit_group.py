@@ -34,6 +34,7 @@ from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Li
 from engine.model.events import (
     IndexDeclared,
     ItemRecorded,
+    ItemRetired,
     RelationRecorded,
     RelationRetired,
     TypesDeclared,
@@ -156,7 +157,7 @@ class CommitGroup:
         return require_intact(decode_record(self.stored_record(position)))
 
     def vector(self, item: ItemState) -> Vector | None:
-        return self.vectors.find(item, self.record)
+        return self.vectors.find(item, self.stored_record)
 
     def content_positions(self, root: int) -> tuple[int, ...]:
         versions = self.recorded_versions(root)
@@ -175,6 +176,15 @@ class CommitGroup:
             self.index.relations(range(row, self.next_row)),
         )
         return list(items.values()), list(relations.values())
+
+    def are_current(self, versions: Sequence[int]) -> bool:
+        numbers = np.array(versions, np.int64)
+        if (self.columns.column("died")[numbers] != NEVER).any() or self.columns.column("erased")[numbers].any():
+            return False
+        # An erasure is alone in its group.
+        events = (event for record in self.records for event in record.events)
+        changed_roots = {event.root for event in events if isinstance(event, ItemRecorded | ItemRetired)}
+        return changed_roots.isdisjoint(self.columns.column("root")[numbers].tolist())
 
     def stream_items(self, stream: int, last: int = 0) -> list[int]:
         columns = self.columns
@@ -269,6 +279,7 @@ class CommitGroup:
         command = request.command
         if not isinstance(command, EraseItem | Undo | RecordVectors | CopyRecord):
             self.read_items = self._read_link_targets(command)
+            self._read_bulk_ends(request)
             return decide(self, request)
         data = StoredItems(self.index, self.columns, self.adjacency, self.catalog, self.record)
         match command:
@@ -292,6 +303,13 @@ class CommitGroup:
         query = "SELECT current FROM ids WHERE id IN (SELECT value FROM json_each(?))"
         versions = [dense for (dense,) in self.index.db.execute(query, (orjson.dumps(ids).decode(),))]
         return {item.id: item for item in self._read_newest(versions) if not item.retired}
+
+    def _read_bulk_ends(self, request: CommandRequest) -> None:
+        """Read the stored ends of a bulk write in one query, if a rule will look at each of them."""
+        bulk = request.command.bulk if isinstance(request.command, Curate) else None
+        if bulk and (self.catalog.types.nodes or self.catalog.partitions or request.principal.is_end_user):
+            items = (*self.read_items.values(), *self._read_newest(bulk.read_versions))
+            self.items_by_root.update((item.root, item) for item in items if not item.retired)
 
     def _read_newest(self, dense_ids: Sequence[int]) -> Iterable[ItemState]:
         """Return these versions, each the newest of its item, if they exist."""
@@ -351,10 +369,10 @@ class CommitGroup:
             return None
         if not request.key or len(request.key) > MAX_KEY_CHARACTERS:
             return invalid("BAD_KEY", f"an idempotency key has 1 to {MAX_KEY_CHARACTERS} characters", "idempotency_key")
-        key, digest = digest_request(request)
+        key = _digest_key(request)
         if (previous := self.index.find_request(key)) is None:
             return None
-        if previous[0] != digest:
+        if previous[0] != digest_request(request)[1]:
             message = "this idempotency key was already used for a different request"
             return conflict("KEY_REUSED", message, "idempotency_key", "use a new key for a new request")
         record = self.record(previous[1])
@@ -368,14 +386,12 @@ class CommitGroup:
         self.read_items, self.items_by_root = {}, {}
         self.records.append(record)
         self.batch.append(stored_record)
-        for event in record.events:
-            match event:
-                case ItemRecorded():
-                    self.next_dense = event.dense + 1
-                case RelationRecorded():
-                    self.next_row = event.row + 1
-                case _:
-                    self.catalog = apply_declaration(self.catalog, event)
+        if record.item_events:
+            self.next_dense = record.item_events[-1].dense + 1
+        if record.relation_events:
+            self.next_row = record.relation_events[-1].row + 1
+        for event in record.other_events:
+            self.catalog = apply_declaration(self.catalog, event)
         self.recorded_at = record.recorded_at + 1
 
 
@@ -384,13 +400,16 @@ def _record_too_large(size: int, maximum: int) -> Refusal:
     return Refusal(Reason.LIMIT, (Problem("LIMIT_EXCEEDED", message, "", "send less at once"),))
 
 
+def _digest_key(request: CommandRequest) -> bytes:
+    assert request.key is not None
+    return hashlib.sha256(f"{request.principal.id}\0{request.key}".encode()).digest()[:16]
+
+
 def digest_request(request: CommandRequest) -> tuple[bytes, bytes]:
     """Return digests of the principal's idempotency key and of the request, by which a repeated one is recognized.
     Neither can be reversed."""
-    assert request.key is not None
-    key = hashlib.sha256(f"{request.principal.id}\0{request.key}".encode()).digest()[:16]
     # The embedding is left out: a second embedding of the same text differs in its last bits, or uses another model.
     # Default values are left out: a field added by a later version then does not change the digest of old requests.
     command_json = request.command.model_dump_json(exclude={"embedding"}, exclude_defaults=True)
     body = f"{type(request.command).__name__}\0{command_json}"
-    return key, hashlib.sha256(body.encode()).digest()[:16]
+    return _digest_key(request), hashlib.sha256(body.encode()).digest()[:16]
