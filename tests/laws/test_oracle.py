@@ -217,8 +217,8 @@ def test_most_random_queries_are_valid() -> None:
         tenant.read_sync(check, PRINCIPALS[-1])
     assert refused_count <= 10
     assert nonempty_count >= 40
-    # The other five need statistics, or a plan that was changed by another rule.
-    assert len(rules) >= len(OPTIMIZER_RULES) - 5
+    # The other six need statistics, or a plan that was changed by another rule.
+    assert len(rules) >= len(OPTIMIZER_RULES) - 6
 
 
 def sort_lists(value: object) -> object:

@@ -21,6 +21,7 @@ from engine.database.projections.columns.properties import (
     DATETIME,
     FLOAT,
     INTEGER,
+    LARGE_INTEGER,
     STRING,
     STRING_LIST,
     PropertyColumn,
@@ -265,8 +266,12 @@ class PropertyValues:
         mask: Mask = self.property_column.type_codes.take(self.numbers) != ABSENT
         return mask
 
-    def has_texts_and_times(self) -> bool:
+    def has_incomparable_codes(self) -> bool:
+        """Return whether only the values themselves tell their order and equality: strings may spell times, and a
+        float may equal a large integer."""
         codes = self.property_column.type_codes.take(self.numbers)
+        if (codes == LARGE_INTEGER).any() and (codes == FLOAT).any():
+            return True
         return bool(((codes == DATE) | (codes == DATETIME)).any() and (codes == STRING).any())
 
     def has_lists(self) -> bool:

@@ -12,9 +12,7 @@ from engine.database.journal.journal import JOURNAL_READ_ERRORS, Journal
 from engine.database.projections.columns.column_file import ColumnFiles, Segment
 from engine.database.projections.columns.properties import (
     LABELS,
-    MAX_EXACT_INTEGER,
     PropertyColumn,
-    digits_column_name,
     read_properties,
 )
 from engine.database.projections.columns.visibility import Columns
@@ -114,12 +112,8 @@ def _add_rows(segment: Segment, row_count: int, rows: Sequence[dict[str, Any]]) 
     """Add versions by their properties to a segment that has `row_count` so far."""
     columns = segment.columns
     for name, _ in Counter(chain.from_iterable(rows)).most_common():
-        if not _admit_column(segment, name, row_count):
-            continue
-        values = [row.get(name) for row in rows]
-        columns[name].append_values(values)
-        if not columns[name].is_complete:
-            _add_digits(segment, digits_column_name(name), row_count, values)
+        if _admit_column(segment, name, row_count):
+            columns[name].append_values([row.get(name) for row in rows])
 
     for column in columns.values():
         column.append_absent(row_count + len(rows) - column.next_dense)
@@ -128,12 +122,6 @@ def _add_rows(segment: Segment, row_count: int, rows: Sequence[dict[str, Any]]) 
         largest = max(columns, key=lambda name: columns[name].size_bytes)
         segment.omitted.add(largest)
         del columns[largest]
-
-
-def _add_digits(segment: Segment, name: str, row_count: int, values: Sequence[Any]) -> None:
-    digits = [str(value) if type(value) is int and abs(value) > MAX_EXACT_INTEGER else None for value in values]
-    if any(digits) and _admit_column(segment, name, row_count):
-        segment.columns[name].append_values(digits)
 
 
 def _admit_column(segment: Segment, name: str, row_count: int) -> bool:

@@ -21,11 +21,11 @@ from engine.database.projections.columns.properties import (
     ABSENT,
     INTEGER,
     LABELS,
+    LARGE_INTEGER,
     NOT_STORED,
     STRING,
     STRING_LIST,
     PropertyColumn,
-    digits_column_name,
 )
 from engine.database.projections.columns.visibility import Columns, Mask, Numbers
 from engine.model.state import ItemState
@@ -199,7 +199,7 @@ class KeyIndexes:
         """Return the hashes that the file of a segment has for these versions, and the versions that must be read."""
         if len(versions) < _MIN_FILE_ROWS or not {LABELS, *ACCESS_PROPERTIES}.isdisjoint(names):
             return (_EMPTY, _EMPTY), versions
-        columns = [column for name in names if (column := self._read_key_column(name, int(versions[0])))]
+        columns = [column for name in names if (column := self._read_column(name, int(versions[0])))]
         if not names or len(columns) < len(names):
             return (_EMPTY, _EMPTY), versions
 
@@ -211,20 +211,6 @@ class KeyIndexes:
 
         keys = zip(*(_create_parts(column, rows[has_key]) for column in columns), strict=True)
         return (np.fromiter(map(hash, keys), np.int64), versions[has_key]), versions[is_unread]
-
-    def _read_key_column(self, name: str, dense: int) -> PropertyColumn | None:
-        """Return a column of a segment, with its large integers as strings, which have the same keys."""
-        column = self._read_column(name, dense)
-        if column is None or column.is_complete:
-            return column
-        digits = self._read_column(digits_column_name(name), dense)
-        if digits is None or digits.next_dense != column.next_dense:  # The file may have been replaced meanwhile.
-            return column
-
-        is_large = digits.type_codes == STRING
-        type_codes = np.where(is_large, digits.type_codes, column.type_codes)
-        numbers = np.where(is_large, digits.numbers + len(column.texts), column.numbers)
-        return PropertyColumn(name, type_codes, numbers, column.texts + digits.texts)
 
 
 def _split_by_segment(versions: Numbers) -> Iterator[Numbers]:
@@ -243,8 +229,8 @@ def _has_type(column: PropertyColumn, rows: Numbers, type_code: int) -> Mask:
 def _create_parts(column: PropertyColumn, rows: Numbers) -> Sequence[object]:
     """Return what the value in each of these rows is in a key."""
     type_codes = column.type_codes[rows]
-    if (type_codes == INTEGER).all():
-        return list(column.numbers[rows].astype(np.int64).tolist())
+    if ((type_codes == INTEGER) | (type_codes == LARGE_INTEGER)).all():
+        return list(column.integers(rows).tolist())
     if (type_codes == STRING).all():
         parts = create_key(column.texts)
         return [parts[number] for number in column.numbers[rows].astype(np.int64).tolist()]

@@ -6,6 +6,7 @@ represent exactly is marked `NOT_STORED`, and its item is read instead.
 
 import math
 import mmap
+import struct
 import zlib
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -21,7 +22,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JournalError
 from engine.database.projections.columns.visibility import Numbers
 from memql.types.graph_values import Datum
-from memql.types.values import from_json, instant, micros, to_json
+from memql.types.values import INT64, from_json, instant, micros, to_json
 
 ABSENT: Final = 0
 FLOAT: Final = 1
@@ -32,9 +33,11 @@ DATETIME: Final = 5
 DATE: Final = 6
 STRING_LIST: Final = 7
 NOT_STORED: Final = 8
+LARGE_INTEGER: Final = 9
+TYPE_CODE_COUNT: Final = 10
 """Type codes of values. The number stored with each is: for numbers the number itself, for a string its index in the
 column's texts, for a short list of strings the index of its JSON, for a datetime microseconds, for a date its ordinal.
-`NOT_STORED` marks integers that a float cannot represent exactly, other lists, maps and other types of time."""
+`NOT_STORED` marks other lists, maps and other types of time. For a `LARGE_INTEGER`, see `_LARGE_OFFSET`."""
 
 LABELS: Final = "labels"
 """The column with the labels of each version, if it has any. A property of this name has no column."""
@@ -44,6 +47,9 @@ _METADATA_PREFIX = "\0metadata"
 """The start of the name of a column with one value of the metadata. No query can name such a property."""
 MAX_EXACT_INTEGER: Final = 2**53
 """Up to this limit a float represents every integer exactly."""
+_LARGE_OFFSET: Final = 2**52 + 1
+"""An integer beyond that limit is stored as the float with its sign whose bits are its magnitude less this offset.
+Those are exactly the finite, normal floats, and they have the order of their integers."""
 _MAX_LIST_CHARACTERS = 400
 """Longest JSON of a list that is stored, such as tags. The limits of a query count longer ones for each row."""
 _ROW_BYTES, _TEXT_BYTES = 9, 80
@@ -248,6 +254,14 @@ class PropertyColumn:
         pairs = zip(type_codes.tolist(), self.numbers[dense_ids].tolist(), strict=True)
         return [decoders[type_code](number) for type_code, number in pairs]
 
+    def integers(self, dense_ids: Numbers) -> Numbers:
+        """Return the values of versions that have integers of any size, and 0 for those that have no value."""
+        numbers = self.numbers.take(dense_ids)
+        is_large = self.type_codes.take(dense_ids) == LARGE_INTEGER
+        magnitudes = np.abs(numbers).view(np.int64) + _LARGE_OFFSET  # That of the smallest integer wraps to itself.
+        large = np.where(numbers > 0, magnitudes, -magnitudes)
+        return np.where(is_large, large, np.where(is_large, 0.0, numbers).astype(np.int64))
+
     def texts_at(self, indexes: Numbers) -> Sequence[str]:
         """Return the texts with these indexes. They often follow each other, because most texts occur once."""
         first, count = int(indexes[0]), len(indexes)
@@ -295,6 +309,9 @@ def _encode_scalar(value: Datum) -> tuple[int, float]:
             return BOOLEAN, float(value)
         case int() if -MAX_EXACT_INTEGER <= value <= MAX_EXACT_INTEGER:
             return INTEGER, float(value)
+        case int() if value in INT64:
+            (magnitude,) = struct.unpack("d", struct.pack("q", abs(value) - _LARGE_OFFSET))
+            return LARGE_INTEGER, math.copysign(magnitude, value)
         case float() if not math.isnan(value):
             return FLOAT, value
         case datetime() if value.tzinfo is UTC and abs(us := micros(value)) <= MAX_EXACT_INTEGER:
@@ -304,10 +321,16 @@ def _encode_scalar(value: Datum) -> tuple[int, float]:
     return NOT_STORED, 0.0
 
 
+def _decode_large_integer(number: float) -> int:
+    magnitude: int = struct.unpack("q", struct.pack("d", abs(number)))[0] + _LARGE_OFFSET
+    return magnitude if number > 0 else -magnitude
+
+
 _DECODERS: dict[int, Callable[[float], Datum]] = {
     ABSENT: lambda _: None,
     FLOAT: lambda number: number,
     INTEGER: int,
+    LARGE_INTEGER: _decode_large_integer,
     BOOLEAN: bool,
     DATETIME: lambda us: instant(int(us)),
     DATE: lambda day: date.fromordinal(int(day)),
@@ -324,12 +347,6 @@ def as_exact_float(value: Datum) -> float | None:
 def metadata_column_name(path: Sequence[str]) -> str:
     """Return the name of the column with the value at this path in the metadata of each version."""
     return _METADATA_PREFIX + orjson.dumps(path).decode()
-
-
-def digits_column_name(name: str) -> str:
-    """Return the name of the column on disk that has the integers of a property beyond `MAX_EXACT_INTEGER`, as strings.
-    Keys often are such integers."""
-    return f"\0digits {name}"
 
 
 def find_source_property(name: str) -> str:

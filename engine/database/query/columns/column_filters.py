@@ -16,6 +16,7 @@ from numpy.typing import NDArray
 from engine.database.projections.columns.properties import (
     FLOAT,
     INTEGER,
+    LARGE_INTEGER,
     NOT_STORED,
     STRING,
     PropertyColumn,
@@ -206,7 +207,9 @@ def property_condition(expression: Expression, sources: ColumnSources) -> Column
             numeric: Mask = remaining_mask & ((type_codes == FLOAT) | (type_codes == INTEGER))
             matches = compare_numbers(values)
             is_true, is_false, remaining_mask = numeric & matches, numeric & ~matches, remaining_mask & ~numeric
-        rows = np.flatnonzero(remaining_mask)
+        # Large integers are mostly keys, each of which would be evaluated. A kernel compares them at once.
+        is_undecided |= type_codes == LARGE_INTEGER
+        rows = np.flatnonzero(remaining_mask & ~is_undecided)
         if len(rows):
             predicate = sources.get_predicate(value_condition, variable)
             results = evaluate_column(column, dense_ids[rows], predicate, text_results)

@@ -20,6 +20,7 @@ from engine.database.projections.columns.properties import (
     DATETIME,
     STRING,
     STRING_LIST,
+    TYPE_CODE_COUNT,
     PropertyColumn,
 )
 from engine.database.projections.columns.visibility import Numbers, isin_codes
@@ -158,4 +159,4 @@ def _number_values(column: _Comparable) -> Numbers:
     numbers = column.property_column.numbers.take(column.numbers)
     are_indexes = isin_codes(type_codes, (ABSENT, STRING, STRING_LIST, BOOLEAN)).all()
     indexes = numbers.astype(np.int64) if are_indexes else np.unique(numbers.view(np.int64), return_inverse=True)[1]
-    return 8 * indexes + type_codes
+    return TYPE_CODE_COUNT * indexes + type_codes

@@ -16,11 +16,12 @@ from engine.database.projections.columns.properties import (
     DATETIME,
     FLOAT,
     INTEGER,
+    LARGE_INTEGER,
     MAX_EXACT_INTEGER,
     STRING,
     as_exact_float,
 )
-from engine.database.projections.columns.visibility import Mask
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import (
     Column,
     Floats,
@@ -42,6 +43,7 @@ Kernel: TypeAlias = Callable[..., Column | None]
 """Takes a column for each operand."""
 
 _NUMBERS = (FLOAT, INTEGER)
+_INTEGERS = (INTEGER, LARGE_INTEGER)
 _MAX_MEMBERS_PER_ROW = 8
 """A longer list is searched faster in the interpreter's index, which lasts for the whole query."""
 _ARITHMETIC: Mapping[str, Callable[[Any, Any], Any]] = {
@@ -85,7 +87,7 @@ def _create_integers(floats: Floats) -> Column | None:
 
 
 def _to_integer(column: Column) -> Column | None:
-    if as_floats(column, (INTEGER,)):
+    if as_floats(column, _INTEGERS):
         return column
     floats = as_floats(column, _NUMBERS)
     return _create_integers(Floats(np.trunc(floats.numbers), floats.absent)) if floats else None
@@ -119,7 +121,16 @@ def compare(graph: LazyGraph, operator: str, left: Column, right: Column) -> Col
             if STRING in type_codes:
                 return create_values(BOOLEAN, _compare_texts(operator, left, right), is_null)
             return create_values(BOOLEAN, COMPARISONS[operator](first.numbers, second.numbers), is_null)
+
+    if (first := as_floats(left, _INTEGERS)) and (second := as_floats(right, _INTEGERS)):
+        matches = COMPARISONS[operator](_read_integers(left), _read_integers(right))
+        return create_values(BOOLEAN, matches, first.absent | second.absent)
     return None
+
+
+def _read_integers(column: Column) -> Numbers:
+    assert isinstance(column, PropertyValues)
+    return column.property_column.integers(column.numbers)
 
 
 def _compare_texts(operator: str, left: Column, right: Column) -> Mask:

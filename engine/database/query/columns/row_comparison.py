@@ -19,7 +19,9 @@ from engine.database.projections.columns.properties import (
     FLOAT,
     IDS,
     INTEGER,
+    LARGE_INTEGER,
     STRING,
+    TYPE_CODE_COUNT,
     PropertyColumn,
 )
 from engine.database.projections.columns.visibility import Mask, Numbers
@@ -37,8 +39,9 @@ MIN_SORTED_IDS = 64
 """Fewer ids are read from their items, instead of keeping those of all versions in memory."""
 _SAMPLE_VALUES = {
     ABSENT: None, FLOAT: 0.5, INTEGER: 0, STRING: "", BOOLEAN: False, DATETIME: instant(0), DATE: instant(0).date(),
+    LARGE_INTEGER: 0,
 }  # fmt: skip
-_SORT_CLASSES = np.array([float(sort_key(_SAMPLE_VALUES[type_code])[0]) for type_code in range(len(_SAMPLE_VALUES))])
+_SORT_CLASSES = np.array([float(sort_key(_SAMPLE_VALUES.get(type_code))[0]) for type_code in range(TYPE_CODE_COUNT)])
 """The rank of each type of value in the order of ORDER BY."""
 _NAN_CLASS = float(sort_key(math.nan)[0])
 _NULL_CLASS = 1_000.0
@@ -105,17 +108,17 @@ def _value_numbers(column: Column) -> Numbers:
         case Floats(numbers=numbers, absent=absent):
             _, value_indexes = np.unique(np.where(absent, 0.0, numbers), return_inverse=True)
             return np.where(absent, 0, value_indexes + 1)
-        case PropertyValues(property_column=property_column, numbers=numbers) if not column.has_texts_and_times():
+        case PropertyValues(property_column=property_column, numbers=numbers) if not column.has_incomparable_codes():
             type_codes = property_column.type_codes[numbers].astype(np.int64)
             if ((type_codes == STRING) | (type_codes == ABSENT)).all():
                 return np.where(type_codes == ABSENT, 0, property_column.numbers[numbers].astype(np.int64) + 1)
             values = property_column.numbers[numbers]
-            if type_codes[0] != FLOAT and (type_codes == type_codes[0]).all():
+            if type_codes[0] not in (FLOAT, LARGE_INTEGER) and (type_codes == type_codes[0]).all():
                 offsets = values.astype(np.int64) - int(values.min())
                 return offsets if offsets.max() < len(offsets) else _rank_numbers(offsets)
             type_codes[type_codes == INTEGER] = FLOAT
             _, value_indexes = np.unique(values, return_inverse=True)
-            return np.where(type_codes == ABSENT, 0, value_indexes * 8 + type_codes)
+            return np.where(type_codes == ABSENT, 0, value_indexes * TYPE_CODE_COUNT + type_codes)
     number_by_key: dict[object, int] = {}
     keys = column.keys()
     return np.array([number_by_key.setdefault(key, len(number_by_key)) for key in keys], np.int64)
@@ -174,10 +177,12 @@ def _sort_numbers(column: Column, graph: LazyGraph) -> tuple[NDArray[np.float64]
             classes = np.where(absent, _SORT_CLASSES[ABSENT], np.where(nan, _NAN_CLASS, _SORT_CLASSES[FLOAT]))
             return classes, np.where(absent | nan, 0.0, numbers)
         case PropertyValues(property_column=property_column, numbers=numbers) if not (
-            column.has_lists() or column.has_texts_and_times()
+            column.has_lists() or column.has_incomparable_codes()
         ):
             type_codes, values = property_column.type_codes[numbers], property_column.numbers[numbers]
             classes = _SORT_CLASSES[type_codes]
+            large = np.flatnonzero(type_codes == LARGE_INTEGER)
+            classes[large] += np.sign(values[large]) / 2  # Before or after all other integers.
             texts = np.flatnonzero(type_codes == STRING)
             if len(texts):
                 values = values.copy()

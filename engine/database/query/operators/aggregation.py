@@ -119,7 +119,7 @@ class _AggregateValues:
                     sums = np.bincount(numbers, integers, len(totals)).astype(np.float64)
                     means = Floats(sums / np.maximum(totals, 1), totals == 0)
                     return means if self._name == "avg" else _create_integers(sums)
-            case "min" | "max" if isinstance(column, PropertyValues) and not column.has_texts_and_times():
+            case "min" | "max" if isinstance(column, PropertyValues) and not column.has_incomparable_codes():
                 rows = first_rows(column, numbers, graph, is_descending=self._name == "max")
                 places = np.full(len(totals), len(rows))
                 places[numbers[rows]] = np.arange(len(rows))

@@ -21,9 +21,9 @@ from engine.database.query.batch import (
     row_numbers,
 )
 from engine.database.query.execution import PreparedExpression, QueryExecution, kind_mask
+from engine.database.query.operators.bidirectional import Pairs, find_shortest_chains
 from engine.database.query.operators.distinct_ends import ChainEnds, find_distinct_ends
 from engine.database.query.operators.neighbours import Neighbours, Steps, find_neighbours
-from engine.database.query.paths.bidirectional import Pairs, find_shortest_chains
 from memql import ir
 from memql.catalog.catalog import LASTING
 from memql.optimizer.filter_pushdown import cannot_fail
