@@ -8,6 +8,7 @@ from memql.ir import Expression, Variable, visitor
 from memql.ir.predicates import is_id, is_variable, property_name
 from memql.optimizer.filter_pushdown import cannot_fail
 from memql.optimizer.join_order import choose_join_order, find_lookups
+from memql.optimizer.key_lookups import find_key_lists, is_unique
 from memql.planner import operators, traversal
 from memql.planner.lowering import expand_steps, may_be_retired
 from memql.planner.operators import Operator
@@ -66,15 +67,23 @@ def _find_path_ends(
 ) -> frozenset[Variable]:
     """Return the ends of shortest paths that an index finds. A search between two ends reads far less than one that
     lists all that its start leads to."""
-    ends = {end for step in steps if step.repetition and step.repetition.shortest for end in (step.left, step.right)}
-    # A lookup by a condition that can fail only narrows the scan of a plain node.
-    return frozenset(
-        end
-        for end in ends
-        for condition in find_lookups(end, conditions, bound_variables)
-        if visitor.free_variables(condition) <= bound_variables | {end}
-        and (cannot_fail(condition) or (end.type.may_be_plain and end.type.labels))
-    )
+
+    def list_lookups(end: Variable) -> list[Expression]:
+        return [
+            condition
+            for condition in find_lookups(end, conditions, bound_variables)
+            if visitor.free_variables(condition) <= bound_variables | {end}
+            # A condition that can fail is tested late, and narrows only the scan of a plain node.
+            and (cannot_fail(condition) or (end.type.may_be_plain and end.type.labels))
+        ]
+
+    def has_key(end: Variable) -> bool:
+        key_lists = (find_key_lists(end, condition, bound_variables) for condition in list_lookups(end))
+        return any(all(is_unique(end, name) for name, _ in keys) for keys in key_lists)
+
+    pairs = [(step.left, step.right) for step in steps if step.repetition and step.repetition.shortest]
+    # Without a key at either end, there may be far more pairs than paths.
+    return frozenset(end for pair in pairs if any(map(has_key, pair)) for end in pair if list_lookups(end))
 
 
 def _collect_pattern(operator: Operator) -> tuple[list[Variable], list[ir.PatternStep], Operator]:

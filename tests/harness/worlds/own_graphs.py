@@ -154,7 +154,7 @@ class OwnGraphQuestions:
         start = f"(a:A {{id: {self._rng.randrange(12)}}})"
         return self._choose(
             f"MATCH {start}, (b:A) MATCH p = allShortestPaths((a){chain}(b)) {ends} RETURN p",
-            f"MATCH p = shortestPath((a:A {{i: 7}}){chain}(b:A {{yes: true}})) {ends} RETURN a, b, length(p)",
+            f"MATCH p = shortestPath({start}{chain}(b:A {{yes: true}})) {ends} RETURN a, b, length(p)",
             f"MATCH (a:B){chain}(b) RETURN a, count(DISTINCT b)",
             f"MATCH p = {start}{chain}(b) RETURN length(p), count(*), count(DISTINCT p)",
         )

@@ -108,6 +108,21 @@ def test_analytic_query_reads_no_items(fleet, monkeypatch, query, row):
     assert fleet.rows(query) == [row]
 
 
+@pytest.mark.slow
+def test_verb_returns_collected_nodes_without_its_closed_view(fleet, monkeypatch):
+    lags = []
+    read_nodes = LazyGraph._read_nodes
+
+    def note_lag(graph, *arguments):
+        lags.append(fleet.tenant.columns.count - graph.view.scope.count)
+        return read_nodes(graph, *arguments)
+
+    monkeypatch.setattr(LazyGraph, "_read_nodes", note_lag)
+    statement = "MATCH (p:Port) WITH collect(p) AS ports REMEMBER (:Memory {text: 'All ports are open.'}) RETURN ports"
+    assert len(fleet.rows(statement)[0][0]) == PORTS
+    assert not any(lags)
+
+
 @pytest.mark.xfail(reason="the search passes each node once, so it doesn't return to its start", strict=True)
 @pytest.mark.slow
 def test_shortest_path_without_a_direction_finds_a_cycle(fleet):

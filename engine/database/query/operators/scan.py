@@ -105,7 +105,10 @@ def _find_by_lists(execution: QueryExecution, operator: Scan, batch: Batch) -> l
         if not all(isinstance(values, list) for values in lists):
             return None  # The filter reports it.
 
-        execution.count(sum(map(len, lists)))
+        key_count = sum(map(len, lists))
+        if key_count > batch.size * view.scope.count:
+            return None
+        execution.count(key_count)
         keys = [(row, value) for row, values in enumerate(lists) for value in values if value is not None]
         versions = find_by_values(
             view,
@@ -116,7 +119,7 @@ def _find_by_lists(execution: QueryExecution, operator: Scan, batch: Batch) -> l
             includes_retired=operator.includes_retired,
         )
         for (row, _), key_versions in zip(keys, versions, strict=True):
-            execution.count_array(len(key_versions))
+            execution.count(len(key_versions))
             matches[row].update(key_versions)
     return list(map(sorted, matches))
 

@@ -7,7 +7,7 @@ Rows that say the same about the same item produce one command.
 from collections.abc import Sequence
 from typing import Any
 
-from engine.database.query.batch import Batch, concat_batches
+from engine.database.query.batch import Batch, LazyValues, Values, concat_batches
 from engine.database.query.draft import Draft, create_item_command, find_ids, new_item_fields, parse_step, without_nulls
 from engine.database.query.errors import limit_error, query_error
 from engine.database.query.execution import QueryExecution
@@ -35,7 +35,14 @@ def build_draft(execution: QueryExecution, operator: operators.Write) -> Draft:
         if size > max_rows:
             message = f"the statement would write for more than {max_rows:,} rows"
             raise limit_error("curated_rows", message, "select fewer rows, or write in several statements")
-    draft = Draft(concat_batches(row_batches), position=execution.view.scope.position)
+    rows = concat_batches(row_batches)
+    # RETURN gets these rows after the write, when this read view is closed.
+    values = {
+        variable: Values(column.as_list())
+        for variable, column in rows.columns.items()
+        if isinstance(column, LazyValues)
+    }
+    draft = Draft(rows.with_columns(values), position=execution.view.scope.position)
     if draft.rows.size:
         builder = _DraftBuilder(execution, draft)
         for step in operator.steps:
