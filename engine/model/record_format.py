@@ -298,10 +298,9 @@ def chain_hash(previous: bytes, header: bytes) -> bytes:
     return hashlib.sha256(previous + header).digest()
 
 
-def _required_version(record: Record) -> int:
-    """Return the oldest record version that can hold its events, so that an older MemQL refuses only the records that
+def _required_version(events: Sequence[Event]) -> int:
+    """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
     it would misread."""
-    events = record.item_events + record.other_events
     types = set(map(type, events))
     if types & {TenantPartitioned, RecordCopied, DependentsFollowed}:
         return 8
@@ -347,7 +346,7 @@ def encode_record(record: Record, previous: bytes, entropy: Callable[[int], byte
     frames, digests = _encode_frames(record.events, entropy)
     header = orjson.dumps(
         {
-            "v": _required_version(record),
+            "v": _required_version(record.item_events + record.other_events),
             "position": record.position,
             "at": record.recorded_at,
             "actor": record.actor,
