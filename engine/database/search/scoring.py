@@ -179,7 +179,8 @@ class SearchScorer:
         for group in self._groups if PLAIN_KIND in scope.columns.codes else ():
             newest = scope.list_versions(scope.of_kinds(group, PLAIN_KIND))[-self._max_candidates :]
             missing = view.items(view.stores.vectors.find_missing(self._model, newest)) if len(newest) else ()
-            if any(view.catalog.text_of(item.kind, item.properties).strip() for item in missing):
+            waiting = (item for item in missing if view.catalog.gets_vectors(item.kind, item.labels))
+            if any(view.catalog.text_of(item.kind, item.properties).strip() for item in waiting):
                 return True
         return False
 

@@ -167,6 +167,8 @@ def test_a_type_without_vectors_is_not_embedded_and_others_show_their_progress(w
     embedder.failure = None
     wait_until(lambda: not is_embedding())
     assert {text.split()[0] for texts in embedder.calls for text in texts} == {"buoy"}
+    assert world.tenant.wait_for_stores(60)
     result = unwrap(run(world.tenant, "SEARCH p:Port MATCHES '7', SIMILAR TO '7' RETURN p.id", {}, ADMIN))
     assert result.rows == [(7,)]
     assert [notice.partition(":")[0] for notice in result.notices] == ["none of the searched items has a vector"]
+    assert not unwrap(run(world.tenant, "SEARCH p:Port|Buoy SIMILAR TO '7' RETURN p.id", {}, ADMIN)).notices
