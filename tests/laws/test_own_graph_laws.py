@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 
 from engine.database.projections.columns import adjacency, statistics, typed_lists, visibility
-from engine.database.query import execution
+from engine.database.query import execution, plan_runner
 from engine.database.query.operators import aggregation, expand, groups, neighbours
 from engine.database.read.read_options import ReadOptions
 from engine.model.commands import Principal
@@ -25,6 +25,7 @@ QUESTIONS_PER_VIEW = 25
 ARRAYS = [(execution, "MIN_COLUMN_ROWS", 0), (visibility, "_MIN_TABLE_LOOKUPS", 0)]
 SMALL_BATCHES = [
     (execution, "MIN_COLUMN_ROWS", 4),
+    (plan_runner, "MIN_SHARED_COUNT_ROWS", 2),
     (neighbours, "MAX_PART_STEPS", 5),
     (expand, "_FIRST_CHAIN_ROWS", 1),
     (groups, "MAX_UNMERGED_GROUPS", 3),

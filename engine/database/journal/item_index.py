@@ -7,8 +7,9 @@ import struct
 import zlib
 from array import array
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from operator import attrgetter
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 import numpy as np
 import orjson
@@ -410,6 +411,16 @@ class ItemIndex:
             (rows_json,),
         ).fetchall()
         return {state.row: state for state in decode_relations(index_rows, self.name_of)}
+
+    def relation_properties(self, rows: list[int]) -> list[dict[str, Any]]:
+        """Return the properties of these relations as JSON values, verified. The rows are distinct and ascend."""
+        query = "SELECT row, crc, id, body FROM relations WHERE row IN (SELECT value FROM json_each(?)) ORDER BY row"
+        index_rows = self.db.execute(query, (orjson.dumps(rows).decode(),)).fetchall()
+        with suppress(*BAD_ROW_ERRORS):
+            numbers, checksums, ids, bodies = zip(*index_rows, strict=True)
+            if list(numbers) == rows and list(checksums) == content_checksums(ids, bodies):
+                return list(orjson.loads(b"[%b]" % b",".join([body or b"{}" for body in bodies])))
+        raise JournalError("rows of relations are missing, or do not match their checksums")
 
     def root_by_key(self, scope: str, key: str) -> int:
         """Return the root of the item with that external key in `scope`, or 0. If several have had it, that is the

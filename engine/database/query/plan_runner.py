@@ -7,6 +7,7 @@ from typing import Any, TypeVar, cast
 
 import numpy as np
 
+from engine.database.projections.columns.end_index import sort_order
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import (
     FIRST_BATCH_ROWS,
@@ -27,7 +28,6 @@ from engine.database.query.batch import (
     null_column,
 )
 from engine.database.query.columns.built_in_properties import create_column
-from engine.database.query.columns.row_comparison import group_rows
 from engine.database.query.errors import limit_error
 from engine.database.query.execution import QueryExecution
 from engine.database.query.operators.aggregation import aggregate
@@ -58,6 +58,8 @@ from memql.types.graph_values import Datum
 
 T = TypeVar("T")
 
+MIN_SHARED_COUNT_ROWS = 256
+"""Rows from which a subquery keeps its count for each node."""
 _HELD_COPIES = 2
 """The rows of a subplan are in memory as its batches, and again when these are joined."""
 
@@ -318,19 +320,36 @@ def _evaluate_subquery(
 
 def _count_matches(execution: QueryExecution, operator: operators.SubqueryApply, batch: Batch) -> Numbers:
     """Return the number of the subplan's rows for each row. A pattern from one node is matched once for each node."""
-    groups = None
-    start, *parts = operators.pattern_parts(operator.inner)
-    if isinstance(start, operators.Argument) and len(start.variables) == 1 and batch.size > 1:
-        nodes = batch.columns[start.variables[0]]
-        conditions = chain.from_iterable(map(traversal.expressions, parts))
-        if isinstance(nodes, Nodes) and all(map(cannot_fail, conditions)):  # That also excludes random numbers.
-            groups, first_rows = group_rows([Nodes(nodes.numbers)], batch.size)
-            batch = batch.select(frozenset(start.variables)).take(first_rows)
+    variable = _find_only_start(operator.inner) if batch.size >= MIN_SHARED_COUNT_ROWS else None
+    if variable is None or not execution.graph.is_read_only or not isinstance(nodes := batch.columns[variable], Nodes):
+        return _count_rows(execution, operator, batch)
 
+    # One more than each node's count, so that only the pages of counted nodes take memory.
+    table = execution.operator_state(operator, lambda: np.zeros(execution.view.scope.columns.count, np.int64))
+    new_rows = np.flatnonzero(table.take(nodes.numbers) == 0)
+    if len(new_rows):
+        new_rows = new_rows[sort_order(nodes.numbers[new_rows])]
+        new_rows = new_rows[np.diff(nodes.numbers[new_rows], prepend=-1) > 0]
+        new_batch = batch.select(frozenset({variable})).take(new_rows)
+        table[nodes.numbers[new_rows]] = 1 + _count_rows(execution, operator, new_batch)
+    counts: Numbers = table.take(nodes.numbers) - 1
+    return counts
+
+
+def _find_only_start(subplan: Operator) -> Variable | None:
+    """Return the variable on which alone the matches of a pattern depend, if there is one."""
+    start, *parts = operators.pattern_parts(subplan)
+    if not isinstance(start, operators.Argument) or len(start.variables) != 1:
+        return None
+    conditions = chain.from_iterable(map(traversal.expressions, parts))
+    return start.variables[0] if all(map(cannot_fail, conditions)) else None  # That also excludes random numbers.
+
+
+def _count_rows(execution: QueryExecution, operator: operators.SubqueryApply, batch: Batch) -> Numbers:
     counts = np.zeros(batch.size, np.int64)
     for _, outer_rows in _stream_subplan(execution, operator, batch):
         np.add.at(counts, outer_rows, 1)
-    return counts if groups is None else counts.take(groups)
+    return counts
 
 
 _TRANSFORMS: Mapping[type, Callable[[QueryExecution, Any, Iterator[Batch]], Iterator[Batch]]] = {

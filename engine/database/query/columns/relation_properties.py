@@ -4,14 +4,12 @@ import threading
 
 import numpy as np
 
-from engine.database.journal.journal import JournalError
 from engine.database.projections.columns.properties import NOT_STORED, PropertyColumn
 from engine.database.projections.columns.shared_access import unite
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.batch import PropertyValues
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
-from memql.types.values import to_json
 
 _ROWS_PER_READ = 2_000
 _MAX_MEMORY_SHARE = 4
@@ -46,10 +44,8 @@ class _RelationColumn:
         return (self._places.take(slots) if len(missing) else places).astype(np.int64)
 
     def _read(self, view: ReadView, rows: Numbers) -> None:
-        relations = view.index.relations(rows.tolist())
-        if len(relations) < len(rows):
-            raise JournalError("the index lacks relations that its columns have")
-        values = [to_json(relations[row].properties.get(self.values.name)) for row in rows.tolist()]
+        name = self.values.name
+        values = [properties.get(name) for properties in view.index.relation_properties(rows.tolist())]
         with self._lock:
             first_place = self.values.next_dense
             self.values.append_values(values)

@@ -58,6 +58,8 @@ def _expand_single(execution: QueryExecution, operator: Expand, batch: Batch) ->
     ends = roots_of(execution, batch.columns[operator.end]) if operator.end_is_bound else None
     if operator.relation_is_bound and ends is None:
         roots, ends = _find_bound_ends(execution, operator, batch, roots)
+        if not roots.any():
+            return
     for steps in neighbours.follow_in_parts(execution, roots, ends):
         if len(steps.rows):
             yield _join_steps(execution, operator, batch, steps)

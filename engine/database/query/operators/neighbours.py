@@ -61,14 +61,12 @@ class Neighbours:
 
     def follow_in_parts(self, execution: QueryExecution, roots: Numbers, ends: Numbers | None) -> Iterator[Steps]:
         """Like `follow`, with about `MAX_PART_STEPS` at once. With `ends`, only the steps to the end of each root."""
-        counts = self._prepare_lists(roots)
-        if ends is not None and self._lists is not None and self._are_lists_visible:
-            self._compared_entries += int(counts.sum()) - len(roots)
-            if self._compared_entries > len(self._lists):  # Sorting the lists by both ends pays from here on.
-                indexes, entries = self._lists.find_between(roots, ends, execution.check_array_size)
-                yield Steps(indexes, self._lists.rows[entries].astype(np.int64), ends[indexes])
-                return
+        if ends is not None and (lists := self._find_sorted_lists(roots)) is not None:
+            indexes, entries = lists.find_between(roots, ends, execution.check_array_size)
+            yield Steps(indexes, lists.rows[entries].astype(np.int64), ends[indexes])
+            return
 
+        counts = self._prepare_lists(roots)
         totals = counts.cumsum()
         boundaries = totals.searchsorted(np.arange(MAX_PART_STEPS, totals[-1], MAX_PART_STEPS))
         for begin, end in pairwise(sorted({0, *boundaries.tolist(), len(roots)})):
@@ -76,6 +74,18 @@ class Neighbours:
             part = slice(begin, end)
             steps = self._follow(execution, roots[part], counts[part], None if ends is None else ends[part])
             yield steps._replace(indexes=steps.indexes + begin) if begin else steps
+
+    def _find_sorted_lists(self, roots: Numbers) -> TypedLists | None:
+        """Return the visible lists, once steps between bound ends have cost as much as sorting them by both ends."""
+        if self._lists is None:
+            self._lists = self._view.adjacency.find_typed_lists(roots, self._direction, self._kinds)
+        if self._lists is None:
+            return None
+        if self._compared_entries <= len(self._lists):
+            self._compared_entries += max(0, int(self._lists.count(roots).sum()) - len(roots))
+        if self._compared_entries <= len(self._lists):
+            return None
+        return self._lists if self._are_lists_visible else self._keep_visible(self._lists)
 
     def _prepare_lists(self, roots: Numbers) -> Numbers:
         """Choose the way for a step from these roots. Return about how many relations it reads for each."""
