@@ -75,8 +75,9 @@ def test_printed_commands_return_the_printed_output(
 ) -> None:
     """A second start prints the same commands, and records only a tenant that is missing. If requests from this machine
     need a key too, the printed request sends one."""
-    # Insights are written after a quiet half minute, which on a slow machine ends within this test.
+    # On a slow machine, the timers for insights and for the use of items would end within this test.
     environ["MEMQL_LIMITS__THEME_QUIET_MS"] = "3600000"
+    environ["MEMQL_LIMITS__USAGE_GATHER_MS"] = "3600000"
     with run_demo(tmp_path / "data", environ) as lines:
         assert sum(line.startswith("demo: ") for line in lines) == 3
         command_indexes = [n for n, line in enumerate(lines) if line.startswith("  ") and "/run " in line]
@@ -134,9 +135,8 @@ def test_printed_commands_return_the_printed_output(
         key = (tmp_path / "data" / ADMIN_KEY).read_text("ascii").strip()
         for tenant, position in positions.items():
             audit = run_query(url, "{ audit(first: 100) { nodes { position command } } }", tenant, key)["data"]["audit"]
-            # Only the use of items by the searches above was recorded since.
-            commands = {entry["command"] for entry in audit["nodes"] if entry["position"] > position}
-            assert commands <= {"foldState", "recordUse"}
+            # Only the searches above were counted since.
+            assert {entry["command"] for entry in audit["nodes"] if entry["position"] > position} <= {"foldState"}
 
 
 @pytest.mark.slow
