@@ -19,6 +19,10 @@ BATCH_CHARACTERS = 2_000_000
 """Characters of a batch. Even if JSON escapes them all, they fit into the default of `requests.body_bytes`."""
 GROWTH_BATCHES = 20
 """Successes after which a halved size is doubled, so that a few costly rows don't slow down the rest of a file."""
+MAX_GROWN_ROWS = 8_000
+QUICK_SECONDS = 0.15
+"""A request costs as much as some hundred relations. So a batch of a large file is doubled if it took less than this,
+which also bounds the time for which other writers wait."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,9 +50,11 @@ async def send_batches(
         return await sender.send(statement.source.text, params, wait_for_memories=wait_for_memories and not successes)
 
     size = load.batch_rows
+    may_grow = load.may_grow and len(load.row_indexes) > MAX_GROWN_ROWS
     pending_rows = list(rows if load.indivisible_because else islice(rows, size))
     while pending_rows or not successes:  # An empty file has a result too, such as a count of 0.
         batch = pending_rows if load.indivisible_because else _limit_characters(pending_rows[:size])
+        started_at = sender.clock.monotonic()
         result = await send(batch)
         if isinstance(result, Refusal):
             if load.indivisible_because or not batch:
@@ -59,12 +65,15 @@ async def send_batches(
                 fails_without_rows = not successes and await send([]) == result
                 return Failure(result, None if fails_without_rows else batch[0])
             size = len(batch) // 2
+            may_grow = False
             continue
         on_result(result, len(batch))
         if result["plan"]:  # EXPLAIN shows the first batch.
             break
         successes += 1
-        if successes % GROWTH_BATCHES == 0:
+        if may_grow and sender.clock.monotonic() - started_at < QUICK_SECONDS:
+            size = min(2 * size, MAX_GROWN_ROWS)
+        elif successes % GROWTH_BATCHES == 0 and size < load.batch_rows:
             size = min(2 * size, load.batch_rows)
         pending_rows = pending_rows[len(batch) :]
         pending_rows += islice(rows, max(0, size - len(pending_rows)))

@@ -7,10 +7,11 @@ import csv
 import os
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import compress, count, islice, repeat
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeAlias
 from urllib.parse import unquote
 
 from memql.errors import Problem
@@ -22,6 +23,11 @@ _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 _URL = re.compile(r"[a-z][a-z0-9+.-]+://", re.IGNORECASE)
 _FILE_SCHEME = re.compile(r"file:(?://localhost/)?/*", re.IGNORECASE)
 _ARCHIVE_SIGNATURES = (b"PK\x03\x04", b"\x1f\x8b")
+_CHUNK_CHARACTERS = 65_536
+_CHUNK_RECORDS = 1_000
+
+_Chunk: TypeAlias = tuple[Sequence[int], Sequence[list[Any]], Sequence[int]]
+"""Some records: the first line of each, its fields and its characters. A whole chunk is converted in a few calls."""
 
 
 @dataclass(slots=True)
@@ -42,41 +48,54 @@ class CsvFile:
         self.columns: list[str] | None = None
         self.warnings: list[str] = []
         self.row_count = 0
-        records = self._read_records()
         if has_header:
-            line, names = next(records, (1, []))
-            self.columns = [name or "" for name in names]
-            for name, count in Counter(self.columns).items():
-                if name and count > 1:
-                    problem = Problem("INVALID_CSV", f"{count} columns are called `{name}`", hint="rename them")
-                    raise RefusedInputError(problem, line=line)
-        counts, first_lines = Counter[str](), dict[str, int]()
-        usual_length = len(self.columns) if self.columns and all(self.columns) else -1
-        for line, fields in records:
-            self.row_count += 1
-            is_usual = len(fields) == usual_length and fields[0]
-            if not is_usual and (mismatch := self._describe_mismatch(fields)):
-                counts[mismatch] += 1
-                first_lines.setdefault(mismatch, line)
-        for mismatch, count in counts.items():
-            self.warnings.append(f"{count:,} of its rows, the first in line {first_lines[mismatch]}, had {mismatch}")
+            self.columns = self._read_header()
+
+        counts: Counter[str] = Counter()
+        first_lines: dict[str, int] = {}
+        for lines, records, _ in self._read_body():
+            self.row_count += len(records)
+            for line, fields in () if self._are_usual(records) else zip(lines, records, strict=True):
+                if mismatch := self._describe_mismatch(fields):
+                    counts[mismatch] += 1
+                    first_lines.setdefault(mismatch, line)
+        for mismatch, rows in counts.items():
+            self.warnings.append(f"{rows:,} of its rows, the first in line {first_lines[mismatch]}, had {mismatch}")
+
+    def _read_header(self) -> list[str]:
+        lines, records, _ = next(self._read_chunks(), ([1], [[]], [0]))
+        columns = [name or "" for name in records[0]]
+        for name, uses in Counter(columns).items():
+            if name and uses > 1:
+                problem = Problem("INVALID_CSV", f"{uses} columns are called `{name}`", hint="rename them")
+                raise RefusedInputError(problem, line=lines[0])
+        return columns
 
     def read_rows(self) -> Iterator[CsvRow]:
         """Yield the rows: maps if the file has a header, else lists."""
-        records = self._read_records()
-        if self.columns is not None:
-            next(records, None)
         header_characters = sum(map(len, self.columns or ()))
-        for number, (line, fields) in enumerate(records, 1):
-            characters = header_characters + len("".join(filter(None, fields)))
-            if self.columns is None:
-                yield CsvRow(number, line, fields, characters)
-                continue
-            if len(fields) < len(self.columns):
-                fields.extend([None] * (len(self.columns) - len(fields)))
-            value = dict(zip(self.columns, fields, strict=False))
-            value.pop("", None)
-            yield CsvRow(number, line, value, characters)
+        number = 1
+        for lines, records, lengths in self._read_body():
+            characters = map(header_characters.__add__, lengths)
+            yield from map(CsvRow, count(number), lines, self._create_values(records), characters)
+            number += len(records)
+
+    def _create_values(self, records: Sequence[list[Any]]) -> Sequence[Any]:
+        if self.columns is None:
+            return records
+        if min(map(len, records), default=0) < len(self.columns):
+            records = [fields + [None] * len(self.columns) for fields in records]
+
+        values: list[dict[str, str | None]] = [{} for _ in records]
+        for index, name in enumerate(self.columns):
+            for value, fields in zip(values, records, strict=True) if name else ():
+                value[name] = fields[index]
+        return values
+
+    def _are_usual(self, records: Sequence[list[Any]]) -> bool:
+        if self.columns is None:
+            return True
+        return all(self.columns) and set(map(len, records)) == {len(self.columns)} and all(map(any, records))
 
     def _describe_mismatch(self, fields: list[str | None]) -> str:
         if self.columns is None:
@@ -91,18 +110,42 @@ class CsvFile:
             return "a value in a column without a name, which is left out"
         return ""
 
-    def _read_records(self) -> Iterator[tuple[int, list[str | None]]]:
-        """Yield the first line and the fields of each record. Empty lines are none."""
-        csv.field_size_limit(max(csv.field_size_limit(), len(self._text)))
-        return self._read_quoted_records() if '"' in self._text or "\r" in self._text else self._read_plain_records()
+    def _read_body(self) -> Iterator[_Chunk]:
+        chunks = self._read_chunks()
+        if self.columns is not None:
+            for lines, records, lengths in islice(chunks, 1):
+                yield lines[1:], records[1:], lengths[1:]
+        yield from chunks
 
-    def _read_plain_records(self) -> Iterator[tuple[int, list[str | None]]]:
+    def _read_chunks(self) -> Iterator[_Chunk]:
+        """Yield all records, at least one at a time. Empty lines are none."""
+        if '"' not in self._text and "\r" not in self._text:
+            yield from self._read_plain_chunks()
+            return
+
+        csv.field_size_limit(max(csv.field_size_limit(), len(self._text)))
+        numbered_records = self._read_quoted_records()
+        while chunk := list(islice(numbered_records, _CHUNK_RECORDS)):
+            lines, records = zip(*chunk, strict=True)
+            yield lines, records, [len("".join(filter(None, fields))) for fields in records]
+
+    def _read_plain_chunks(self) -> Iterator[_Chunk]:
         """Without quotes, each line is a record, and each empty field is null."""
-        lines = map(re.Match.group, _LINE.finditer(self._text))
-        records: Iterator[list[Any]] = csv.reader(lines, delimiter=self._delimiter)
-        for line, fields in enumerate(records, 1):
-            if fields:
-                yield line, [text or None for text in fields] if "" in fields else fields
+        start = 0
+        first_line = 1
+        while start < len(self._text):
+            end = self._text.find("\n", start + _CHUNK_CHARACTERS) + 1 or len(self._text)
+            texts = self._text[start:end].split("\n")
+            lines = list(compress(count(first_line), texts))
+            start = end
+            first_line += len(texts) - 1
+
+            texts = list(filter(None, texts))
+            records: list[list[Any]] = list(map(str.split, texts, repeat(self._delimiter)))
+            if not all(map(all, records)):
+                records = [[text or None for text in fields] for fields in records]
+            if records:
+                yield lines, records, list(map(len, texts))
 
     def _read_quoted_records(self) -> Iterator[tuple[int, list[str | None]]]:
         record_lines: list[str] = []

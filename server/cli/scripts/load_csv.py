@@ -29,6 +29,7 @@ class CsvLoad:
     """How to send the rows of a file.
 
     - `row_indexes`: the rows to send, counted from 0.
+    - `may_grow`: the statement names no size of batches, so that they can be larger than `batch_rows`.
     - `indivisible_because`: why they must be sent in one request; empty if they can be sent in batches.
     - `returns_counts`: the results of the batches must be added up.
     """
@@ -37,6 +38,7 @@ class CsvLoad:
     parameter: str
     row_indexes: range
     batch_rows: int
+    may_grow: bool
     indivisible_because: str
     returns_counts: bool
 
@@ -74,7 +76,7 @@ def prepare_load(
         first_clause, row_indexes, edits = _apply_skip_and_limit(after[0], row_indexes)
         after = (first_clause, *after[1:])
         reason = _explain_indivisible(after[:-1] if returns_counts else after, asks_for_batches=bool(batch_rows))
-    plan = CsvLoad(file, parameter, row_indexes, batch_rows or BATCH_ROWS, reason, returns_counts)
+    plan = CsvLoad(file, parameter, row_indexes, batch_rows or BATCH_ROWS, not batch_rows, reason, returns_counts)
     return source.edit(unwind, *edits), plan
 
 

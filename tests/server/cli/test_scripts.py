@@ -12,6 +12,7 @@ from typer.testing import CliRunner
 
 from server.cli.main import app
 from server.cli.options import ExitCode
+from server.cli.scripts import batches, csv_files, load_csv
 from server.cli.shell.script import split_statements
 from tests.harness.clients.command_line import CommandLine, memql
 from tests.harness.manual.pages import read_examples
@@ -297,3 +298,16 @@ def test_errors_of_a_long_statement_have_their_place(memql: CommandLine) -> None
     assert ("Q104" in result.stderr, "2 | RETURN rwo" in result.stderr) == (True, True)
     result = memql.run("query", "CREATE " + ", ".join(["(:Log)"] * 10_000))
     assert ("`query_bytes`" in result.stderr, "after UNWIND" in result.stderr) == (True, True)
+
+
+def test_quick_batches_grow_and_a_bad_row_is_still_named(memql, monkeypatch):
+    monkeypatch.setattr(load_csv, "BATCH_ROWS", 2)
+    monkeypatch.setattr(batches, "MAX_GROWN_ROWS", 8)
+    monkeypatch.setattr(batches, "QUICK_SECONDS", 1_000)
+    monkeypatch.setattr(csv_files, "_CHUNK_CHARACTERS", 10)
+    memql.write_file("notes.csv", "", "n", *(f"{number}\n" for number in range(1, 31)))
+    assert "30 of 30 rows of notes.csv in 5 batches" in memql.run("query", f"{LOAD} CREATE (:A {{n: row.n}})").stderr
+
+    result = memql.run("query", f"{LOAD} CREATE (:B {{n: 1 / (toInteger(row.n) - 20)}})")
+    assert "at row 20 (notes.csv:41)" in result.stderr
+    assert query_rows(memql, "MATCH (b:B) RETURN count(b)") == [[19]]
