@@ -6,9 +6,9 @@ their values. Most of the rows that a query processes are never read.
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
-from itertools import islice
+from itertools import chain, islice
 from typing import Any, Protocol, Self, TypeAlias
 
 import numpy as np
@@ -164,12 +164,15 @@ class Values:
     """Values of any other type."""
 
     values: list[Datum]
+    parsed_fields: dict[str, Numbers] = field(default_factory=dict, compare=False, repr=False)
+    """For maps, the fields that were read as integers. A load reads each key twice: to look it up, and to compare."""
 
     def __len__(self) -> int:
         return len(self.values)
 
     def take(self, rows: Indexes) -> "Values":
-        return Values([self.values[row] for row in rows.tolist()])
+        fields = {name: numbers[rows] for name, numbers in self.parsed_fields.items()}
+        return Values(list(map(self.values.__getitem__, rows.tolist())), fields)
 
     def datums(self, graph: LazyGraph) -> Sequence[Datum]:
         return self.values
@@ -540,8 +543,9 @@ def as_integers(column: Column) -> NDArray[np.float64] | None:
 
 def count_characters(columns: Iterable[Column]) -> int:
     """Return the total number of characters of texts and members of lists in these columns."""
-    values = (value for column in columns if isinstance(column, Values) for value in column.values)
-    return sum(len(value) for value in values if isinstance(value, str | list))
+    values = chain.from_iterable(column.values for column in columns if isinstance(column, Values))
+    sized_types = (str, list)
+    return sum([len(value) for value in values if isinstance(value, sized_types)])
 
 
 def null_column(like: Column, size: int) -> Column:

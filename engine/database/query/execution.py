@@ -367,6 +367,8 @@ class PreparedExpression:
         if isinstance(column := self._compute_column(batch), PropertyValues):
             self._execution.count(batch.size * self._traits.steps)
             return iter(column.as_list())
+        if isinstance(self._expression, ir.Parameter):  # The limits of a request bound it, so it isn't measured.
+            return map(self._compiled, self._argument_rows(batch))
         compiled = self._execution.evaluator.compile_members(self._expression, self._traits.positions)
         return self._iterate(compiled, batch)
 

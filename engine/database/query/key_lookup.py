@@ -1,10 +1,12 @@
 """Find the visible nodes that have given values in given properties, without reading the others."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import chain
+from typing import NamedTuple, Self
 
 import numpy as np
 
-from engine.database.projections.columns.key_index import KeyIndex, create_key
+from engine.database.projections.columns.key_index import KeyIndex, hash_keys
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
@@ -15,50 +17,91 @@ _MAX_OWN_VERSIONS = 2_048
 """Up to this many versions of one user are read, instead of indexing the memories and events of all users."""
 
 
+class Matches(NamedTuple):
+    """Each row has the ascending `versions` from its begin to its end. Rows with equal keys share them."""
+
+    versions: Numbers
+    begins: Numbers
+    ends: Numbers
+
+    @classmethod
+    def of(cls, lists: Sequence[Sequence[int]]) -> Self:
+        bounds = np.cumsum([0, *map(len, lists)])
+        return cls(np.fromiter(chain.from_iterable(lists), np.int64), bounds[:-1], bounds[1:])
+
+
 def find_by_values(
-    view: ReadView, kinds: frozenset[str] | None, names: tuple[str, ...], rows: Sequence[Sequence[Datum]],
-    check: Callable[[], None], *, includes_retired: bool = False,
-) -> list[list[int]]:  # fmt: skip
-    """Return for each row of values the versions that may have them in the properties `names`, ascending. Equal rows
-    share their list. `kinds` is None for any kind. `check` may raise to abort."""
-    scope, keys = view.scope, list(map(create_key, rows))
-    distinct_rows = dict(zip(keys, rows, strict=True))
-    matches: list[set[int]] = [set() for _ in distinct_rows]
-    for positions, versions in _find_candidates(view, kinds, names, distinct_rows, check):
-        if len(versions):
-            roots = scope.columns.column("root")[versions]
-            current = scope.last_known_versions(roots) if includes_retired else scope.visible_versions(roots)
-            is_match = (versions == current) & (versions > 0)
-            if kinds is not None:
-                is_match &= scope.columns.are_of_kinds(versions, kinds)
-            for position, version in zip(positions[is_match].tolist(), versions[is_match].tolist(), strict=True):
-                matches[position].add(version)
-    by_key = dict(zip(distinct_rows, map(sorted, matches), strict=True))
-    return [by_key[key] for key in keys]
+    view: ReadView,
+    kinds: frozenset[str] | None,
+    names: tuple[str, ...],
+    rows: Sequence[Sequence[Datum]],
+    check: Callable[[], None],
+    *,
+    includes_retired: bool = False,
+) -> list[list[int]]:
+    """Like `find_by_columns`, with a list of values and one of versions for each row. Equal rows share their list."""
+    if not rows:
+        return []
+    columns = list(zip(*rows, strict=True))
+    matches = find_by_columns(view, kinds, names, columns, check, includes_retired=includes_retired)
+    versions = matches.versions.tolist()
+    bounds = list(zip(matches.begins.tolist(), matches.ends.tolist(), strict=True))
+    lists = {(begin, end): versions[begin:end] for begin, end in set(bounds)}
+    return [lists[row_bounds] for row_bounds in bounds]
+
+
+def find_by_columns(
+    view: ReadView,
+    kinds: frozenset[str] | None,
+    names: tuple[str, ...],
+    columns: Sequence[Sequence[Datum]],
+    check: Callable[[], None],
+    *,
+    includes_retired: bool = False,
+) -> Matches:
+    """Return for each row of the columns the versions that may have its values in the properties `names`. `kinds` is
+    None for any kind. `check` may raise to abort."""
+    scope = view.scope
+    hashes, key_of_row = np.unique(hash_keys(columns), return_inverse=True)
+    ids = zip(key_of_row, columns[names.index("id")], strict=True) if "id" in names else ()
+    candidates = [(hashes[:0], hashes[:0]), *_find_candidates(view, kinds, names, hashes, ids, check)]
+    keys, versions = np.concatenate(candidates, axis=1)
+
+    roots = scope.columns.column("root")[versions]
+    current = scope.last_known_versions(roots) if includes_retired else scope.visible_versions(roots)
+    is_match = (versions == current) & (versions > 0)
+    if kinds is not None:
+        is_match &= scope.columns.are_of_kinds(versions, kinds)
+
+    pairs = np.sort(keys[is_match] * scope.count + versions[is_match])
+    keys, versions = np.divmod(pairs[np.diff(pairs, prepend=0) > 0], scope.count)
+    bounds = keys.searchsorted(np.arange(len(hashes) + 1))
+    return Matches(versions, bounds[key_of_row], bounds[key_of_row + 1])
 
 
 def _find_candidates(
-    view: ReadView, kinds: frozenset[str] | None, names: tuple[str, ...],
-    rows: dict[tuple[object, ...], Sequence[Datum]], check: Callable[[], None],
-) -> Iterator[tuple[Numbers, Numbers]]:  # fmt: skip
-    """Yield positions in `rows` and versions, visible or not."""
-    keys = list(rows)
+    view: ReadView,
+    kinds: frozenset[str] | None,
+    names: tuple[str, ...],
+    hashes: Numbers,
+    ids: Iterable[tuple[int, Datum]],
+    check: Callable[[], None],
+) -> Iterator[tuple[Numbers, Numbers]]:
+    """Yield positions in `hashes` and versions, visible or not. `ids` has such a position and `id` of each row."""
     if isinstance(view, DraftView):
-        yield KeyIndex(names, view.written_items.values()).find(keys, view.scope.count)
+        yield KeyIndex(names, view.written_items.values()).find_hashes(hashes, view.scope.count)
         view = view.stored
     scope = view.scope
     if kinds != frozenset({PLAIN_KIND}):
         if "id" in names:  # For other than plain nodes, this is the built-in id.
-            ids = [id_ if isinstance(id_ := row[names.index("id")], str) else "" for row in rows.values()]
-            roots = view.roots_of(ids)
-            yield (
-                np.arange(len(ids)),
-                scope.last_known_versions(np.array([roots.get(each, 0) for each in ids], np.int64)),
-            )
+            if texts := [(position, id_) for position, id_ in ids if isinstance(id_, str)]:
+                roots = view.roots_of({id_ for _, id_ in texts})
+                positions, found = np.array([(position, roots.get(id_, 0)) for position, id_ in texts], np.int64).T
+                yield positions, scope.last_known_versions(found)
             kinds = frozenset({PLAIN_KIND})
         elif not isinstance(scope.rows, slice) and len(scope.rows) <= _MAX_OWN_VERSIONS:
             mask = scope.accessible_mask if kinds is None else scope.of_kinds(scope.accessible_mask, *kinds)
-            yield KeyIndex(names, view.items(scope.list_versions(mask))).find(keys, scope.count)
+            yield KeyIndex(names, view.items(scope.list_versions(mask))).find_hashes(hashes, scope.count)
             return
     for kind in (None,) if kinds is None else kinds:
-        yield view.key_indexes.get_index(kind, names, scope.count, view.index, check).find(keys, scope.count)
+        yield view.key_indexes.get_index(kind, names, scope.count, view.index, check).find_hashes(hashes, scope.count)

@@ -103,6 +103,8 @@ def test_fields_of_many_rows_equal_those_of_the_interpreter(world, monkeypatch):
     columns = (
         ["1", "007", "٣"],
         ["9" * 19, "1"],
+        ["9" * 18, "010", "0"],
+        ["1", "", "2"],
         ["-1", " 2", "2.5", "1_0", "", None, "²"],
         [1, 1.0, True, "1", 2**63 - 1],
     )

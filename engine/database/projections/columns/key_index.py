@@ -54,17 +54,26 @@ def create_key(values: Iterable[Datum]) -> tuple[object, ...]:
     return tuple([value if type(value) is int else _create_part(value) for value in values])
 
 
+def hash_keys(columns: Sequence[Sequence[Datum]]) -> Numbers:
+    """Return the hash of the key of each row, given the values of each property."""
+    return np.fromiter(map(hash, zip(*map(create_key, columns), strict=True)), np.int64)
+
+
 def _create_part(value: Datum) -> object:
     if type(value) is list:
         return create_key(value)
     if type(value) is str and _INTEGER.fullmatch(value):
         return int(value)
-    value = as_time(value)
+    if type(value := as_time(value)) is str:
+        return ("string", value)
     return ("time", measure_time(value)) if type(value) in TEMPORAL_TYPES else group_key(value)
 
 
 def read_key(item: ItemState, names: Sequence[str]) -> tuple[object, ...]:
     """Return the key of these properties of a version."""
+    if item.kind == PLAIN_KIND and len(names) == 1 and names[0] not in ACCESS_PROPERTIES:  # Most keys of a load.
+        value = item.properties.get(names[0])
+        return (value if type(value) is int else _create_part(value),)
     node = Node(item.id, item.kind, item.labels, item.properties, item)
     return create_key([entity_property(node, name) for name in names])
 
@@ -113,7 +122,10 @@ class KeyIndex:
     def find(self, keys: Sequence[tuple[object, ...]], count: int) -> tuple[Numbers, Numbers]:
         """Return the versions before the dense id `count` that may have one of these keys, as two arrays: the position
         of the key, and the dense id."""
-        hashes = np.fromiter(map(hash, keys), np.int64, len(keys))
+        return self.find_hashes(np.fromiter(map(hash, keys), np.int64, len(keys)), count)
+
+    def find_hashes(self, hashes: Numbers, count: int) -> tuple[Numbers, Numbers]:
+        """Like `find`, for the hashes of keys."""
         position_parts, version_parts = [], []
         for part in self._parts:
             indexes, places = find_sorted(part.hashes, hashes)

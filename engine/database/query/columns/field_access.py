@@ -5,6 +5,9 @@ The results are those of the interpreter. Anything that could fail, or count as 
 
 from itertools import repeat
 from operator import eq
+from typing import Any
+
+import numpy as np
 
 from engine.database.query.batch import Batch, Column, PropertyValues, Values
 from memql import ir
@@ -24,10 +27,16 @@ def read_fields(expression: ir.Expression, batch: Batch) -> list[Datum] | None:
     match expression:
         case ir.Property(ir.Local(variable), name):
             return _read_members(batch.columns[variable], name)
+        case ir.Constant(value) if _accept_scalars([value]):
+            return [value] * batch.size
         case ir.Index(ir.Local(variable), ir.Constant(key)):
             return _read_members(batch.columns[variable], key)
         case ir.Local(variable) if isinstance(column := batch.columns[variable], PropertyValues):
             return _accept_scalars(column.as_list())
+        case ir.Call("toInteger", (ir.Property(ir.Local(variable), name),)) if numbers := _read_digits(
+            batch.columns[variable], name
+        ):
+            return numbers
         case ir.Call("toInteger" | "toFloat" as function, (argument,)) if values := read_fields(argument, batch):
             return _parse_numbers(values, function)
         case ir.Comparison("=", left, right) if (lefts := read_fields(left, batch)) and (
@@ -36,6 +45,23 @@ def read_fields(expression: ir.Expression, batch: Batch) -> list[Datum] | None:
             is_uniform = {*map(type, lefts), *map(type, rights)} in ({int}, {str})
             return list(map(eq if is_uniform else is_equal, lefts, rights))
     return None
+
+
+def _read_digits(column: Column, name: str) -> list[Datum] | None:
+    """Return the integers of a field if each row is a map with digits there, like the keys in a CSV file."""
+    if not isinstance(column, Values):
+        return None
+    if name in column.parsed_fields:
+        return list(column.parsed_fields[name].tolist())
+
+    try:
+        texts: list[Any] = list(map(dict.get, column.values, repeat(name)))
+        if max(map(len, texts)) > _MAX_SAFE_DIGITS or not "".join(texts).encode().isdigit() or not all(texts):
+            return None
+    except (TypeError, ValueError):
+        return None
+    column.parsed_fields[name] = np.fromstring(" ".join(texts), np.int64, sep=" ")
+    return list(column.parsed_fields[name].tolist())
 
 
 def _read_members(column: Column, key: Datum) -> list[Datum] | None:

@@ -7,10 +7,10 @@ is tested again on the items themselves. The rows do not depend on what the stor
 
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import chain
 
 import numpy as np
 
+from engine.database.projections.columns.end_index import concatenate_ranges
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
@@ -18,7 +18,7 @@ from engine.database.query.columns.labels import find_label_mask
 from engine.database.query.execution import QueryExecution, kind_mask
 from engine.database.query.graph.statements import Statement, scan_statement
 from engine.database.query.graph.store_choice import may_test_values
-from engine.database.query.key_lookup import find_by_values
+from engine.database.query.key_lookup import Matches, find_by_columns, find_by_values
 from memql.explain.store_calls import StoreCall
 from memql.interpreter import EvaluationError
 from memql.planner.operators import Scan
@@ -77,7 +77,7 @@ def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: li
     return batch.take(rows[selection]).with_columns({operator.variable: nodes})
 
 
-def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> list[list[int]] | None:
+def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> Matches | None:
     """Return for each row the items that may have its keys; None if all items have to be tested."""
     view, names = execution.view_at(operator.time), tuple(name for name, _ in operator.keys)
     # An index of all kinds reads the whole tenant, which a single lookup without a label doesn't justify.
@@ -87,11 +87,11 @@ def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> li
         columns = [execution.prepare(value).datums(batch) for _, value in operator.keys]
     except EvaluationError:
         return None  # The filter reports it, unless another condition rejects the row first.
-    rows, check = list(zip(*columns, strict=True)), execution.graph.check
-    return find_by_values(view, operator.kinds, names, rows, check, includes_retired=operator.includes_retired)
+    check = execution.graph.check
+    return find_by_columns(view, operator.kinds, names, columns, check, includes_retired=operator.includes_retired)
 
 
-def _find_by_lists(execution: QueryExecution, operator: Scan, batch: Batch) -> list[list[int]] | None:
+def _find_by_lists(execution: QueryExecution, operator: Scan, batch: Batch) -> Matches | None:
     """Return for each row the items that may have a value of one of its lists; None if all items have to be tested."""
     view = execution.view_at(operator.time)
     if view.scope.history:
@@ -121,13 +121,18 @@ def _find_by_lists(execution: QueryExecution, operator: Scan, batch: Batch) -> l
         for (row, _), key_versions in zip(keys, versions, strict=True):
             execution.count(len(key_versions))
             matches[row].update(key_versions)
-    return list(map(sorted, matches))
+    return Matches.of([sorted(versions) for versions in matches])
 
 
-def _join_matches(execution: QueryExecution, operator: Scan, batch: Batch, matches: list[list[int]]) -> Iterator[Batch]:
-    lengths = list(map(len, matches))
-    execution.count(sum(lengths))
-    rows, dense_ids = np.arange(batch.size).repeat(lengths), np.fromiter(chain.from_iterable(matches), np.int64)
+def _join_matches(execution: QueryExecution, operator: Scan, batch: Batch, matches: Matches) -> Iterator[Batch]:
+    lengths = matches.ends - matches.begins
+    execution.count(int(lengths.sum()))
+    rows = np.arange(batch.size).repeat(lengths)
+    dense_ids = matches.versions[concatenate_ranges(matches.begins, matches.ends)]
+    if batch.size and (lengths == 1).all():
+        yield batch.with_columns({operator.variable: execution.nodes(dense_ids, operator.time)})
+        return
+
     for start in range(0, len(rows), MAX_BATCH_ROWS):
         part = slice(start, start + MAX_BATCH_ROWS)
         yield batch.take(rows[part]).with_columns({operator.variable: execution.nodes(dense_ids[part], operator.time)})
