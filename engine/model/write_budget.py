@@ -3,8 +3,9 @@
 A small request can write much: it may use one value many times, and a new version repeats all properties of its item.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from itertools import chain
 from typing import Any
 
 import orjson
@@ -12,11 +13,12 @@ import orjson
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal
+from memql.types.nested_values import list_members, select_by_type
+from memql.types.values import Value
 
 _MEMBER_BYTES = 16
 """What each property or member of a list counts beside its text: about a float in JSON."""
 _SHORT_CHARACTERS = 16
-_SIZED_TYPES = frozenset({str, list, tuple, dict})
 
 
 @dataclass(slots=True)
@@ -43,39 +45,41 @@ class WriteBudget:
         """Return about how many bytes a value takes in the journal. Counting stops beyond the maximum, since a value
         can contain the same list or text any number of times."""
         size = 0
-        pending: list[Any] = [value]
-        while pending and size <= self.maximum:
-            part = pending.pop()
-            if type(part) is str:
-                size += len(part) if len(part) <= _SHORT_CHARACTERS else _measure_text(part)
-            elif type(part) in _SIZED_TYPES:
-                size += _MEMBER_BYTES * len(part)
-                if type(part) is dict:
-                    size += sum(map(len, part))
-                    part = part.values()
-                if not _SIZED_TYPES.isdisjoint(map(type, part)):
-                    pending += part
+        level: list[Any] = [value]
+        while level:
+            texts, maps, lists = select_by_type(level)
+            size += sum(map(len, texts)) + _MEMBER_BYTES * (sum(map(len, maps)) + sum(map(len, lists)))
+            if size > self.maximum:
+                break
+            size += _count_escapes(texts) + sum(map(len, chain.from_iterable(maps)))
+            level = list_members(maps, lists)
         return size
 
     def measure_events(self, events: Iterable[Event]) -> int:
         """Return the bytes of the content of events. Vectors don't count: their size is the operator's choice."""
-        content: list[object] = []
+        maps: list[Mapping[str, Value]] = []
+        texts: list[str] = []
         empty_count = 0
         for event in events:
-            if isinstance(event, ItemRecorded):
-                content += (dict(event.properties), event.reason, *event.labels)
-            elif isinstance(event, RelationRecorded):
+            if type(event) is RelationRecorded:
                 if event.properties or event.reason:
-                    content += (dict(event.properties), event.reason)
+                    maps.append(event.properties)
+                    texts.append(event.reason)
                 else:
                     empty_count += 2
+            elif type(event) is ItemRecorded:
+                maps.append(event.properties)
+                texts += (event.reason, *event.labels)
             elif isinstance(event, ItemRetired | RelationRetired):
-                content.append(event.reason)
-        return self.measure(content) + _MEMBER_BYTES * empty_count
+                texts.append(event.reason)
+        return self.measure(list(map(dict, maps))) + self.measure(texts) + _MEMBER_BYTES * empty_count
 
 
-def _measure_text(text: str) -> int:
+def _count_escapes(texts: list[str]) -> int:
+    """Return how many more bytes than characters the long ones of these texts have in JSON."""
+    if not (long_texts := [text for text in texts if len(text) > _SHORT_CHARACTERS]):
+        return 0
     try:
-        return len(orjson.dumps(text))
-    except TypeError:  # It has a lone surrogate, which validation reports.
-        return len(text)
+        return len(orjson.dumps(long_texts)) - len(long_texts) - 1 - sum(map(len, long_texts))
+    except TypeError:  # One has a lone surrogate, which validation reports.
+        return 0

@@ -23,7 +23,6 @@ from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.workers.mention_worker import MentionWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
-from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.runtime.cancellation import current_cancellation
 from engine.runtime.clock import Clock
@@ -60,7 +59,7 @@ class LastWrites:
         for record in records:
             principals = {record.actor}
             if record.actor != CONSOLIDATION_ID:
-                principals.update(event.owner for event in record.events if isinstance(event, ItemRecorded))
+                principals.update(event.owner for event in record.item_events)
             event_position = record.position if needs_consolidation(record) else 0
             other_position = record.position if record.command != RecordEvents.__name__ else 0
             for principal in principals:

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, timedelta
 from functools import lru_cache
-from itertools import chain
+from itertools import chain, filterfalse
 from typing import Any, TypeAlias
 
 from memql.types.temporal import TEMPORAL_TYPES as TEMPORAL
@@ -219,8 +219,8 @@ def _convert_any(value: object, depth: int) -> "Value | ValueMismatch":
         case list() | tuple():
             if set(map(type, value)) == {float} and all(map(math.isfinite, value)):
                 return list(value)  # A vector, like most long lists: checked as a whole, not by member.
-            if depth + 2 <= MAX_NESTING and _is_table(value) and _are_storable(value):
-                return list(map(dict, value))
+            if depth + 2 <= MAX_NESTING and _is_storable_table(value):
+                return list(map(dict.copy, value))
             members: list[Value] = []
             for index, member in enumerate(value):
                 converted = _convert_any(member, depth + 1)
@@ -243,24 +243,22 @@ def _convert_any(value: object, depth: int) -> "Value | ValueMismatch":
     return ValueMismatch(f"a {type(value).__name__} cannot be stored")
 
 
-def _is_table(rows: Sequence[Any]) -> bool:
-    """Return whether a list has many maps, all with scalars of JSON alone, like the rows of a load."""
+def _is_storable_table(rows: Sequence[Any]) -> bool:
+    """Return whether a list has many maps, all with valid scalars of JSON alone, like the rows of a load."""
     if len(rows) < _MIN_TABLE_ROWS or set(map(type, rows)) != {dict}:
         return False
-    return _JSON_TYPES.issuperset(map(type, chain.from_iterable(map(dict.values, rows))))
-
-
-def _are_storable(rows: Sequence[dict[Any, Any]]) -> bool:
     names = list(set(chain.from_iterable(rows)))
-    values = chain.from_iterable(map(dict.values, rows))
-    return all(type(name) is str for name in names) and are_valid_scalars([*names, *values])
-
-
-def are_valid_scalars(values: Sequence[Any]) -> bool:
-    """Return whether all strings, integers and floats among these values can be stored."""
+    values = [*names, *chain.from_iterable(map(dict.values, rows))]
     types = set(map(type, values))
-    if str in types and any(check_text(value) for value in values if type(value) is str and not value.isascii()):
-        return False
+    return types <= _JSON_TYPES and all(type(name) is str for name in names) and are_valid_scalars(values, types)
+
+
+def are_valid_scalars(values: Sequence[Any], types: set[type]) -> bool:
+    """Return whether all strings, integers and floats among these values, which have `types`, can be stored."""
+    if str in types:
+        texts = values if len(types) == 1 else [value for value in values if type(value) is str]
+        if any(map(check_text, filterfalse(str.isascii, texts))):
+            return False
     integers = [value for value in values if type(value) is int] if int in types else [0]
     if min(integers) not in INT64 or max(integers) not in INT64:
         return False
@@ -346,9 +344,6 @@ def to_json(value: "Value") -> Any:
         case date():
             return {"$date": value.isoformat()}
         case list():
-            rows: list[Any] = value
-            if _is_table(rows) and not any(name.startswith("$") for name in set(chain.from_iterable(rows))):
-                return list(map(dict, rows))
             return [to_json(member) for member in value]
         case dict():
             entries = {key: to_json(member) for key, member in value.items()}

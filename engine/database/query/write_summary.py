@@ -1,5 +1,6 @@
 """Summarize what a statement did or would do: counts per action, and a readable line for each change."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice, zip_longest
@@ -33,11 +34,8 @@ class Change:
 
 def count_actions(events: Iterable[Event]) -> tuple[int, ...]:
     """Return how many items and relations were created, changed and retired, in the order of the summary's columns."""
-    counts = dict.fromkeys(SUMMARY_COLUMNS, 0)
-    for event in events:
-        if action := _action_of(event):
-            counts[action] += 1
-    return tuple(counts.values())
+    counts = Counter(map(_action_of, events))
+    return tuple(counts[action] for action in SUMMARY_COLUMNS)
 
 
 def _action_of(event: Event) -> str:

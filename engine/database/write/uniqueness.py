@@ -143,9 +143,9 @@ def check_uniqueness(
         return None
     results: dict[int, ItemState | None] = {}
     for event in decision.events:
-        if isinstance(event, ItemRecorded):
+        if type(event) is ItemRecorded:
             results[event.root] = create_item_state(event, 0, view.recorded_at)
-        elif isinstance(event, ItemRetired):
+        elif type(event) is ItemRetired:
             results[event.root] = None
     labels = {label for item in results.values() if item for label in (item.kind, *item.labels)}
     for constraint in (each for each in constraints if each.label in labels):

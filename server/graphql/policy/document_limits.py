@@ -96,10 +96,14 @@ def check_variables(variables: Mapping[str, Any] | None, limits: RequestLimits) 
     """Return an error if the variables exceed a limit. They are measured level by level, since recursion would fail on
     deeply nested values."""
     level: list[Any] = [variables] if variables else []
+    container_types: set[type] = set()
     value_count = depth = 0
     while level:
         depth += 1
-        members = list(chain.from_iterable(part.values() if isinstance(part, dict) else part for part in level))
+        if container_types == {dict}:  # The rows of a load.
+            members = list(chain.from_iterable(map(dict.values, level)))
+        else:
+            members = list(chain.from_iterable(part.values() if isinstance(part, dict) else part for part in level))
         value_count += len(members)
         container_types = {type_ for type_ in set(map(type, members)) if issubclass(type_, dict | list)}
         for name, maximum, actual in (

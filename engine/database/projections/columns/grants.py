@@ -142,7 +142,9 @@ class Grants:
         """Apply a record after the adjacency, and before the columns, whose position reads show."""
         with self._lock:
             answers: dict[int, ItemRecorded] = {}
-            for event in record.events:
+            # Without these, no relation concerns a grant.
+            reads_relations = record.item_events or self._owner_changes
+            for event in record.events if reads_relations else record.other_events:
                 if isinstance(event, ItemRecorded) and catalog.is_built_in(event.kind, event.id):
                     if event.kind == GRANT_KIND and not event.erased:
                         self._add(read_grant(event, record.position))

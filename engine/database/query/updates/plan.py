@@ -225,7 +225,7 @@ def _describe_owners(graph: DraftGraph, draft: Draft) -> Iterator[str]:
     scope = graph.stored.scope
     owners = {node.state.owner for node in graph.new_nodes.values() if node.kind == PLAIN_KIND}
     if draft.bulk:
-        owners.update(row.owner for row in draft.bulk.rows if isinstance(row, NewNode))
+        owners.update(row.owner for row in draft.bulk.rows if type(row) is NewNode)
     strangers = [
         each
         for each in owners

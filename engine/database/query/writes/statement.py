@@ -7,6 +7,7 @@ reads again at its original position, and so returns its original result. Refusa
 
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
@@ -87,8 +88,17 @@ class WriteStatement:
 
 def build_request(compiled: CompiledQuery, parameters: Mapping[str, Any]) -> Curate:
     """Return the command that identifies the statement and its parameters. It has no steps yet."""
-    text = orjson.dumps({name: to_json(value) for name, value in sorted(parameters.items())}).decode()
+    text = _encode_parameters(dict(sorted(parameters.items()))).decode()
     return Curate(statement=compiled.text, parameters=text, read_at=0, read=(), steps=())
+
+
+def _encode_parameters(parameters: dict[str, Any]) -> bytes:
+    # Without times, and without keys that look like their tags, `to_json` would only copy all rows of a load.
+    with suppress(TypeError):
+        encoded = orjson.dumps(parameters, option=orjson.OPT_PASSTHROUGH_DATETIME | orjson.OPT_PASSTHROUGH_DATACLASS)
+        if b"$" not in encoded or b'"$' not in encoded:  # One byte is found many times faster than two.
+            return encoded
+    return orjson.dumps({name: to_json(value) for name, value in parameters.items()})
 
 
 def refuse_writes(compiled: CompiledQuery) -> Refusal | None:

@@ -273,7 +273,7 @@ class _Cascade:
         """Return whether the record rewords a memory whose statement has replaced a fact."""
         links = self._before.relations_at(memory.root) if self._is_reworded(memory) else ()
         records = (self._before.record(it.born) for it in links if it.kind == "SUPERSEDES" and it.source == memory.root)
-        versions = (event for record in records for event in record.events if isinstance(event, ItemRecorded))
+        versions = (event for record in records for event in record.item_events)
         return any(each.reason == REPLACED_BY_STATEMENT for each in versions)
 
     def _is_reworded(self, item: ItemState) -> bool:

@@ -95,6 +95,9 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
             decision = statements.decide_statement(view, command, principal, decide_step, request.budget)
         else:
             decision = decide_step(view, command, principal)
+        if _is_plain_load(view, command) and not request.removals:
+            check_own_items(view, decision.events, principal)
+            return decision
         is_undoing = isinstance(command, Curate) and command.statement == UNDO_CHANGE_STATEMENT
         # Consolidation revises its insights all the time, which says nothing about what people concluded from them.
         is_rereading = isinstance(command, Curate) and command.statement in (REREAD_STATEMENT, SETTINGS_STATEMENT)
@@ -128,6 +131,13 @@ def find_skipped_events(view: DecisionView, request: CommandRequest) -> tuple[Sk
         return ()
     decision = decide(view, request)
     return () if isinstance(decision, Refusal) else decision.skipped_events
+
+
+def _is_plain_load(view: DecisionView, command: Command) -> bool:
+    """Return whether a command only creates rows in bulk, none of a kind with rules."""
+    if not isinstance(command, Curate) or not command.bulk or command.steps:
+        return False
+    return view.catalog.relations.keys().isdisjoint(command.bulk.relation_kinds)
 
 
 def _decide_command(

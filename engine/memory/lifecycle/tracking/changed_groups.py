@@ -15,6 +15,7 @@ from engine.model.record_format import Record
 from engine.model.references import DOMAINS, Domain
 from engine.text.gazetteer import ORGANIZATION
 from memql.catalog.catalog import READING_KIND
+from memql.types.plain_nodes import PLAIN_KIND
 
 _ITEM_CHANGES = (ItemRecorded, ItemRetired, ItemErased)
 
@@ -22,7 +23,8 @@ _ITEM_CHANGES = (ItemRecorded, ItemRetired, ItemErased)
 def find_changed_memories(record: Record) -> list[int]:
     """Return the roots of the memories that a record corrects, forgets, erases or restores, and those of the
     readings that it writes or removes. A repeating task that a person changes counts too: its next one may be due."""
-    events = [event for event in record.events if isinstance(event, _ITEM_CHANGES)]
+    items = [event for event in record.item_events if event.kind != PLAIN_KIND]
+    events = [event for event in (*items, *record.other_events) if isinstance(event, _ITEM_CHANGES)]
     readings = [event.root for event in events if event.id.startswith("reading_")]
     if record.actor == CONSOLIDATION_ID:  # It only changes a memory that it has read again.
         events = [event for event in events if isinstance(event, ItemRecorded)]

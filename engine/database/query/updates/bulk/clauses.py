@@ -85,11 +85,13 @@ class BulkRunner:
             require(len(self.rows) + changed_count <= self._view.limits.curated_steps)
         self._properties.check_sizes(row.properties for row in self.rows)
 
-    def _evaluate(self, expression: ir.Expression | None, batch: Batch) -> list[Properties]:
+    def _evaluate(
+        self, expression: ir.Expression | None, batch: Batch, *, keeps_nulls: bool = False
+    ) -> list[Properties]:
         variables = visitor.free_variables(expression) if expression else set()
         require(variables <= batch.columns.keys())
         self.evaluated_variables |= variables
-        return self._properties.evaluate(expression, batch)
+        return self._properties.evaluate(expression, batch, keeps_nulls=keeps_nulls)
 
     # CREATE
 
@@ -110,7 +112,7 @@ class BulkRunner:
                 self.bindings[relation.variable] = columns[-1]
 
         # A repeated request runs row by row, and takes the ids of the record in this order.
-        self.rows += chain.from_iterable(zip(*columns, strict=True))
+        self.rows += columns[0] if len(columns) == 1 else chain.from_iterable(zip(*columns, strict=True))
         self.spans += spans * self._batch.size
 
     def _build_nodes(self, template: updates.NodeTemplate, maps: Iterable[Properties]) -> list[NewNode]:
@@ -124,8 +126,7 @@ class BulkRunner:
         principal = view.scope.principal
         domain = find_default_domain(view.catalog, template)
         nodes = [
-            NewNode(labels, values.pop("owner", principal.id), values.pop("domain", domain), values)
-            for values in map(drop_nulls, maps)
+            NewNode(labels, values.pop("owner", principal.id), values.pop("domain", domain), values) for values in maps
         ]
         require(all(type(node.owner) is str and node.domain in DOMAINS for node in nodes))
         owners = {node.owner for node in nodes}
@@ -143,7 +144,7 @@ class BulkRunner:
 
         ends = [self._find_ends(node.variable) for node in path.nodes[position : position + 2]]
         sources, targets = reversed(ends) if template.direction == "in" else ends
-        return list(map(NewRelation, repeat(template.kind), sources, targets, map(drop_nulls, maps)))
+        return list(map(NewRelation, repeat(template.kind), sources, targets, maps))
 
     def _find_ends(self, variable: Variable) -> list[End]:
         if variable not in self.bindings:
@@ -175,7 +176,7 @@ class BulkRunner:
         path = clause.path
         require(len(path.new_variables) == 1)
         template = path.relations[0] if path.relations else path.nodes[0]
-        keys = self._evaluate(template.properties, self._batch)
+        keys = self._evaluate(template.properties, self._batch, keeps_nulls=True)
         require(_KEY_TYPES.issuperset(map(type, chain.from_iterable(map(dict.values, keys)))))
         require(len(set(map(tuple, keys))) == 1)
 
@@ -299,7 +300,7 @@ class BulkRunner:
                 raise NeedsSingleRowsError
             variable = clause.target.variable
             targets = self.bindings.get(variable) or self._find_matched(variable).datums(self._graph)
-            maps = self._evaluate(clause.values, batch)
+            maps = self._evaluate(clause.values, batch, keeps_nulls=True)
             require(set(ACCESS_PROPERTIES).isdisjoint(chain.from_iterable(maps)))
             columns.append(zip(map(targets.__getitem__, numbers), maps, repeat(clause)))
 

@@ -1,8 +1,10 @@
 """Evaluate and check the properties of many rows at once."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from itertools import chain, repeat
 from typing import TypeAlias
+
+import orjson
 
 from engine.database.query.batch import Batch
 from engine.database.query.execution import QueryExecution
@@ -38,22 +40,29 @@ class PropertyReader:
         self._validator = Validator(execution.view.catalog, self._limits)
         self._budget = WriteBudget(self._limits.write_bytes)
 
-    def evaluate(self, expression: ir.Expression | None, batch: Batch) -> list[Properties]:
-        """Return a new map for each row, with the values as they will be stored. Nulls are kept."""
+    def evaluate(self, expression: ir.Expression | None, batch: Batch, *, keeps_nulls: bool) -> list[Properties]:
+        """Return a new map for each row, with the values as they will be stored."""
         if expression is None or (isinstance(expression, ir.MapLiteral) and not expression.entries):
             return [{} for _ in range(batch.size)]
 
         if isinstance(expression, ir.MapLiteral):
             names = [name for name, _ in expression.entries]
-            columns = [self._evaluate_column(value, batch) for _, value in expression.entries]
-            maps = list(map(dict, map(zip, repeat(names), zip(*columns, strict=True))))
-        else:
-            values = self._evaluate_column(expression, batch)
-            require(set(map(type, values)) <= {dict})
-            maps = list(map(dict, values))
+            self._check_property_names(set(names))
+            require(len(set(names)) == len(names))
+            maps: list[Properties] = [{} for _ in range(batch.size)]
+            for name, entry in expression.entries:
+                column = self._convert(self._evaluate_column(entry, batch))
+                for properties, value in zip(maps, column, strict=True):
+                    if value is not None or keeps_nulls:
+                        properties[name] = value
+            return maps
 
-        self._check_values(maps)
-        return maps
+        rows = self._evaluate_column(expression, batch)
+        require(set(map(type, rows)) <= {dict})
+        self._check_property_names(set(chain.from_iterable(rows)))
+        values = iter(self._convert(list(chain.from_iterable(map(dict.values, rows)))))
+        maps = list(map(dict, map(zip, rows, repeat(values))))
+        return maps if keeps_nulls else list(map(drop_nulls, maps))
 
     def _evaluate_column(self, expression: ir.Expression, batch: Batch) -> list[Datum]:
         values = self._execution.prepare(expression).datums(batch)
@@ -61,28 +70,25 @@ class PropertyReader:
         self._budget.spend(self._budget.measure(values))
         return values
 
-    def _check_values(self, maps: Sequence[Properties]) -> None:
-        names = set(chain.from_iterable(maps))
+    def _check_property_names(self, names: set[str]) -> None:
         require(names.isdisjoint(COMMON_PROPERTIES))
         self.check_names(names)
 
-        values = list(chain.from_iterable(map(dict.values, maps)))
+    def _convert(self, values: list[Datum]) -> list[Datum]:
         types = set(map(type, values))
-        require(are_valid_scalars(values))
-        if self._budget.spent > self._limits.text_characters:
-            require(all(len(value) <= self._limits.text_characters for value in values if type(value) is str))
-        if not types <= _SCALAR_TYPES:
-            for properties in maps:
-                self._convert_lists_and_times(properties)
+        require(are_valid_scalars(values, types))
+        if str in types and self._budget.spent > self._limits.text_characters:
+            require(max([len(value) for value in values if type(value) is str]) <= self._limits.text_characters)
+        if types <= _SCALAR_TYPES:
+            return values
+        return [value if type(value) in _SCALAR_TYPES else self._convert_list_or_time(value) for value in values]
 
-    def _convert_lists_and_times(self, properties: Properties) -> None:
-        for name, value in properties.items():
-            if type(value) not in _SCALAR_TYPES:
-                converted = convert_value(value, "any")
-                require(not isinstance(converted, ValueMismatch | dict))
-                if isinstance(converted, list):
-                    require(len(converted) <= self._limits.list_members and dict not in map(type, converted))
-                properties[name] = converted
+    def _convert_list_or_time(self, value: Datum) -> Datum:
+        converted = convert_value(value, "any")
+        require(not isinstance(converted, ValueMismatch | dict))
+        if isinstance(converted, list):
+            require(len(converted) <= self._limits.list_members and dict not in map(type, converted))
+        return converted
 
     def check_names(self, names: Iterable[str]) -> None:
         for name in names:
@@ -91,10 +97,13 @@ class PropertyReader:
 
     def check_sizes(self, maps: Iterable[Mapping[str, Datum]]) -> None:
         """Check the final properties of each row, unless all that were evaluated would fit into one."""
-        if self._budget.spent * _MAX_JSON_GROWTH > self._limits.properties_bytes:
-            for properties in maps:
+        maximum = self._limits.properties_bytes // _MAX_JSON_GROWTH
+        if self._budget.spent <= maximum:
+            return
+        for properties in filter(None, maps):
+            if len(orjson.dumps(properties, default=str)) > maximum:
                 self._validator.check_size(properties, "")
-            self._validator.raise_problems()
+        self._validator.raise_problems()
 
 
 def drop_nulls(properties: Properties) -> Properties:

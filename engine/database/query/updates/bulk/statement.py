@@ -6,6 +6,8 @@ The result is that of running the rows one by one. Wherever that is not certain,
 from collections.abc import Iterable, Sequence, Set
 from dataclasses import replace
 
+import numpy as np
+
 from engine.database.query.batch import Batch, Nodes, Values, concat_batches
 from engine.database.query.draft import Draft, find_ids
 from engine.database.query.execution import QueryExecution
@@ -59,7 +61,7 @@ def draft_in_bulk(
         graph.check()
         values.set_properties(graph, entity, properties, clause.span, replaces=clause.replaces)
 
-    ids = graph.generate_ids(["item" if isinstance(row, NewNode) else "rel" for row in runner.rows])
+    ids = graph.generate_ids(["item" if type(row) is NewNode else "rel" for row in runner.rows])
     draft.bulk = BulkRows(runner.rows, ids, runner.labels, runner.relation_kinds, read_versions)
     draft.spans += runner.spans
     draft.read_ids |= read_ids
@@ -91,18 +93,19 @@ def _reads_content(expression: ir.Expression, variables: Set[Variable]) -> bool:
 def _list_reads(graph: DraftGraph, runner: BulkRunner, batch: Batch) -> tuple[set[str], list[int]]:
     """Return the ids of what the clauses have read; for nodes that they only connect or change, the dense ids."""
     ids: set[str] = set()
-    versions: set[int] = set()
+    matched = [np.empty(0, np.int64)]
     for variable, column in batch.columns.items():
         if variable not in runner.evaluated_variables and isinstance(column, Nodes):
             require(variable in runner.matched_variables)
-            versions.update(column.numbers.tolist())
+            matched.append(column.numbers)
         else:
             ids.update(find_ids(column.datums(graph)))
     require(not (ids and runner.assignments))  # An expression may have read what an assignment changes.
 
+    versions = np.unique(np.concatenate(matched)).tolist()
     if graph.stored.catalog.partitions:  # The ids decide to which partition the statement belongs.
         ids.update(item.id for item in graph.stored.items(versions))
-    return ids, sorted(versions)
+    return ids, versions
 
 
 def _bind_variables(graph: DraftGraph, batch: Batch, runner: BulkRunner, ids: Iterable[str]) -> Batch:
