@@ -8,7 +8,7 @@ from typing import Any
 import orjson
 
 from engine.model.events import ItemErased, RelationsErased, VersionsErased
-from engine.model.record_format import ERASED_LENGTH, Record, StoredRecord, split_frames
+from engine.model.record_format import ERASED_LENGTH, Record, StoredRecord, list_structures, split_frames
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,10 +54,13 @@ def erased_content(record: Record) -> ErasedContent:
 def erase_frames(stored_record: StoredRecord, erased: ErasedContent) -> StoredRecord:
     """Return the record without the frames of the erased content, neither content nor salt. The text of a MemQL
     statement that wrote any of it is erased too, since it may quote it."""
-    structures = orjson.loads(stored_record.header)["events"]
-    is_erased = [erased.includes(structure) for structure in structures]
-    if any(is_erased):
-        is_erased = [is_erased[n] or structure["t"] == "curated" for n, structure in enumerate(structures)]
+    structures = list(list_structures(orjson.loads(stored_record.header)))
+    erases_statement = any(erased.includes(structure) for structure, _ in structures)
+    is_erased = [
+        erases_statement if structure["t"] == "curated" else erased.includes(structure)
+        for structure, has_frame in structures
+        if has_frame
+    ]
     frames: list[bytes] = []
     for is_frame_erased, (salt, content) in zip(is_erased, split_frames(stored_record.frames), strict=True):
         if content is None or is_frame_erased:

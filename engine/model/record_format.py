@@ -3,7 +3,7 @@
 A record consists of a header and one frame for each event. The header holds the structure of the events: ids, dense
 ids, kinds, times, and a salted digest of each frame. A frame holds the content that users wrote. The content of a
 single event can therefore be erased permanently, together with its salt, while the hash chain of the headers still
-proves that nothing else was changed.
+proves that nothing else was changed. A run of relations has one structure, and frames only if it has content.
 """
 
 import hashlib
@@ -37,6 +37,7 @@ from engine.model.events import (
     VectorRecorded,
     VersionsErased,
 )
+from engine.model.relation_runs import MIN_RUN_ROWS, RUN_TAG, RelationRun, decode_run, encode_run, find_runs, list_rows
 from engine.model.state import ItemState, create_item_state
 from memql.catalog.tenant_settings import DEFAULT_LABELS
 from memql.catalog.type_constraints import TypeConstraints
@@ -44,11 +45,15 @@ from memql.errors import Problem
 from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER, Value, properties_from_json, properties_to_json
 
-RECORD_VERSION = 8
+RECORD_VERSION = 9
 """Version 2 added the events `VersionsErased` and `RelationsErased`; version 3 added `RecordUndone`, and vectors of
 passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped`, `TenantConfigured` and
 plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `TypesDeclared`; version 8 added
-`TenantPartitioned`, `RecordCopied` and `DependentsFollowed`."""
+`TenantPartitioned`, `RecordCopied` and `DependentsFollowed`; version 9 added runs of relations."""
+_RUNS_VERSION = 9
+RUNS_PREFIX = b'{"v":%d,' % _RUNS_VERSION
+RUN_SAVING = 20
+"""A relation takes about so many times the bytes in a header that it takes in a run."""
 GENESIS = bytes(32)
 """The previous hash of the first record."""
 
@@ -78,6 +83,7 @@ class Record:
     relation_events: tuple[RelationRecorded, ...] = field(init=False, compare=False, repr=False)
     other_events: tuple[Event, ...] = field(init=False, compare=False, repr=False)
     """The events in three groups, each in its order: a dozen readers look for one of them in every record."""
+    relation_runs: tuple[RelationRun, ...] = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         items: list[Event] = []
@@ -89,6 +95,15 @@ class Record:
         object.__setattr__(self, "item_events", tuple(items))
         object.__setattr__(self, "relation_events", tuple(relations))
         object.__setattr__(self, "other_events", tuple(others))
+        runs = find_runs(self.events) if len(relations) >= MIN_RUN_ROWS else ()
+        object.__setattr__(self, "relation_runs", tuple(runs))
+
+    def list_runs_and_events(self) -> list[RelationRun | Event]:
+        """Return the events, with each run in place of its relations."""
+        parts: list[RelationRun | Event] = list(self.events)
+        for run in reversed(self.relation_runs):
+            parts[run.start : run.end] = [run]
+        return parts
 
     @property
     def erases_content(self) -> bool:
@@ -139,7 +154,7 @@ _ADDED_SETTINGS = {**DEFAULT_LABELS, "labels_since": 0}
 """The fields that version 6 added, with the values that are left out."""
 
 
-def _encode_structure(event: Event) -> dict[str, Any]:
+def _encode_structure(event: Event | RelationRun) -> dict[str, Any]:
     """Return the fields of an event that the header holds."""
     if isinstance(event, RelationRecorded):
         fields = {
@@ -159,6 +174,8 @@ def _encode_structure(event: Event) -> dict[str, Any]:
             fields["valid_to"] = event.valid_to
         fields["read_version"] = event.read_version
         return fields
+    if isinstance(event, RelationRun):
+        return encode_run(event)
     if isinstance(event, TypesDeclared):
         return {"t": event.tag, "text": event.text, "constraints": encode_constraints(event.constraints)}
     if not isinstance(event, ItemRecorded):
@@ -206,8 +223,12 @@ def decode_constraints(data: Any) -> TypeConstraints:
 
 def encode_content(event: Event) -> bytes:
     """Return the bytes of a frame: the length of the JSON, the JSON, then the numbers of the vector."""
-    if type(event) is RelationRecorded and not (event.properties or event.reason):
-        return b""
+    if type(event) is RelationRecorded and not event.reason:
+        return _prefix_length({"properties": properties_to_json(event.properties)}) if event.properties else b""
+    if type(event) is ItemRecorded and event.labels and event.properties and not (event.reason or event.vector):
+        # Most nodes of a load, in half the time.
+        return _prefix_length({"labels": event.labels, "properties": properties_to_json(event.properties)})
+
     content: dict[str, Any] = {name: value for name in _CONTENT_FIELDS[type(event)] if (value := getattr(event, name))}
     if not isinstance(properties := content.get("properties", ()), tuple):  # Those of a declaration are a tuple.
         content["properties"] = properties_to_json(properties)
@@ -218,8 +239,12 @@ def encode_content(event: Event) -> bytes:
             content["passages"] = vector.passages
     if not content:
         return b""
+    return _prefix_length(content) + (vector.data if vector else b"")
+
+
+def _prefix_length(content: dict[str, Any]) -> bytes:
     text = orjson.dumps(content)
-    return len(text).to_bytes(4, "little") + text + (vector.data if vector else b"")
+    return len(text).to_bytes(4, "little") + text
 
 
 def may_have_vectors(frames: bytes) -> bool:
@@ -229,6 +254,29 @@ def may_have_vectors(frames: bytes) -> bool:
 def content_json(frame: bytes) -> bytes:
     """Return the JSON of a frame's content, without the vector after it; empty bytes if there is none."""
     return frame[4 : 4 + int.from_bytes(frame[:4], "little")]
+
+
+def _decode_events(structures: Sequence[dict[str, Any]], contents: Sequence[bytes | None]) -> list[Event]:
+    events: list[Event] = []
+    frame = 0
+    for structure in structures:
+        if structure["t"] != RUN_TAG:
+            events.append(_decode_event(structure, contents[frame]))
+            frame += 1
+            continue
+
+        relations = decode_run(structure)
+        for relation in relations if structure["has_frames"] else ():
+            if content := contents[frame]:
+                fields = orjson.loads(content_json(content))
+                relation.properties = properties_from_json(fields.get("properties", {}))
+                relation.reason = fields.get("reason", "")
+            frame += 1
+        events += relations
+
+    if frame != len(contents):
+        raise ValueError("frames without events")
+    return events
 
 
 def _decode_event(structure: dict[str, Any], content: bytes | None) -> Event:
@@ -343,22 +391,62 @@ def _encode_frames(events: Sequence[Event], entropy: Callable[[int], bytes]) -> 
 def encode_record(record: Record, previous: bytes, entropy: Callable[[int], bytes]) -> StoredRecord:
     """Encode `record` for the journal, after the record whose hash is `previous`. `entropy` returns random bytes, for
     salts."""
-    frames, digests = _encode_frames(record.events, entropy)
-    header = orjson.dumps(
-        {
-            "v": _required_version(record.item_events + record.other_events),
-            "position": record.position,
-            "at": record.recorded_at,
-            "actor": record.actor,
-            "command": record.command,
-            "ids": record.ids,
-            "key": record.key.hex(),
-            "request": record.request.hex(),
-            "events": [_encode_structure(event) for event in record.events],
-            "digests": digests.hex(),
-        }
-    )
+    frames, digests = _encode_frames(_list_framed_events(record), entropy)
+    fields = {
+        "v": _RUNS_VERSION if record.relation_runs else _required_version(record.item_events + record.other_events),
+        "position": record.position,
+        "at": record.recorded_at,
+        "actor": record.actor,
+        "command": record.command,
+        "ids": record.ids,
+        "key": record.key.hex(),
+        "request": record.request.hex(),
+        "events": list(map(_encode_structure, record.list_runs_and_events())),
+    }
+    if record.relation_runs and record.ids == _list_version_ids(record.events):
+        fields |= {"ids": (), "has_version_ids": True}
+
+    header = orjson.dumps(fields | {"digests": digests.hex()})
     return StoredRecord(record.position, record.recorded_at, header, frames, chain_hash(previous, header))
+
+
+def _list_framed_events(record: Record) -> list[Event]:
+    events = list(record.events)
+    for run in reversed(record.relation_runs):
+        if not run.has_content:
+            del events[run.start : run.end]
+    return events
+
+
+def _list_version_ids(events: Sequence[Event]) -> tuple[str, ...]:
+    return tuple([event.id for event in events if type(event) is RelationRecorded or type(event) is ItemRecorded])
+
+
+def list_structures(header: Mapping[str, Any]) -> Iterator[tuple[Mapping[str, Any], bool]]:
+    """Yield the structure of each event, and whether that has a frame. A relation of a run has only its numbers."""
+    for structure in header["events"]:
+        if structure["t"] != RUN_TAG:
+            yield structure, True
+            continue
+        for row in list_rows(structure):
+            yield {"t": RelationRecorded.tag, "root": row, "row": row}, structure["has_frames"]
+
+
+def read_item_frames(record: Record, stored_record: StoredRecord) -> list[bytes | None]:
+    """Return the content of each of the record's `item_events`; None if it was erased."""
+    if record.relation_runs:  # Only the header tells a run without frames from one whose frames were all erased.
+        structures = list_structures(orjson.loads(stored_record.header))
+        tags = [structure["t"] for structure, has_frame in structures if has_frame]
+    else:
+        tags = [event.tag for event in record.events]
+    frames = zip(tags, split_frames(stored_record.frames), strict=True)
+    return [content for tag, (_, content) in frames if tag == ItemRecorded.tag]
+
+
+def weigh_record(stored_record: StoredRecord) -> int:
+    """Return about the bytes that a record would have without runs. They tell what it costs to decode."""
+    header = stored_record.header
+    return len(header) * (RUN_SAVING if header[: len(RUNS_PREFIX)] == RUNS_PREFIX else 1) + len(stored_record.frames)
 
 
 def read_record_version(stored_record: StoredRecord) -> int:
@@ -400,15 +488,14 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
     except (ValueError, struct.error):
         if not drop_damaged:
             return None
-        return replace(
-            stored_record, frames=struct.pack("<I", ERASED_LENGTH) * len(orjson.loads(stored_record.header)["events"])
-        )
+        frame_count = len(_frame_digests(orjson.loads(stored_record.header)))
+        return replace(stored_record, frames=struct.pack("<I", ERASED_LENGTH) * frame_count)
     return replace(stored_record, frames=b"".join(frames)) if is_incomplete else None
 
 
 Upgrade: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
 
-UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4, 5, 6, 7), lambda header: header)
+UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4, 5, 6, 7, 8), lambda header: header)
 """Functions that convert the header of a record of version n to version n + 1. They run when a record is read; the
 journal itself is not rewritten, so that hashes stay valid."""
 
@@ -431,27 +518,26 @@ def decode_record(
             )
         for version in range(stored_version, current_version):
             header = upgrades[version](header)
-        events: list[Event] = []
+        contents: list[bytes | None] = []
         frames = split_frames(stored_record.frames)
-        for structure, expected_digest, (salt, content) in zip(
-            header["events"], _frame_digests(header), frames, strict=True
-        ):
+        for expected_digest, (salt, content) in zip(_frame_digests(header), frames, strict=True):
             if content is not None and digest(salt, content) != expected_digest:
                 return RecordDamage(
-                    stored_record.position, f"the content of event {len(events) + 1} does not match its digest"
+                    stored_record.position, f"the content of event {len(contents) + 1} does not match its digest"
                 )
-            events.append(_decode_event(structure, content))
+            contents.append(content)
+        events = _decode_events(header["events"], contents)
         return Record(
             stored_record.position,
             stored_record.recorded_at,
             header["actor"],
             header["command"],
             tuple(events),
-            tuple(header["ids"]),
+            _list_version_ids(events) if header.get("has_version_ids") else tuple(header["ids"]),
             bytes.fromhex(header["key"]),
             bytes.fromhex(header["request"]),
         )
-    except (ValueError, KeyError, TypeError, struct.error, AttributeError) as error:
+    except (ValueError, LookupError, TypeError, struct.error, AttributeError) as error:
         return RecordDamage(stored_record.position, f"it cannot be read ({type(error).__name__})")
 
 
@@ -497,6 +583,8 @@ class Receipt:
 
 def create_receipt(record: Record, *, repeated: bool = False, skipped_events: tuple[SkippedEvent, ...] = ()) -> Receipt:
     """Return the receipt of a record. What none of its events changed existed before."""
-    changed_ids = {getattr(event, "id", "") for event in record.events}
-    unchanged_ids = tuple(dict.fromkeys(id_ for id_ in record.ids if id_ not in changed_ids))
+    unchanged_ids: tuple[str, ...] = ()
+    if record.ids != _list_version_ids(record.events):
+        changed_ids = {getattr(event, "id", "") for event in record.events}
+        unchanged_ids = tuple(dict.fromkeys(id_ for id_ in record.ids if id_ not in changed_ids))
     return Receipt(record.position, record.recorded_at, record.ids, repeated, unchanged_ids, skipped_events, record)

@@ -3,14 +3,14 @@
 import os
 import time
 import uuid
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from functools import lru_cache
 from typing import Protocol
 
-_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+ID_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 """The digits of Crockford's base 32."""
-_DIGIT_OF_BYTE = _DIGITS.encode() * 8
-_DIGIT_PAIRS = [first + second for first in _DIGITS for second in _DIGITS]
+_DIGIT_OF_BYTE = ID_DIGITS.encode() * 8
+ID_DIGIT_PAIRS = [first + second for first in ID_DIGITS for second in ID_DIGITS]
 ULID_ENTROPY_BYTES = 16
 """Random bytes of a ULID, one for each of its random digits."""
 
@@ -72,7 +72,7 @@ def create_ulid(clock: Clock) -> str:
 
 @lru_cache(maxsize=8)
 def _time_digits(milliseconds: int) -> str:
-    return "".join([_DIGITS[milliseconds >> shift & 31] for shift in range(45, -1, -5)])
+    return "".join([ID_DIGITS[milliseconds >> shift & 31] for shift in range(45, -1, -5)])
 
 
 def create_uuid(clock: Clock) -> str:
@@ -85,12 +85,11 @@ def generate_id(prefix: str, timestamp: int, entropy: bytes) -> str:
     return f"{prefix}_{ulid(timestamp, entropy)}"
 
 
-def generate_ascending_ids(prefixes: Sequence[str], timestamp: int, draw_entropy: Callable[[int], bytes]) -> list[str]:
-    """Return an id with each of these prefixes. Up to 1,024 share their random digits, and count up in the last two:
-    such ids are inserted into an index faster, and take little space in a compressed record."""
+def generate_ascending_ids(prefix: str, count: int, timestamp: int, draw_entropy: Callable[[int], bytes]) -> list[str]:
+    """Return so many ids. Up to 1,024 share their random digits, and count up in the last two: the journal stores
+    relations with such ids as a run."""
     ids: list[str] = []
-    for start in range(0, len(prefixes), len(_DIGIT_PAIRS)):
-        stem = ulid(timestamp, draw_entropy(ULID_ENTROPY_BYTES - 2))
-        part = prefixes[start : start + len(_DIGIT_PAIRS)]
-        ids += [f"{prefix}_{stem}{pair}" for prefix, pair in zip(part, _DIGIT_PAIRS, strict=False)]
+    while len(ids) < count:
+        stem = generate_id(prefix, timestamp, draw_entropy(ULID_ENTROPY_BYTES - 2))
+        ids += [stem + digits for digits in ID_DIGIT_PAIRS[: count - len(ids)]]
     return ids

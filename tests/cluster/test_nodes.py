@@ -81,6 +81,8 @@ def test_another_node_takes_over_without_a_loss(servers: list[ServerProcess]) ->
     entry = next(server for server in servers if server is not owner)
     for number in range(1, 50):
         write(number)
+    load = "UNWIND range(1, 100) AS i CREATE (:Port)-[:ROUTE {miles: i}]->(:Port)"
+    execute(entry, f'mutation {{ memqlWrite(input: {{query: "{load}"}}) {{ __typename }} }}')
     owner.kill()
     started_at = time.monotonic()
     write(50)
@@ -88,6 +90,8 @@ def test_another_node_takes_over_without_a_loss(servers: list[ServerProcess]) ->
     assert seconds < 3 * LEASE_SECONDS, "tests run on busy machines; otherwise it takes one lease and half a second"
     for number in range(51, 60):
         write(number)
+    miles = '{ memql(query: "MATCH ()-[r:ROUTE]->() RETURN sum(r.miles)") { ... on MemqlResult { rows } } }'
+    assert execute(entry, miles)["memql"]["rows"] == [[5_050]]
     data = execute(entry, "{ memories(first: 100) { totalCount nodes { text } } }")
     assert {node["text"] for node in data["memories"]["nodes"]} == positions.keys()
     assert len(set(positions.values())) == len(positions) == data["memories"]["totalCount"]

@@ -121,7 +121,9 @@ def describe(result):
 
 def describe_records(tenant, after):
     records = map(tenant.record, range(after + 1, tenant.position + 1))
-    return [repr(asdict(event) | {"id": "", "valid_from": 0}) for record in records for event in record.events]
+    # A bulk write records its nodes before its relations. Each group has the same order.
+    groups = (record.item_events + record.relation_events + record.other_events for record in records)
+    return [repr(asdict(event) | {"id": "", "valid_from": 0}) for events in groups for event in events]
 
 
 def interfere(rng, tenant, principal):

@@ -4,18 +4,14 @@ that is made from an export has the same changes, and its own export has the sam
 import sqlite3
 import tempfile
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing
 from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
 
-import orjson
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
-from engine.database.export.journal_export import Line, export_everything, read_part
-from engine.database.export.journal_import import import_journal
-from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal
 from engine.database.journal.recovery import JournalDamage, open_journal, rebuild_index, verify_journal
 from engine.database.journal.replication import follow_log
@@ -23,6 +19,7 @@ from engine.limits import Limits
 from engine.model.commands import CommandRequest, Embedding, RecordVectors, VectorInput
 from engine.model.record_format import Receipt, Record, decode_record
 from tests.harness.example_counts import count_examples
+from tests.harness.journal_copies import export, open_copy
 from tests.harness.ledger import Ledger, SteppingClock
 from tests.harness.worlds.commands import ADMIN, STEPS, CommandGenerator, Step
 
@@ -100,34 +97,12 @@ def read_records(journal: Journal) -> list[Record]:
     return [replace(each, ids=each.ids if each.key else ()) for each in records if isinstance(each, Record)]
 
 
-def export(journal: Journal, index: ItemIndex, *, vectors: bool) -> list[bytes]:
-    selection, position, lines = export_everything(index, journal.position, vectors=vectors), 0, list[Line]()
-    while not lines or lines[-1] != {"end": True}:
-        part = read_part(selection, index, position)
-        position, lines = part.position, lines + part.lines
-    return [orjson.dumps(line) for line in lines]
-
-
 def add_vectors(ledger: Ledger) -> None:
     """Add vectors to the current versions of some items."""
     embedding = Embedding(model="toy", vector=(0.5, 1.0, 0.25, 3.0))
     items = ledger.index.items(range(1, ledger.columns.count, 3)).values()
     vectors = tuple(VectorInput(id=item.id, dense=item.dense, embedding=embedding) for item in items)
     ledger.committer.write(CommandRequest(RecordVectors(vectors=vectors), ADMIN))
-
-
-@contextmanager
-def open_copy(lines: list[bytes]) -> Iterator[tuple[Journal, ItemIndex]]:
-    """Import these lines, and provide the journal, which is intact."""
-    with tempfile.TemporaryDirectory() as folder:
-        numbered_lines = [(number, orjson.loads(line)) for number, line in enumerate(lines, 1)]
-        import_journal(numbered_lines, Path(folder), SteppingClock(), lambda position, end: None)
-        verification = verify_journal(Path(folder))
-        assert (verification.is_intact, verification.is_index_valid) == (True, True), verification
-        journal_and_index = open_journal(Path(folder), SteppingClock())
-        assert not isinstance(journal_and_index, JournalDamage)
-        with closing(journal_and_index[0]):
-            yield journal_and_index
 
 
 @laws(25)

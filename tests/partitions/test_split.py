@@ -298,3 +298,26 @@ def test_split_can_be_killed_at_any_point(shop, tmp_path, is_partitioned):
         assert [row["verdict"] for row in copy.json("verify", "--tenant", "shop")] == ["sound"] * 4
         assert not list(copy.data.glob("restoring/**/journal.db"))
     assert outcomes == {False, True}
+
+
+def test_a_bulk_load_survives_a_split_an_erasure_and_a_restore(tmp_path):
+    shop = Shop(tmp_path / "data", "default")
+    user = USERS[0]
+    rows = "UNWIND range(1, 100) AS i"
+    shared = "{id: i, domain: 'organization'}"
+    shop.query(f"{rows} CREATE (:Buoy {shared})-[:MARKS {{note: 'Quillon' + toString(i)}}]->(:Port {shared})")
+    shop.query(f"{rows} MATCH (p:Port {{id: i}}) CREATE (:Boat)-[:MOORED_AT]->(p)", user)
+    query = "MATCH ()-[r]->(p) RETURN id(r) AS id, r.note AS note, p.id AS port, id(p) AS target ORDER BY id"
+    relations = shop.query(query, user)["rows"]
+    assert len(relations) == 200
+
+    split_with_suggested_groups(shop, 2)
+    assert shop.query(query, user)["rows"] == relations
+    shop.run("backup", tmp_path / "backup")
+    shop.erase(next(row["target"] for row in relations if row["port"] == 47))
+    shop.run("backup", tmp_path / "backup")
+
+    restored = Shop(tmp_path / "restored", "default")
+    restored.run("restore", tmp_path / "backup")
+    assert restored.query(query, user)["rows"] == [row for row in relations if row["port"] != 47]
+    assert not find_in_files(tmp_path, "Quillon47")

@@ -15,6 +15,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.recovery import open_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, read_uid, walk_records
 from engine.database.projections.columns import column_writer
+from engine.database.projections.columns.array_file import map_arrays
 from engine.database.projections.columns.column_file import ColumnFiles
 from engine.database.projections.columns.visibility import Columns
 from engine.environment import Environment
@@ -82,3 +83,11 @@ def test_columns_of_properties_and_shapes_are_read(tmp_path, monkeypatch):
         monkeypatch.delattr(ItemIndex, "relations")
         names = tenant.catalog_for(Principal("ana")).plain_names
         assert (names.labels, names.relation_properties) == ({"Director", "Film"}, {"fee"})
+
+
+@pytest.mark.slow
+def test_checkpoint_with_runs_is_read(tmp_path):
+    directory = unpack(FOLDER / "earlier_formats" / "record-9-journal-10" / "tenant.tar.xz", tmp_path) / "default"
+    metadata, _ = map_arrays(directory / "columns.checkpoint")
+    assert {"items.born", "relations.born"} <= metadata["runs"].keys()
+    assert check_opening(directory)

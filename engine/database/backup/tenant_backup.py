@@ -17,7 +17,7 @@ from engine.database.backup.storage import BackupStorage, StorageError
 from engine.database.journal.journal import JOURNAL_READ_ERRORS, read_last_record
 from engine.database.journal.recovery import JournalDamage, ProgressCallback, describe_newer_record, inspect_journal
 from engine.database.journal.salvage import JOURNAL_FILE, connect_read_only, walk_batches
-from engine.model.record_format import GENESIS, Record, RecordDamage, StoredRecord
+from engine.model.record_format import GENESIS, RecordDamage, StoredRecord
 from engine.runtime.clock import Clock
 from engine.runtime.refusals import RefusedError
 from memql.errors import Refusal, conflict, unavailable
@@ -115,16 +115,17 @@ class _Writer:
         new_segments = extend_segments(
             segments,
             [stored_record for stored_record, _ in entries],
-            {position for _, record in entries for position in record.erased_positions},
+            {position for _, erased_positions in entries for position in erased_positions},
             lambda index: [entry[0] for entry in self._read_records(segments[:index], segments[index].position)],
             lambda records: self._store(number, records),
         )
         return new_segments, entries[-1][0].recorded_at
 
-    def _read_records(self, segments: Sequence[Segment], end: int) -> list[tuple[StoredRecord, Record]]:
-        """Return the records after these segments, up to the position `end` or the size of a segment."""
+    def _read_records(self, segments: Sequence[Segment], end: int) -> list[tuple[StoredRecord, frozenset[int]]]:
+        """Return the records after these segments, up to the position `end` or the size of a segment, each with the
+        positions from which it erases."""
         after, previous_hash = (segments[-1].position, bytes.fromhex(segments[-1].hash)) if segments else (0, GENESIS)
-        entries: list[tuple[StoredRecord, Record]] = []
+        entries: list[tuple[StoredRecord, frozenset[int]]] = []
         size = 0
         with closing(walk_batches(self._db, after, previous_hash, end)) as batches:
             for entry in chain.from_iterable(batches):
@@ -135,7 +136,7 @@ class _Writer:
                     raise RefusedError(_damaged(self._tenant, message))
                 if size >= SEGMENT_BYTES:
                     break
-                entries.append(entry)
+                entries.append((entry[0], entry[1].erased_positions))
                 size += size_of([entry[0]])
         return entries
 

@@ -30,7 +30,7 @@ from engine.model.events import (
     VectorRecorded,
     VersionsErased,
 )
-from engine.model.record_format import GENESIS, Record
+from engine.model.record_format import GENESIS, Record, weigh_record
 from memql.types.values import iso
 
 PART_BYTES = 1_000_000
@@ -140,7 +140,7 @@ def _read_records(index: ItemIndex, after: int, end: int) -> tuple[list[Record],
         if size > PART_BYTES:
             return records, records[-1].position
         records.append(record)
-        size += len(stored_record.header) + len(stored_record.frames)
+        size += weigh_record(stored_record)
     return records, end
 
 

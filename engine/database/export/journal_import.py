@@ -254,8 +254,10 @@ class _JournalWriter:
     def _find_version(self, id_: str) -> _Version | None:
         if version := self._new_versions.get(id_):
             return version
-        table, column = ("relations", "row") if id_.startswith("rel_") else ("items", "dense")
-        query = f"SELECT ids.root, current, version FROM ids JOIN {table} ON {column} = current WHERE ids.id = ?"
+        if id_.startswith("rel_"):
+            relation = self._index.relation(id_)
+            return _Version(relation.root, relation.row, relation.version) if relation else None
+        query = "SELECT ids.root, current, version FROM ids JOIN items ON dense = current WHERE ids.id = ?"
         row = self._db.execute(query, (id_,)).fetchone()
         return _Version(*row) if row else None
 

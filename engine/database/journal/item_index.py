@@ -6,7 +6,7 @@ import sqlite3
 import struct
 import zlib
 from array import array
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from operator import attrgetter
 from typing import Any, TypeAlias
@@ -15,6 +15,7 @@ import numpy as np
 import orjson
 from numpy.typing import NDArray
 
+from engine.database.journal import relation_blocks
 from engine.database.journal.index_rows import (
     BAD_ROW_ERRORS,
     ITEM_COLUMNS,
@@ -36,6 +37,7 @@ from engine.database.journal.name_index import DOMAIN_NUMBERS, delete_names, fin
 from engine.database.journal.row_insertion import insert_columns
 from engine.model.events import (
     DECLARATION_EVENTS,
+    Event,
     ItemErased,
     ItemRecorded,
     ItemRetired,
@@ -49,7 +51,13 @@ from engine.model.events import (
 from engine.model.home_records import create_copy_key
 from engine.model.item_names import NameQuery
 from engine.model.key_scopes import holder_rank, item_scope, scoped_key
-from engine.model.record_format import Record, StoredRecord, content_json, encode_content, split_frames
+from engine.model.record_format import (
+    Record,
+    StoredRecord,
+    content_json,
+    encode_content,
+    read_item_frames,
+)
 from engine.model.state import NEVER, ItemState, RelationState
 from memql.catalog.catalog import LASTING
 from memql.types.values import properties_to_json
@@ -126,10 +134,9 @@ class ItemIndex:
         has_declarations = False
         erased_authors: dict[int, int] = {}
         if record.item_events:
-            frames = zip(record.events, split_frames(stored_record.frames), strict=True)
-            self._insert_items([(event, frame) for event, (_, frame) in frames if type(event) is ItemRecorded], record)
+            self._insert_items(read_item_frames(record, stored_record), record)
         if record.relation_events:
-            self._insert_relations(record.relation_events, record)
+            self._insert_relations(record)
         others = record.other_events
         self._end_versions("items", [event.dense for event in others if isinstance(event, ItemRetired)], record)
         self._end_versions("relations", [event.row for event in others if isinstance(event, RelationRetired)], record)
@@ -160,32 +167,32 @@ class ItemIndex:
         if record.key:
             self.db.execute(_ADD_KEY, (record.key, record.request, record.position))
 
-    def _insert_items(self, versions: Sequence[tuple[ItemRecorded, bytes | None]], record: Record) -> None:
+    def _insert_items(self, frames: Sequence[bytes | None], record: Record) -> None:
         """Insert all item versions of a record. One statement per table takes a third of the time of one per row."""
+        versions = record.item_events
         # The properties of a stream in an old record differ from those in its event: see `decode_record`.
-        contents = [
-            (event, None if frame is None else content_json(encode_content(event) if event.kind == "Stream" else frame))
-            for event, frame in versions
+        bodies = [
+            None if frame is None else content_json(encode_content(event) if event.kind == "Stream" else frame)
+            for event, frame in zip(versions, frames, strict=True)
         ]
-        numbers = [self._item_numbers(event, body, record) for event, body in contents]
-        columns = list(zip(*numbers, strict=True))
-        ids = [event.id for event, _ in contents]
-        insert_columns(self.db, "items", [*columns, column_checksums(columns), ids, [body for _, body in contents]])
-        self._insert_ids("items", "dense", min(columns[0]))
+        ids = [event.id for event in versions]
+        columns = [*self._list_item_columns(record), content_checksums(ids, [body or b"" for body in bodies])]
+        insert_columns(self.db, "items", [*columns, column_checksums(columns), ids, bodies])
+        self._insert_ids("items", "dense", columns[0])
 
-        new_items = [event for event, _ in versions if event.version == 1]
+        new_items = [event for event in versions if event.version == 1]
         external_keys = [(_key_digest(*key), event.root) for event in new_items if (key := scoped_key(event))]
         if external_keys:
             self.db.executemany(_SET_KEY_HOLDER, external_keys)
-        insert_names(self.db, [event for event, _ in versions], self.code_of)
-        if later := [event for event, _ in versions if event.version > 1]:
+        insert_names(self.db, versions, self.code_of)
+        if later := [event for event in versions if event.version > 1]:
             self._end_versions("items", [event.previous for event in later], record)
             self.db.executemany(_SET_CURRENT, [(event.dense, event.id) for event in later])
 
-    def _insert_ids(self, table: str, number: str, first: int) -> None:
-        """Add the ids of the first versions among the rows that were just inserted, from the number `first` on."""
-        selection = f"SELECT id, root, {number} FROM {table} WHERE {number} >= ? AND version = 1"
-        self.db.execute(f"INSERT OR FAIL INTO ids {selection}", (first,))
+    def _insert_ids(self, table: str, number: str, numbers: Sequence[int]) -> None:
+        """Add the ids of the first versions among the rows that were just inserted, between which are no others."""
+        selection = f"SELECT id, root, {number} FROM {table} WHERE {number} BETWEEN ? AND ? AND version = 1"
+        self.db.execute(f"INSERT OR FAIL INTO ids {selection}", (min(numbers), max(numbers)))
 
     def _reclaim_key(self, key: tuple[str, str], event: ItemRecorded) -> None:
         """Let a key that another item took over lead to this one again, if it lasts longer than the other."""
@@ -206,23 +213,64 @@ class ItemIndex:
             query = NameQuery(key[1], (item.kind,), frozenset([item.owner]))
             self._choose_key_holder(key, set(find_roots(self.db, query, self.find_code)) - {item.root})
 
-    def _item_numbers(self, event: ItemRecorded, body: bytes | None, record: Record) -> tuple[int, ...]:
-        author = author_of(event)
-        return (
-            event.dense, event.root, event.version, self.code_of(event.kind), self.code_of(event.owner),
-            DOMAIN_NUMBERS[event.domain], event.stream, self.code_of(author) if author else 0, record.position, NEVER,
-            event.valid_from, event.valid_to, record.recorded_at, NEVER, content_checksum(event.id, body),
-        )  # fmt: skip
+    def _list_item_columns(self, record: Record) -> list[list[int]]:
+        """Return `ITEM_COLUMNS` of the record's items, without the checksum."""
+        versions = record.item_events
+        names = [(event.kind, event.owner, author_of(event)) for event in versions]
+        codes = {
+            (kind, owner, author): (self.code_of(kind), self.code_of(owner), self.code_of(author) if author else 0)
+            for kind, owner, author in dict.fromkeys(names)
+        }
+        kinds, owners, authors = map(list, zip(*map(codes.__getitem__, names), strict=True))
+        return [
+            [event.dense for event in versions],
+            [event.root for event in versions],
+            [event.version for event in versions],
+            kinds,
+            owners,
+            [DOMAIN_NUMBERS[event.domain] for event in versions],
+            [event.stream for event in versions],
+            authors,
+            [record.position] * len(versions),
+            [NEVER] * len(versions),
+            [event.valid_from for event in versions],
+            [event.valid_to for event in versions],
+            [record.recorded_at] * len(versions),
+            [NEVER] * len(versions),
+        ]
 
-    def _insert_relations(self, versions: Sequence[RelationRecorded], record: Record) -> None:
+    def _insert_relations(self, record: Record) -> None:
         """Insert all relation versions of a record."""
+        others: list[Event] = []
+        start = 0
+        for run in record.relation_runs:
+            others += record.events[start : run.start]
+            start = run.start + relation_blocks.insert_blocks(self.db, run, record, self.code_of)
+        others += record.events[start:]
+
+        if versions := [event for event in others if type(event) is RelationRecorded]:
+            self._insert_relation_rows(versions, record.position, record.recorded_at)
+        if later := [event for event in versions if event.version > 1]:
+            self._end_versions("relations", [event.previous for event in later], record)
+            self.db.executemany(_SET_CURRENT, [(event.row, event.id) for event in later])
+
+    def _unpack_blocks(self, rows: Iterable[int]) -> None:
+        """Let these relations have rows of their own, which can be changed."""
+        for block in list(relation_blocks.read_blocks(self.db, rows)):
+            states = [block.create_state(row, self.name_of) for row in block.rows]
+            self._insert_relation_rows(states, block.born, block.recorded_at)
+            relation_blocks.delete_block(self.db, block)
+
+    def _insert_relation_rows(
+        self, versions: Sequence[RelationRecorded | RelationState], position: int, time: int
+    ) -> None:
         fields = zip(*map(_RELATION_FIELDS, versions), strict=True)
         ids, rows, roots, numbers, kinds, sources, targets, weights, valid_from, valid_to, read_versions = fields
         bodies = [
             orjson.dumps(properties_to_json(event.properties)) if event.properties else b"{}" for event in versions
         ]
         codes = {kind: self.code_of(kind) for kind in dict.fromkeys(kinds)}
-        born, recorded_at, never = ([value] * len(ids) for value in (record.position, record.recorded_at, NEVER))
+        born, recorded_at, never = ([value] * len(ids) for value in (position, time, NEVER))
 
         before = (rows, roots, numbers, [codes[kind] for kind in kinds], sources, targets)
         after = (born, never, valid_from, valid_to, recorded_at, never, read_versions, content_checksums(ids, bodies))
@@ -230,17 +278,15 @@ class ItemIndex:
         weight_bits = array("q", array("d", [weight + 0.0 for weight in weights]).tobytes())
         checksums = column_checksums([*before, weight_bits, *after])
         insert_columns(self.db, "relations", [*before, weights, *after, checksums, ids, bodies])
-        self._insert_ids("relations", "row", min(rows))
-
-        if later := [event for event in versions if event.version > 1]:
-            self._end_versions("relations", [event.previous for event in later], record)
-            self.db.executemany(_SET_CURRENT, [(event.row, event.id) for event in later])
+        self._insert_ids("relations", "row", rows)
 
     def _end_versions(self, table: str, numbers: Sequence[int], record: Record) -> None:
         """End versions: they were the current ones until the position before this record. One that ended earlier was
         retired, and stays so until this record."""
         if not numbers:
             return
+        if table == "relations":
+            self._unpack_blocks(numbers)
         columns = ITEM_COLUMNS if table == "items" else RELATION_COLUMNS
         condition = f"{columns[0]} IN (SELECT value FROM json_each(?)) AND died = ?"
         query = f"SELECT {', '.join(columns)}, sum FROM {table} WHERE {condition}"
@@ -283,9 +329,10 @@ class ItemIndex:
             self.db.execute("UPDATE items SET body = NULL WHERE dense = ?", (dense,))
         return authors
 
-    def _erase_relations(self, roots: Iterable[int]) -> None:
+    def _erase_relations(self, roots: Sequence[int]) -> None:
         """Remove the content of all versions of these relations. An empty body marks those that no read returns any
         more; the others show provenance."""
+        self._unpack_blocks(roots)
         query = "SELECT row, kind, id FROM relations WHERE row = :root OR (root = :root AND version > 1)"
         for root in roots:
             for row, kind, id_ in self.db.execute(query, {"root": root}).fetchall():
@@ -300,7 +347,8 @@ class ItemIndex:
             UNION ALL SELECT 1 FROM relations WHERE row >= :row AND kind = :code
             UNION ALL SELECT 1 FROM state WHERE name = :code LIMIT 1"""
         dense, row = self.find_first_uses(code, erased_versions)
-        if not self.db.execute(query, {"code": code, "dense": dense, "row": row}).fetchone():
+        is_used = self.db.execute(query, {"code": code, "dense": dense, "row": row}).fetchone()
+        if not is_used and not any(code in block.kinds for block in relation_blocks.scan_blocks(self.db, row)):
             self._codes.pop(self.read_names([code]).get(code, ""), None)
             self._names.pop(code, None)
             self.db.execute("UPDATE codes SET name = '', crc = ? WHERE code = ?", (zlib.crc32(b"", code), code))
@@ -386,14 +434,41 @@ class ItemIndex:
         """Return all versions of an item, oldest first."""
         return [state for _, state in sorted(self.items(self.versions(root)).items())]
 
+    def find_numbers(self, ids: Collection[str]) -> dict[str, tuple[int, int]]:
+        """Return the root and the newest version of each item or relation that exists. They have no checksum."""
+        numbers = self._select_numbers(ids)
+        if others := [id_ for id_ in ids if id_ not in numbers and id_.startswith("rel_")]:
+            rows = relation_blocks.find_block_rows(self.db, others)
+            numbers |= {id_: (row, row) for id_, row in rows.items()}
+            if len(rows) < len(others):  # The writer may have unpacked a block between the two reads.
+                numbers |= self._select_numbers(others)
+        return numbers
+
+    def _select_numbers(self, ids: Iterable[str]) -> dict[str, tuple[int, int]]:
+        query = "SELECT id, root, current FROM ids WHERE id IN (SELECT value FROM json_each(?))"
+        rows = self.db.execute(query, (orjson.dumps(list(ids)).decode(),))
+        return {id_: (root, current) for id_, root, current in rows}
+
+    def last_numbers(self) -> tuple[int, int]:
+        """Return the last dense id, and the last row of the relations; 0 if there is none."""
+        block_row = relation_blocks.find_last_block_row(self.db)
+        query = "SELECT (SELECT max(dense) FROM items), (SELECT max(row) FROM relations)"
+        dense, row = self.db.execute(query).fetchone()
+        return dense or 0, max(row or 0, block_row)
+
     def relation(self, id_: str) -> RelationState | None:
-        row = self.db.execute(
-            f"SELECT {_RELATION}, r.sum, r.id, r.body FROM ids JOIN relations r ON r.row = ids.current "
-            "WHERE ids.id = ?",
-            (id_,),
-        ).fetchone()
-        if row is None or not id_.startswith("rel_"):
+        """Return the newest version of the relation with that id, or None."""
+        if not id_.startswith("rel_"):
             return None
+        query = f"""SELECT {_RELATION}, r.sum, r.id, r.body FROM ids JOIN relations r ON r.row = ids.current
+            WHERE ids.id = ?"""
+        row = self.db.execute(query, (id_,)).fetchone()
+        if row is None and (state := relation_blocks.find_block_relation(self.db, id_, self.name_of)):
+            return state
+        # The writer may have unpacked a block between the two reads.
+        if (row := row or self.db.execute(query, (id_,)).fetchone()) is None:
+            return None
+
         (relation,) = decode_relations([row], self.name_of)
         if relation.id != id_ or (relation.retired and self._has_newer_version(relation)):
             raise JournalError(f"the index refers to an old version of relation {relation.root}, or to the wrong one")
@@ -405,7 +480,20 @@ class ItemIndex:
         return bool((self.db.execute(sql, (relation.root,)).fetchone()[0] or 0) > relation.row)
 
     def relations(self, rows: Iterable[int]) -> dict[int, RelationState]:
-        rows_json = orjson.dumps(list(map(int, rows))).decode()
+        """Return versions in the order of their rows, each verified."""
+        wanted = set(map(int, rows))
+        states = self._select_relations(wanted)
+        if len(states) == len(wanted):
+            return states
+
+        for block in relation_blocks.read_blocks(self.db, wanted.difference(states)):
+            states |= {row: block.create_state(row, self.name_of) for row in wanted.intersection(block.rows)}
+        if len(states) < len(wanted):  # The writer may have unpacked a block between the two reads.
+            states |= self._select_relations(wanted.difference(states))
+        return {row: states[row] for row in sorted(states)}
+
+    def _select_relations(self, rows: Iterable[int]) -> dict[int, RelationState]:
+        rows_json = orjson.dumps(list(rows)).decode()
         index_rows = self.db.execute(
             f"SELECT {_RELATION}, r.sum, r.id, r.body FROM relations r WHERE r.row IN (SELECT value FROM json_each(?))",
             (rows_json,),
@@ -414,6 +502,14 @@ class ItemIndex:
 
     def relation_properties(self, rows: list[int]) -> list[dict[str, Any]]:
         """Return the properties of these relations as JSON values, verified. The rows are distinct and ascend."""
+        properties: dict[int, dict[str, Any]] = {}
+        for block in relation_blocks.read_blocks(self.db, rows):
+            properties.update(zip(block.rows, block.properties or [{} for _ in block.rows], strict=True))
+        if others := [row for row in rows if row not in properties]:
+            properties.update(zip(others, self._select_properties(others), strict=True))
+        return [properties[row] for row in rows]
+
+    def _select_properties(self, rows: list[int]) -> list[dict[str, Any]]:
         query = "SELECT row, crc, id, body FROM relations WHERE row IN (SELECT value FROM json_each(?)) ORDER BY row"
         index_rows = self.db.execute(query, (orjson.dumps(rows).decode(),)).fetchall()
         with suppress(*BAD_ROW_ERRORS):
@@ -451,7 +547,7 @@ class ItemIndex:
 
     def find_version(self, id_: str, version: int) -> int:
         """Return the dense id of a version of an item, or the row of that of a relation; 0 if there is none."""
-        root = self.db.execute("SELECT root FROM ids WHERE id = ?", (id_,)).fetchone()
+        root = self.find_numbers([id_]).get(id_)
         table, number = ("relations", "row") if id_.startswith("rel_") else ("items", "dense")
         query = f"SELECT {number} FROM {table} WHERE root = ? AND version > 1 AND version = ?"
         row = self.db.execute(query, (root[0], version)).fetchone() if root and version > 1 else root

@@ -16,7 +16,7 @@ from typing import Self, TypeVar
 from engine.database.journal.commit_witness import CommitWitness
 from engine.database.journal.page_scrubber import PageScrubber
 from engine.database.journal.record_rows import RECORD_COLUMNS, is_packed, pack_record, unpack_record
-from engine.model.record_format import GENESIS, RecordDamage, StoredRecord
+from engine.model.record_format import GENESIS, RecordDamage, StoredRecord, weigh_record
 from engine.runtime.durable_files import sync_file, sync_handle
 
 T = TypeVar("T")
@@ -25,9 +25,15 @@ SCHEMA_VERSION = 4
 PACKED_FILE_VERSION = 6
 """The same schema, once it holds a packed row or a record of version 5; files of version 5 have only the latter. An
 older release reads only the last records when it opens a journal, so the file itself has to say that it is newer."""
-MAX_FILE_VERSION = 9
-"""The same schema, once it holds a record of version 8. With one of version 6 or 7, it has version 7 or 8."""
-_FILE_VERSIONS = {b'{"v":5,': PACKED_FILE_VERSION, b'{"v":6,': 7, b'{"v":7,': 8, b'{"v":8,': MAX_FILE_VERSION}
+MAX_FILE_VERSION = 10
+"""That schema and `relation_blocks`, once it holds a record of version 9. Versions 6 to 8 need 7 to 9."""
+_FILE_VERSIONS = {
+    b'{"v":5,': PACKED_FILE_VERSION,
+    b'{"v":6,': 7,
+    b'{"v":7,': 8,
+    b'{"v":8,': 9,
+    b'{"v":9,': MAX_FILE_VERSION,
+}
 """The version that a file needs for a header with this start."""
 APPLICATION_ID = 0x4D656D51
 _CREATE = """
@@ -245,7 +251,7 @@ class Journal:
         connection.close()
 
     def read_records(self, after: int, limit: int, max_bytes: int = 2**31) -> list[StoredRecord]:
-        """Return up to `limit` records after the position `after`, in order. Stops once their content exceeds
+        """Return up to `limit` records after the position `after`, in order. Stops once their weight exceeds
         `max_bytes`, but returns at least one record if there is one."""
         records: list[StoredRecord] = []
         with self.read_connection() as db:
@@ -253,7 +259,7 @@ class Journal:
             rows = db.execute(query, (after, limit))
             for row in rows:
                 records.append(unpack_record(row))
-                max_bytes -= len(records[-1].frames)
+                max_bytes -= weigh_record(records[-1])
                 if max_bytes <= 0:
                     break
             rows.close()

@@ -10,14 +10,21 @@ import struct
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
-from itertools import count
 from typing import Any, TypeAlias
 
 import orjson
 
 from engine.database.journal.journal import JournalError
 from engine.database.journal.record_rows import unpack_record
-from engine.model.record_format import GENESIS, StoredRecord, chain_hash, content_json, digest, split_frames
+from engine.model.record_format import (
+    GENESIS,
+    StoredRecord,
+    chain_hash,
+    content_json,
+    digest,
+    list_structures,
+    split_frames,
+)
 from engine.model.state import ItemState, RelationState
 
 VersionState: TypeAlias = ItemState | RelationState
@@ -27,6 +34,7 @@ _RECORDS_WITH_PREVIOUS_HASH = """
         (SELECT b.hash FROM records b WHERE b.position < r.position ORDER BY b.position DESC LIMIT 1)
     FROM records r WHERE r.position IN (SELECT value FROM json_each(?))
 """
+_NO_FRAME = (0, (b"", None))
 _HEX_LENGTH = 64
 """Hexadecimal characters of one digest in a header."""
 
@@ -112,9 +120,13 @@ def _reasons(
     header: dict[str, Any], frames: bytes, fields: Mapping[str, str], numbers: Set[int]
 ) -> Iterator[tuple[int, str]]:
     """Yield those of `numbers` whose version the record created or ended, each with the reason given."""
-    for index, structure, (salt, content) in zip(count(), header["events"], split_frames(frames), strict=False):
+    numbered_frames = enumerate(split_frames(frames))
+    for structure, has_frame in list_structures(header):
+        if not (frame := next(numbered_frames, None) if has_frame else _NO_FRAME):
+            raise ValueError
+        index, (salt, content) = frame
         number = structure.get(fields.get(structure["t"], ""))
-        if number not in numbers:
+        if number is None or number not in numbers:
             continue
         if content is None:
             yield number, ""

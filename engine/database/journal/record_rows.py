@@ -16,6 +16,7 @@ import numpy as np
 import orjson
 
 from engine.model.record_format import ERASED_LENGTH, SALT_BYTES, StoredRecord, content_json, may_have_vectors
+from engine.model.relation_runs import RUN_TAG
 from engine.model.rounded_vectors import pack_vectors, packed_type, unpack_vectors
 
 RecordRow: TypeAlias = tuple[int, int, bytes, bytes, bytes]
@@ -39,6 +40,8 @@ _WINDOW_BITS, _MEMORY_LEVEL, _LEVEL = -12, 4, 6
 """Raw deflate with a small window: events resemble those just before them, and a larger one takes long to set up."""
 _LARGE_HEADER_BYTES = 65_536
 """The events of a larger header are so alike that the fastest level compresses them almost as well."""
+_RUN = f'"t":"{RUN_TAG}"'.encode()
+"""Nor does a slower level find much in the numbers of a run of relations."""
 _HAS_PACKED_VECTORS = 1 << 31
 """A flag in the length of a frame. Its JSON is then followed by the width of its vectors, and these packed."""
 
@@ -70,7 +73,7 @@ def _pack_header(header: bytes) -> bytes:
     hexadecimal = header[end + len(_DIGESTS) : -len(_END)]
     if not header.endswith(_END) or len(hexadecimal) % 2 or hexadecimal.translate(None, b"0123456789abcdef"):
         return header
-    level = _LEVEL if end < _LARGE_HEADER_BYTES else zlib.Z_BEST_SPEED
+    level = _LEVEL if end < _LARGE_HEADER_BYTES and _RUN not in header else zlib.Z_BEST_SPEED
     compressor = zlib.compressobj(level, wbits=_WINDOW_BITS, memLevel=_MEMORY_LEVEL, zdict=_DICTIONARY)
     fields = compressor.compress(header[start:end]) + compressor.flush()
     return b"".join((header[:start], b"\0", fields, unhexlify(hexadecimal)))

@@ -45,7 +45,7 @@ from engine.database.journal.salvage import (
 )
 from engine.database.journal.store_seal import read_seal
 from engine.model.events import Event, LossAccepted
-from engine.model.record_format import GENESIS, Record, RecordDamage, encode_record
+from engine.model.record_format import GENESIS, RUN_SAVING, RUNS_PREFIX, Record, RecordDamage, encode_record
 from engine.runtime.clock import Clock
 from engine.runtime.durable_files import create_directory, sync_directory, sync_file
 from memql.errors import Refusal, unavailable
@@ -242,14 +242,17 @@ def _contains_commit(db: sqlite3.Connection, witness: commit_witness.WitnessStat
 
 def _find_tail(db: sqlite3.Connection) -> int:
     """Return the position of the first record that is checked on opening."""
-    query = "SELECT position, length(header) + length(frames) FROM records ORDER BY position DESC LIMIT ?"
+    factor = f"CASE substr(header, 1, {len(RUNS_PREFIX)}) WHEN ? THEN {RUN_SAVING} ELSE 1 END"
+    query = f"SELECT position, length(header) * {factor} + length(frames) FROM records ORDER BY position DESC LIMIT ?"
     first = 1
     total_bytes = 0
-    for position, size in db.execute(query, (TAIL_RECORDS,)).fetchall():
+    rows = db.execute(query, (RUNS_PREFIX, TAIL_RECORDS))
+    for position, size in rows:
         first = position
         total_bytes += size or 0  # A damaged row may have nulls.
         if total_bytes >= TAIL_BYTES:
             break
+    rows.close()
     return first
 
 

@@ -7,7 +7,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import AppendOutcome, Journal, JournalError
 from engine.database.journal.salvage import check_records
 from engine.model.erased_content import erase_frames, erased_content
-from engine.model.record_format import Record, RecordDamage, StoredRecord
+from engine.model.record_format import Record, RecordDamage, StoredRecord, weigh_record
 
 _TRANSACTION_BYTES = 2_000_000
 
@@ -55,6 +55,6 @@ def _split_transactions(entries: Iterable[_Entry | RecordDamage]) -> Iterator[li
             yield group
             group, size = [], 0
         group.append(entry)
-        size += len(entry[0].header) + len(entry[0].frames)
+        size += weigh_record(entry[0])
     if group:
         yield group

@@ -8,8 +8,6 @@ from collections.abc import Callable, Container, Generator, Iterable, Iterator, 
 from contextlib import closing
 from pathlib import Path
 
-import orjson
-
 from engine.database.journal import commit_witness
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JOURNAL_READ_ERRORS, JournalError, create_journal, insert_records
@@ -35,6 +33,7 @@ from engine.model.record_format import (
     chain_hash,
     decode_record,
     mark_missing_content,
+    weigh_record,
 )
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.runtime.durable_files import sync_directory
@@ -121,7 +120,7 @@ def walk_batches(
                 if isinstance(entry, RecordDamage):
                     break
                 after, previous_hash = entry[0].position, entry[0].hash
-                size += len(entry[0].header) + len(entry[0].frames)
+                size += weigh_record(entry[0])
                 if size > _BATCH_BYTES:
                     break
             if batch:
@@ -179,8 +178,8 @@ def _matches_record(index: ItemIndex, record: Record, erased_roots: Container[in
     items, relations = index.items(new_items), index.relations(new_relations)
     versions: list[ItemState | RelationState] = [*items.values(), *relations.values()]
     return (
-        _are_found(index.db, new_items, items, index.items, index.item)
-        and _are_found(index.db, new_relations, relations, index.relations, index.relation)
+        _are_found(index, new_items, items, index.items, index.item)
+        and _are_found(index, new_relations, relations, index.relations, index.relation)
         and all(version.born == record.position for version in versions)
         and all(_matches_item(index, event, items[dense], erased_roots) for dense, event in new_items.items())
         and all(_matches_event(index, event, record) for event in record.events)
@@ -188,15 +187,13 @@ def _matches_record(index: ItemIndex, record: Record, erased_roots: Container[in
 
 
 def _are_found(
-    db: sqlite3.Connection, events: Mapping[int, ItemRecorded | RelationRecorded],
+    index: ItemIndex, events: Mapping[int, ItemRecorded | RelationRecorded],
     versions: Mapping[int, ItemState | RelationState],
     load: Callable[[Iterable[int]], Mapping[int, ItemState | RelationState]], find: Callable[[str], object],
 ) -> bool:  # fmt: skip
     """Return whether these new versions exist, and whether their ids lead to the newest versions of the same items or
     relations. `load` reads versions by number, and `find` the newest one of an id."""
-    ids_json = orjson.dumps([event.id for event in events.values()]).decode()
-    query = "SELECT id, root, current FROM ids WHERE id IN (SELECT value FROM json_each(?))"
-    entries = {id_: (root, current) for id_, root, current in db.execute(query, (ids_json,))}
+    entries = index.find_numbers([event.id for event in events.values()])
     newest_versions = {**versions, **load({current for _, current in entries.values()} - versions.keys())}
     for number, event in events.items():
         root, current = entries.get(event.id, (0, 0))

@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 
 import numpy as np
-import orjson
 
 from engine.database.journal.journal import JournalError
 from engine.database.journal.name_index import find_roots
@@ -15,8 +14,6 @@ from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import RefusedError
 from memql.errors import not_found
-
-_IDS = "SELECT id, root, current FROM ids WHERE id IN (SELECT value FROM json_each(?))"
 
 
 def find_items(view: ReadView, ids: Iterable[str]) -> dict[str, ItemState]:
@@ -64,10 +61,7 @@ def find_last_relations(view: ReadView, ids: Iterable[str]) -> dict[str, Relatio
 def _resolve_relation_ids(view: ReadView, ids: Iterable[str]) -> Mapping[str, tuple[int, int]]:
     """Return the root and the newest version of each relation that exists."""
     relation_ids = [id_ for id_ in ids if id_.startswith("rel_")]
-    if not relation_ids:
-        return {}
-    rows = view.index.db.execute(_IDS, (orjson.dumps(relation_ids).decode(),))
-    return {id_: (root, current) for id_, root, current in rows}
+    return view.index.find_numbers(relation_ids) if relation_ids else {}
 
 
 def find_entities(

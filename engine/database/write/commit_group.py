@@ -6,7 +6,6 @@ from dataclasses import dataclass, field, replace
 from typing import Literal
 
 import numpy as np
-import orjson
 
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import Journal, JournalError, require_intact
@@ -300,8 +299,7 @@ class CommitGroup:
         ids += [id_ for id_ in command.read if not id_.startswith("rel_")] if isinstance(command, Curate) else []
         if len(ids) < 2:
             return {}
-        query = "SELECT current FROM ids WHERE id IN (SELECT value FROM json_each(?))"
-        versions = [dense for (dense,) in self.index.db.execute(query, (orjson.dumps(ids).decode(),))]
+        versions = [dense for _, dense in self.index.find_numbers(ids).values()]
         return {item.id: item for item in self._read_newest(versions) if not item.retired}
 
     def _read_bulk_ends(self, request: CommandRequest) -> None:

@@ -52,5 +52,6 @@ def _list_shared_versions(index: ItemIndex) -> Iterator[tuple[str, int, *tuple[o
 
 def list_numbers(index: ItemIndex, table: str) -> Iterator[range]:
     """Return the numbers of all rows of `items` or `relations`, in ranges that can be read at once."""
-    (count,) = index.db.execute(f"SELECT count(*) FROM {table}").fetchone()
+    item_count, relation_count = index.last_numbers()
+    count = item_count if table == "items" else relation_count
     return (range(start, start + _ROWS_PER_READ) for start in range(1, count + 1, _ROWS_PER_READ))

@@ -6,7 +6,6 @@ Expanding from many start nodes takes half a millisecond here and fifty millisec
 from collections.abc import Iterable, Iterator, Sequence, Set
 from copy import copy
 from dataclasses import dataclass
-from operator import attrgetter
 from typing import Any, Literal, Self
 
 import numpy as np
@@ -14,6 +13,8 @@ from numpy.typing import NDArray
 
 from engine.database.journal.index_rows import RELATION_COLUMNS
 from engine.database.journal.item_index import ItemIndex
+from engine.database.journal.journal import JournalError
+from engine.database.journal.relation_blocks import RelationBlock, count_block_rows, scan_blocks
 from engine.database.projections.columns.array_file import Arrays
 from engine.database.projections.columns.end_index import MAX_UNSORTED_ROWS, EndIndex
 from engine.database.projections.columns.typed_lists import TypedListCache, TypedLists
@@ -30,8 +31,10 @@ from engine.database.projections.columns.visibility import (
 )
 from engine.model.events import RelationRecorded, RelationRetired, RelationsErased
 from engine.model.record_format import Record
+from engine.model.relation_runs import RelationRun, collapse_column
 from engine.model.state import NEVER, RelationState
 from memql.catalog.catalog import LASTING
+from memql.types.values import FOREVER
 
 Direction = Literal["out", "in", "any"]
 _COLUMN_TYPES: dict[str, type[np.generic]] = {
@@ -46,8 +49,6 @@ _COLUMN_TYPES: dict[str, type[np.generic]] = {
     "valid_to": np.int64,
 }
 _FAR_ENDS: dict[Direction, str] = {"out": "target", "in": "source"}
-_MIN_APPENDED_ROWS = 32
-"""Relations of a record from which they are added faster by column."""
 BLOCK_ROWS = 65_536
 """Relations that are read at once when all are: their columns fit in the processor's cache."""
 
@@ -95,10 +96,32 @@ class _BlockBounds:
 
 
 def _load_relations(index: ItemIndex) -> Table:
-    table = load_table(index.db, "relations", RELATION_COLUMNS, _COLUMN_TYPES)
+    table = load_table(index.db, "relations", RELATION_COLUMNS, _COLUMN_TYPES, count_block_rows(index.db))
+    for block in scan_blocks(index.db):
+        if block.rows.stop <= table.count:
+            _fill_rows(table.arrays, block.first_row, block, block.kinds, block.born, block.valid_from)
+    if not table.arrays["root"][1 : table.count].all():
+        raise JournalError("rows of relations are missing")
+
     is_erased = table.arrays["erased"] = np.zeros(len(table.arrays["root"]), np.bool_)
     is_erased[[row for (row,) in index.db.execute("SELECT row FROM relations WHERE length(body) = 0")]] = True
     return table
+
+
+def _fill_rows(
+    arrays: Arrays, first_row: int, relations: RelationBlock | RelationRun, kinds: list[int], born: int, valid_from: int
+) -> None:
+    """Set the columns of consecutive first versions. A single kind is that of all."""
+    rows = slice(first_row, first_row + len(relations.sources))
+    arrays["source"][rows] = relations.sources
+    arrays["target"][rows] = relations.targets
+    arrays["kind"][rows] = kinds
+    arrays["weight"][rows] = collapse_column(relations.weights)
+    arrays["root"][rows] = np.arange(rows.start, rows.stop)
+    arrays["born"][rows] = born
+    arrays["died"][rows] = NEVER
+    arrays["valid_from"][rows] = valid_from
+    arrays["valid_to"][rows] = FOREVER
 
 
 class Adjacency:
@@ -146,11 +169,12 @@ class Adjacency:
 
     def apply(self, record: Record) -> None:
         """Add the relations of a committed record, and mark those that it ends."""
-        is_load = len(record.relation_events) >= _MIN_APPENDED_ROWS and self._append_new(record)
-        for event in record.other_events if is_load else record.events:
+        for event in record.list_runs_and_events():
             match event:
                 case RelationRecorded():
                     self._add_relation(event, record.position)
+                case RelationRun():
+                    self._add_run(event, record.position)
                 case RelationRetired():
                     self._end_relation(event.row, record.position)
                 case RelationsErased():
@@ -159,25 +183,15 @@ class Adjacency:
         if self.count - self.ends["source"].end_row > MAX_UNSORTED_ROWS:
             self.ends = {end: index.extend(self.column(end)) for end, index in self.ends.items()}
 
-    def _append_new(self, record: Record) -> bool:
-        """Add the relations of a record by column, if all are first versions. Return whether they are."""
-        events = record.relation_events
-        end = self.count + len(events)
-        if [event.root for event in events] != list(range(self.count, end)):
-            return False
+    def _add_run(self, run: RelationRun, position: int) -> None:
+        first = run.events[0]
+        end = first.row + len(run.events)
         while end > len(self._arrays["root"]):
             double_capacity(self._arrays)
 
-        rows = slice(self.count, end)
-        for name in ("source", "target", "weight", "valid_from", "valid_to"):
-            self._arrays[name][rows] = list(map(attrgetter(name), events))
-        codes = {kind: self._columns.code(kind) for kind in dict.fromkeys(map(attrgetter("kind"), events))}
-        self._arrays["kind"][rows] = [codes[event.kind] for event in events]
-        self._arrays["root"][rows] = np.arange(self.count, end)
-        self._arrays["born"][rows] = record.position
-        self._arrays["died"][rows] = NEVER
-        self.count = end
-        return True
+        kinds = list(map(self._columns.code, collapse_column(run.kinds)))
+        _fill_rows(self._arrays, first.row, run, kinds, position, first.valid_from)
+        self.count = max(self.count, end)
 
     def _add_relation(self, event: RelationRecorded, position: int) -> None:
         if event.row >= len(self._arrays["root"]):

@@ -23,6 +23,7 @@ from engine.database.journal.journal import Journal
 from engine.database.projections.columns.adjacency import BLOCK_ROWS, Adjacency
 from engine.database.projections.columns.array_file import Arrays, map_arrays, overwrite_array, write_arrays
 from engine.database.projections.columns.end_index import EndIndex
+from engine.database.projections.columns.run_lengths import expand_runs, find_run_ends
 from engine.database.projections.columns.visibility import Columns, StateValues, Table
 from engine.model.events import LossAccepted
 from engine.model.record_format import Record, decode_record
@@ -31,7 +32,10 @@ from engine.runtime.worker import Worker
 log = structlog.get_logger(__name__)
 
 FILE_NAME = "columns.checkpoint"
-FORMAT = 1
+FORMAT = 2
+_READABLE_FORMATS = (1, FORMAT)
+"""Format 2 added columns that are stored as runs."""
+_AUTHORS = "items.author"
 _REPLAY_COST = 8
 """Replaying a row takes as long as reading this many from the index."""
 _MAX_CHEAP_REPLAY = 1_000
@@ -83,6 +87,7 @@ class Checkpoint:
     def write(self, file: BinaryIO) -> None:
         arrays = {f"items.{name}": array for name, array in self.items.items()}
         arrays |= {f"relations.{name}": array for name, array in self.relations.items()}
+        run_counts = _encode_runs(arrays)
         start_counts = {}
         for end, index in self.ends.items():
             merged = index.extend(self.relations[end]).merge()
@@ -91,7 +96,27 @@ class Checkpoint:
         arrays["state.roots"] = np.fromiter(chain(*self.state.values()), np.int64)
         arrays["state.values"] = np.fromiter(chain(*(values.values() for values in self.state.values())), np.float64)
         state_counts = {name: len(values) for name, values in self.state.items()}
-        write_arrays(file, {**self.metadata, "starts": start_counts, "state": state_counts}, arrays)
+        write_arrays(file, {**self.metadata, "starts": start_counts, "state": state_counts, "runs": run_counts}, arrays)
+
+
+def _encode_runs(arrays: dict[str, NDArray[Any]]) -> dict[str, int]:
+    """Replace columns by their runs, in tables whose rows were written in large records. Return the number of runs of
+    each. Other tables are mapped whole, so that they take no memory until they are read."""
+    loaded = tuple(table for table in ("items.", "relations.") if find_run_ends(arrays[f"{table}born"]) is not None)
+    run_counts = {}
+    for name in [name for name in arrays if name.startswith(loaded) and name != _AUTHORS]:
+        if (last_rows := find_run_ends(arrays[name])) is not None:
+            arrays[f"runs.{name}"] = last_rows
+            arrays[name] = arrays[name][last_rows]
+            run_counts[name] = len(last_rows)
+    return run_counts
+
+
+def _decode_runs(run_counts: dict[str, int], arrays: Arrays) -> Arrays:
+    columns = dict(arrays)
+    for name, count in run_counts.items():
+        columns[name] = expand_runs(arrays[f"runs.{name}"][:count], arrays[name][:count])
+    return columns
 
 
 def open_columns(directory: Path, journal: Journal, index: ItemIndex) -> OpenedColumns:
@@ -112,24 +137,27 @@ def open_columns(directory: Path, journal: Journal, index: ItemIndex) -> OpenedC
 def _erase_authors(path: Path, columns: Columns) -> None:
     """Remove the authors of erased versions from the checkpoint of these columns, or else delete it."""
     try:
-        overwrite_array(path, "items.author", columns.column("author"))
+        overwrite_array(path, _AUTHORS, columns.column("author"))
     except (OSError, ValueError, LookupError):
         path.unlink(missing_ok=True)
 
 
-def _identify(journal: Journal, record_hash: bytes) -> list[object]:
-    return [FORMAT, journal.uid.hex(), record_hash.hex()]
+def _identify(journal: Journal, record_hash: bytes, file_format: int = FORMAT) -> list[object]:
+    return [file_format, journal.uid.hex(), record_hash.hex()]
 
 
 def _restore(path: Path, journal: Journal, index: ItemIndex) -> OpenedColumns:
     metadata, arrays = map_arrays(path)
     position = metadata["position"]
-    if [_identify(journal, last.hash) for last in journal.read_records(position - 1, 1)] != [metadata["identity"]]:
+    records = journal.read_records(position - 1, 1)
+    identities = [_identify(journal, last.hash, number) for last in records for number in _READABLE_FORMATS]
+    if metadata["identity"] not in identities:
         raise ValueError("it has another format or journal")
     counts = _count_rows(index)
     size, full_size = metadata["items"] + metadata["relations"] + position, sum(counts) + journal.position
     if full_size - size > max(_MAX_CHEAP_REPLAY, full_size // _REPLAY_COST):
         raise ValueError("it is too old")
+    arrays = _decode_runs(metadata.get("runs", {}), arrays)
 
     def select_table(table: str) -> Table:
         own = {name.partition(".")[2]: array for name, array in arrays.items() if name.startswith(f"{table}.")}
@@ -159,8 +187,7 @@ def _read_state(counts: dict[str, int], arrays: Arrays) -> StateValues:
 
 def _count_rows(index: ItemIndex) -> tuple[int, ...]:
     """Return the lengths of the columns of items and of relations."""
-    last_rows = index.db.execute("SELECT (SELECT max(dense) FROM items), (SELECT max(row) FROM relations)").fetchone()
-    return tuple((last_row or 0) + 1 for last_row in last_rows)
+    return tuple(number + 1 for number in index.last_numbers())
 
 
 def _replay(journal: Journal, columns: Columns, adjacency: Adjacency) -> None:
@@ -176,13 +203,16 @@ def _replay(journal: Journal, columns: Columns, adjacency: Adjacency) -> None:
 def _has_codes_of(index: ItemIndex, columns: Columns, adjacency: Adjacency) -> bool:
     """Return whether the codes of names are those of the index, by one row for each. An index that is rebuilt from the
     same records skips erased names, and the code of one owner may then be that of another."""
-    checks = [("items", name, columns.column(name)) for name in ("kind", "owner", "author")]
-    for table, name, codes in [*checks, ("relations", "kind", adjacency.column("kind"))]:
+    for name in ("kind", "owner", "author"):
+        codes = columns.column(name)
         rows = _sample_codes(codes)
-        query = f"SELECT {name} FROM {table} WHERE rowid IN (SELECT value FROM json_each(?)) ORDER BY rowid"
+        query = f"SELECT {name} FROM items WHERE rowid IN (SELECT value FROM json_each(?)) ORDER BY rowid"
         if [code for (code,) in index.db.execute(query, (orjson.dumps(rows).decode(),))] != codes[rows].tolist():
             return False
-    return True
+
+    codes = adjacency.column("kind")
+    rows = _sample_codes(codes)
+    return [index.find_code(state.kind) for state in index.relations(rows).values()] == list(codes[rows])
 
 
 def _sample_codes(codes: NDArray[np.int32]) -> list[int]:

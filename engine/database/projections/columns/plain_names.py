@@ -19,9 +19,10 @@ from engine.database.projections.columns.shapes import Shape, ShapeTable, ShapeU
 from engine.database.projections.columns.visibility import Columns, Mask, Numbers, visible_owners
 from engine.limits import Limits
 from engine.model.commands import Principal
-from engine.model.events import ItemRecorded, RelationRecorded
+from engine.model.events import RelationRecorded
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
+from engine.model.relation_runs import RelationRun, collapse_column
 from memql.catalog.catalog import LASTING, Catalog
 from memql.types.plain_nodes import PLAIN_KIND, PlainNames
 
@@ -103,18 +104,25 @@ class PlainNameCollector:
                     self._lock.release()
 
     def _note_record(self, record: Record) -> None:
-        nodes: dict[int, Shape] = {}
+        nodes = {event.dense: (tuple(event.labels), tuple(event.properties)) for event in record.item_events}
         relations: dict[int, Shape] = {}
-        for event in record.events:
-            if isinstance(event, RelationRecorded):
-                relations[event.row] = ((event.kind,), tuple(event.properties))
-            elif isinstance(event, ItemRecorded):
-                nodes[event.dense] = (tuple(event.labels), tuple(event.properties))
+        for part in record.list_runs_and_events() if record.relation_events else ():
+            if isinstance(part, RelationRecorded):
+                relations[part.row] = ((part.kind,), tuple(part.properties))
+            elif isinstance(part, RelationRun):
+                names = [tuple(event.properties) for event in part.events] if part.has_content else [()]
+                if len(collapse_column(part.kinds)) == len(set(names)) == 1:
+                    rows = self._select_new(self._relations, np.arange(len(part.events)) + part.events[0].row)
+                    self._relations.fill(rows, ((part.kinds[0],), names[0]))
+                else:
+                    relations |= {event.row: ((event.kind,), tuple(event.properties)) for event in part.events}
 
         for table, shapes in ((self._nodes, nodes), (self._relations, relations)):
-            rows = np.fromiter(shapes, np.int64)
-            rows = self._select_plain(table, rows[rows >= table.next_row])
-            table.assign({row: shapes[row] for row in rows.tolist()})
+            rows = self._select_new(table, np.fromiter(shapes, np.int64))
+            table.assign(shapes if len(rows) == len(shapes) else {row: shapes[row] for row in rows.tolist()})
+
+    def _select_new(self, table: ShapeTable, rows: Numbers) -> Numbers:
+        return self._select_plain(table, rows[rows >= table.next_row])
 
     def _find_names(self, principal: Principal) -> PlainNames:
         self._update()

@@ -53,6 +53,12 @@ class ShapeTable:
         self.reserve(max(shapes, default=0) + 1)
         self.codes[list(shapes)] = [self._code_by_shape[shape] for shape in shapes.values()]
 
+    def fill(self, rows: Numbers, shape: Shape) -> None:
+        """Like `assign`, for ascending rows of one shape."""
+        if len(rows):
+            self.assign({int(rows[-1]): shape})
+            self.codes[rows] = self._code_by_shape[shape]
+
     def add(self, rows: Numbers, owners: Iterable[Numbers]) -> list[ShapeUse]:
         """Count rows that have shapes. Return the uses that are new."""
         counts = self._count(rows, owners)

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from copy import copy
 from dataclasses import dataclass, replace
 from functools import cached_property
+from operator import attrgetter
 from typing import Any, Literal, Self, TypeAlias
 
 import numpy as np
@@ -51,6 +52,8 @@ _COLUMN_TYPES: Mapping[str, type[np.generic]] = {
     "recorded_at": np.int64,
 }
 _ALWAYS = np.iinfo(np.int64).min
+_MIN_COPIED_ROWS = 32
+_get_row_fields = attrgetter("version", "kind", "owner", "domain", "stream", "valid_from", "valid_to")
 _ROWS_PER_FETCH = 2_000
 _MIN_ARRAY_ITEMS = 8
 """Items from which it is faster to take their numbers from the columns in memory."""
@@ -74,26 +77,34 @@ class Table:
 
 
 def load_table(
-    db: sqlite3.Connection, table: str, names: Sequence[str], types: Mapping[str, type[np.generic]]
+    db: sqlite3.Connection,
+    table: str,
+    names: Sequence[str],
+    types: Mapping[str, type[np.generic]],
+    other_rows: int = 0,
 ) -> Table:
     """Return those columns of a table of the index that have one of `types`, after verifying the checksums of the rows.
-    `names` are all its columns of numbers."""
-    (count,) = db.execute(f"SELECT count(*) + 1 FROM {table}").fetchone()
-    arrays, start = {name: np.zeros(capacity_for(count), dtype) for name, dtype in types.items()}, 1
+    `names` are all its columns of numbers. `other_rows` are stored elsewhere, and left empty."""
+    count = db.execute(f"SELECT count(*) FROM {table}").fetchone()[0] + other_rows + 1
+    arrays = {name: np.zeros(capacity_for(count), dtype) for name, dtype in types.items()}
     cursor = db.execute(f"SELECT {', '.join(names)}, sum FROM {table} ORDER BY {names[0]}")
     while rows := cursor.fetchmany(_ROWS_PER_FETCH):
-        end = start + len(rows)
-        if (numbers := verified_numbers(rows, names)) is None or end > count:
+        if (numbers := verified_numbers(rows, names)) is None:
             raise JournalError(f"rows of {table} do not match their checksums")
-        if not np.array_equal(numbers[:, 0], np.arange(start, end)):
+        if numbers[:, 0].max() >= count:
             break
         for name, array in arrays.items():
             values = numbers[:, names.index(name)]
-            array[start:end] = values.view(np.float64) if name == "weight" else values
-        start = end
-    if start != count:
+            array[numbers[:, 0]] = values.view(np.float64) if name == "weight" else values
+
+    if np.count_nonzero(arrays["root"]) + other_rows + 1 != count:
         raise JournalError(f"rows of {table} are missing")
     return Table(count, arrays)
+
+
+def _are_alike(events: Sequence[ItemRecorded]) -> bool:
+    """Return whether these are new plain nodes whose rows differ only in their own numbers, as those of a load do."""
+    return events[0].kind == PLAIN_KIND and events[0].version == 1 and len(set(map(_get_row_fields, events))) == 1
 
 
 def isin_codes(column: NDArray[Any], codes: Sequence[int]) -> Mask:
@@ -288,9 +299,8 @@ class Columns:
 
     def apply(self, record: Record) -> None:
         """Add the versions of a committed record, and apply its retirements, erasures and state changes."""
-        item_events = [event for event in record.events if isinstance(event, ItemRecorded)]
-        if item_events:
-            self._append_versions(item_events, record)
+        if record.item_events:
+            self._append_versions(record.item_events, record)
         erasures: list[ItemErased | VersionsErased] = []
         for event in record.other_events:
             match event:
@@ -310,8 +320,14 @@ class Columns:
         first, count = events[0].dense, len(events)
         while first + count > len(self._columns["root"]):
             double_capacity(self._columns)
-        for event in events:
-            self._set_version(event, record)
+        if count >= _MIN_COPIED_ROWS and _are_alike(events):
+            self._set_version(events[0], record)
+            for name, column in self._columns.items():
+                is_own_number = name in ("root", "newest_version")
+                column[first : first + count] = np.arange(first, first + count) if is_own_number else column[first]
+        else:
+            for event in events:
+                self._set_version(event, record)
         self.count = first + count
 
     def _set_version(self, event: ItemRecorded, record: Record) -> None:

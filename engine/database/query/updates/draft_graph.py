@@ -130,7 +130,11 @@ class DraftGraph(LazyGraph):
 
     def generate_ids(self, prefixes: Sequence[str]) -> list[str]:
         """Return an id with each of these prefixes, for rows that are created in bulk."""
-        return generate_ascending_ids(prefixes, self._now, self._draw_entropy)
+        ids = {
+            prefix: iter(generate_ascending_ids(prefix, prefixes.count(prefix), self._now, self._draw_entropy))
+            for prefix in sorted(set(prefixes))
+        }
+        return list(map(next, map(ids.__getitem__, prefixes)))
 
     def _generate_id(self, prefix: str) -> str:
         known_id = next(self._known_ids, None)

@@ -15,14 +15,15 @@ def decide_bulk_rows(view: DecisionView, bulk: BulkRows) -> list[Event]:
         message = "a matched node or a kind was changed while the statement ran; nothing was written"
         raise RefusedError(conflict("CHANGED", message, "", "run the statement again"))
 
-    events: list[Event] = []
+    nodes: list[Event] = []
+    relations: list[Event] = []
     roots: dict[NewNode, int] = {}
     dense = view.next_dense
     row = view.next_row
     now = view.recorded_at
     for id_, new in zip(bulk.ids, bulk.rows, strict=True):
         if isinstance(new, NewNode):
-            events.append(
+            nodes.append(
                 ItemRecorded(
                     id_,
                     dense,
@@ -44,10 +45,11 @@ def decide_bulk_rows(view: DecisionView, bulk: BulkRows) -> list[Event]:
         else:
             source = new.source if isinstance(new.source, int) else roots[new.source]
             target = new.target if isinstance(new.target, int) else roots[new.target]
-            events.append(
-                RelationRecorded(
-                    id_, row, row, 1, 0, new.kind, source, target, new.weight, now, FOREVER, 0, new.properties
-                )
+            weight = new.weight if new.properties else 1.0
+            relations.append(
+                RelationRecorded(id_, row, row, 1, 0, new.kind, source, target, weight, now, FOREVER, 0, new.properties)
             )
             row += 1
-    return events
+
+    # The journal stores relations by column if no other event is between them.
+    return nodes + relations
