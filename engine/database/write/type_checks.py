@@ -5,8 +5,9 @@ Like a unique key, the limit of one relation counts only what the writer sees: a
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence, Set
 from itertools import islice
+from typing import TypeAlias
 
 import numpy as np
 
@@ -31,6 +32,9 @@ TYPE_VIOLATION, DATA_MISMATCH = "TYPE_VIOLATION", "DATA_MISMATCH"
 _ROWS_PER_READ = 2_000
 _EXAMPLES_PER_FIELD = 3
 
+_End: TypeAlias = tuple[str, str, int]
+"""The type of a relation, `source` or `target`, and the root of that node."""
+
 
 def check_types(
     view: DecisionView, keys: GroupKeys, adjacency: Adjacency, request: CommandRequest, decision: Decision
@@ -53,13 +57,30 @@ def check_types(
     if not events:
         return None
     result = StagedView(view, decision.events)
-    checker = _TypeChecker(result, types, request.principal)
+    relations = [event for event in events if isinstance(event, RelationRecorded)]
+    checker = _TypeChecker(result, types, request.principal, _find_lone_ends(view, adjacency, relations))
     for event in events:
         if problems := tuple(islice(checker.check_event(view, event), MAX_PROBLEMS)):
             refusal = Refusal(Reason.INVALID, problems)
             is_step = isinstance(request.command, Curate) and event.id in decision.ids
             return with_step_number(refusal, decision.ids.index(event.id)) if is_step else refusal
     return None
+
+
+def _find_lone_ends(view: DecisionView, adjacency: Adjacency, relations: Sequence[RelationRecorded]) -> set[_End]:
+    """Return ends of these relations that have no other of the type. Asking for each would triple a load's time."""
+    lone_ends: set[_End] = set()
+    if view.next_row != adjacency.count:  # The lists lack the relations of earlier records in the transaction.
+        return lone_ends
+
+    for kind in {relation.kind for relation in relations}:
+        for end in filter(None, {constraint.single_end for constraint in view.catalog.types.by_relation_type[kind]}):
+            counts = Counter(getattr(relation, end) for relation in relations if relation.kind == kind)
+            roots = np.fromiter(counts, np.int64)
+            rows = adjacency.find_current(roots, "out" if end == "source" else "in", kind, adjacency.position)
+            counts.update(adjacency.column(end)[rows].tolist())
+            lone_ends.update((kind, end, root) for root, count in counts.items() if count == 1)
+    return lone_ends
 
 
 def find_typed_labels(catalog: Catalog, types: TypeConstraints, item: ItemState) -> list[str]:
@@ -71,8 +92,13 @@ def find_typed_labels(catalog: Catalog, types: TypeConstraints, item: ItemState)
 class _TypeChecker:
     """Finds the violations in a view. The place of each is the field of the definitions that it violates."""
 
-    def __init__(self, view: DecisionView, types: TypeConstraints, principal: Principal) -> None:
-        self._view, self._types, self._principal = view, types, principal
+    def __init__(
+        self, view: DecisionView, types: TypeConstraints, principal: Principal, lone_ends: Set[_End] = frozenset()
+    ) -> None:
+        self._view = view
+        self._types = types
+        self._principal = principal
+        self._lone_ends = lone_ends
 
     def check_event(self, before: DecisionView, event: ItemRecorded | RelationRecorded) -> Iterator[Problem]:
         if isinstance(event, RelationRecorded):
@@ -119,6 +145,8 @@ class _TypeChecker:
                 yield Problem(TYPE_VIOLATION, message, match.field, "delete the other one, or make the field a list")
 
     def _has_several(self, constraint: RelationConstraint, root: int) -> bool:
+        if (constraint.type, constraint.single_end, root) in self._lone_ends:
+            return False
         is_source = constraint.single_end == "source"
         if len(self._view.current_neighbours(constraint.type, root, "out" if is_source else "in")) < 2:
             return False

@@ -105,7 +105,8 @@ def check_variables(variables: Mapping[str, Any] | None, limits: RequestLimits) 
         else:
             members = list(chain.from_iterable(part.values() if isinstance(part, dict) else part for part in level))
         value_count += len(members)
-        container_types = {type_ for type_ in set(map(type, members)) if issubclass(type_, dict | list)}
+        types = set(map(type, members))
+        container_types = {type_ for type_ in types if issubclass(type_, dict | list)}
         for name, maximum, actual in (
             ("variable_depth", limits.variable_depth, depth),
             ("variable_values", limits.variable_values, value_count),
@@ -113,7 +114,9 @@ def check_variables(variables: Mapping[str, Any] | None, limits: RequestLimits) 
             if actual > maximum:
                 message = f"the variables exceed `requests.{name}` ({maximum:,}); send less at once"
                 return GraphQLError(message, extensions={"code": "LIMIT_EXCEEDED"})
-        level = [member for member in members if type(member) in container_types] if container_types else []
+        if not container_types:
+            break
+        level = members if types == container_types else [part for part in members if type(part) in container_types]
     return None
 
 

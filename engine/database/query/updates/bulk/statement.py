@@ -102,7 +102,8 @@ def _list_reads(graph: DraftGraph, runner: BulkRunner, batch: Batch) -> tuple[se
             ids.update(find_ids(column.datums(graph)))
     require(not (ids and runner.assignments))  # An expression may have read what an assignment changes.
 
-    versions = np.unique(np.concatenate(matched)).tolist()
+    numbers = np.sort(np.concatenate(matched))
+    versions = numbers[np.diff(numbers, prepend=0) > 0].tolist()  # `np.unique` hashes, which takes far longer.
     if graph.stored.catalog.partitions:  # The ids decide to which partition the statement belongs.
         ids.update(item.id for item in graph.stored.items(versions))
     return ids, versions
