@@ -5,7 +5,6 @@ A small request can write much: it may use one value many times, and a new versi
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from itertools import chain
 from typing import Any
 
 import orjson
@@ -13,12 +12,12 @@ import orjson
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.runtime.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal
-from memql.types.nested_values import list_members, select_by_type
 from memql.types.values import Value
 
 _MEMBER_BYTES = 16
 """What each property or member of a list counts beside its text: about a float in JSON."""
 _SHORT_CHARACTERS = 16
+_CONTAINER_TYPES = frozenset({list, tuple, dict})
 
 
 @dataclass(slots=True)
@@ -46,14 +45,30 @@ class WriteBudget:
         can contain the same list or text any number of times."""
         size = 0
         level: list[Any] = [value]
-        while level:
-            texts, maps, lists = select_by_type(level)
-            size += sum(map(len, texts)) + _MEMBER_BYTES * (sum(map(len, maps)) + sum(map(len, lists)))
+        # Level by level, so that the rows of a load take few steps of Python.
+        while True:
+            types = set(map(type, level))
+            if str in types:
+                texts = level if len(types) == 1 else [part for part in level if type(part) is str]
+                size += sum(map(len, texts))
+                size += _count_escapes(texts) if size <= self.maximum else 0
+            if types.isdisjoint(_CONTAINER_TYPES):
+                return size
+
+            containers = (
+                level if types <= _CONTAINER_TYPES else [part for part in level if type(part) in _CONTAINER_TYPES]
+            )
+            size += _MEMBER_BYTES * sum(map(len, containers))
             if size > self.maximum:
-                break
-            size += _count_escapes(texts) + sum(map(len, chain.from_iterable(maps)))
-            level = list_members(maps, lists)
-        return size
+                return size
+
+            level = []
+            for container in containers:
+                if type(container) is dict:
+                    size += sum(map(len, container))
+                    level += container.values()
+                else:
+                    level += container
 
     def measure_events(self, events: Iterable[Event]) -> int:
         """Return the bytes of the content of events. Vectors don't count: their size is the operator's choice."""
@@ -72,7 +87,7 @@ class WriteBudget:
                 texts += (event.reason, *event.labels)
             elif isinstance(event, ItemRetired | RelationRetired):
                 texts.append(event.reason)
-        return self.measure(list(map(dict, maps))) + self.measure(texts) + _MEMBER_BYTES * empty_count
+        return self.measure([*map(dict, maps), *texts]) + _MEMBER_BYTES * empty_count
 
 
 def _count_escapes(texts: list[str]) -> int:
