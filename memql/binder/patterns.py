@@ -351,7 +351,11 @@ def is_connected(pattern: ir.Pattern) -> bool:
     for condition in pattern.conditions:
         if isinstance(condition, ir.VersionOverlap):
             continue
-        related_groups = [group for group in groups if group & visitor.free_variables(condition)]
+        variables = visitor.free_variables(condition)
+        related_groups = [group for group in groups if group & variables]
+        # Nodes that are looked up by values of the same row are connected by it, as in most loads.
+        if related_groups and isinstance(condition, ir.Comparison) and condition.operator == "=":
+            related_groups[0] |= variables
         for group in related_groups[1:]:
             related_groups[0] |= group
             groups.remove(group)

@@ -174,3 +174,13 @@ def test_a_type_without_vectors_is_not_embedded_and_others_show_their_progress(w
     assert result.rows == [(7,)]
     assert [notice.partition(":")[0] for notice in result.notices] == ["none of the searched items has a vector"]
     assert not unwrap(run(world.tenant, "SEARCH p:Port|Buoy SIMILAR TO '7' RETURN p.id", {}, ADMIN)).notices
+
+
+def test_ends_that_one_row_names_get_no_warning(world):
+    def list_codes(key):
+        text = f"UNWIND [{{a: 1, b: 2}}] AS row MATCH (a:Port {{id: row.a}}), (b:Port {key}) RETURN count(*)"
+        return [notice[:4] for notice in unwrap(run(world.tenant, text, {}, ADMIN)).notices]
+
+    ask(world, PORTS)
+    assert list_codes("{id: row.b}") == []
+    assert list_codes("") == ["Q910"]
