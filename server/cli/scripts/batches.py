@@ -22,7 +22,7 @@ GROWTH_BATCHES = 20
 MAX_GROWN_ROWS = 8_000
 QUICK_SECONDS = 0.15
 """A request costs as much as some hundred relations. So a batch of a large file is doubled if it took less than this,
-which also bounds the time for which other writers wait."""
+and halved again if it took twice as long, since other writers wait meanwhile."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,8 +71,11 @@ async def send_batches(
         if result["plan"]:  # EXPLAIN shows the first batch.
             break
         successes += 1
-        if may_grow and sender.clock.monotonic() - started_at < QUICK_SECONDS:
+        seconds = sender.clock.monotonic() - started_at
+        if may_grow and seconds < QUICK_SECONDS:
             size = min(2 * size, MAX_GROWN_ROWS)
+        elif size > load.batch_rows and seconds > 2 * QUICK_SECONDS:
+            size = max(size // 2, load.batch_rows)
         elif successes % GROWTH_BATCHES == 0 and size < load.batch_rows:
             size = min(2 * size, load.batch_rows)
         pending_rows = pending_rows[len(batch) :]

@@ -34,6 +34,7 @@ from engine.model.commands import Curate, Principal, RetireItem, SupersedeItem
 from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
 from engine.model.write_budget import WriteBudget
+from engine.runtime.priorities import Priority
 from engine.runtime.refusals import RefusedError, unwrap
 from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
@@ -48,6 +49,7 @@ T = TypeVar("T")
 
 MAX_RETRIES = 32
 """While a statement is retried, each one that had started before can overtake it once, and mutations at any time."""
+_WAIT_SECONDS_PER_ROW = 50e-6
 _STEP_PLACE = re.compile(r"steps\[(\d+)\]")
 READ_ONLY_CODE = "Q503"
 NOTHING_MATCHED = "no rows matched; nothing was written"
@@ -208,10 +210,19 @@ def write_with_retries(
             # After a failover the clock may be behind the last record, whose nodes MERGE must find all the same.
             now = max(view.scope.valid_at or 0, tenant.journal.last_recorded_at if has_updates else 0)
             draft = draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now)))
+        if not minimum:  # Other statements wait for one that is retried.
+            _give_way(tenant, draft)
         return draft, _write_draft(statement, draft, key, budget)
 
     draft, outcome = retry_conflicts(tenant, attempt) if has_updates else attempt(0)
+    _give_way(tenant, draft)
     return draft, unwrap(outcome)
+
+
+def _give_way(tenant: TenantInterface, draft: Draft) -> None:
+    """Let running contexts finish between the steps of a load, but only for a while."""
+    if draft.bulk:
+        tenant.priorities.wait_until_first(Priority.CHAT, _WAIT_SECONDS_PER_ROW * len(draft.bulk.rows))
 
 
 def retry_conflicts(

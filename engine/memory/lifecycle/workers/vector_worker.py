@@ -26,6 +26,7 @@ from engine.memory.lifecycle.similar_memories import relate_memories
 from engine.model.commands import RecordVectors, VectorInput
 from engine.model.record_format import Record
 from engine.model.state import ItemState
+from engine.runtime.priorities import Priority
 from engine.runtime.refusals import RefusedError, describe_bug, unwrap
 from engine.runtime.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
 from engine.text.annotated_text import AnnotatedText
@@ -88,6 +89,7 @@ class VectorWorker(Worker):
     def _run(self) -> None:
         backoff = 0.0
         while not self._is_closing:
+            self._tenant.priorities.begin_turn(Priority.IMPORT)
             self._has_news = False  # The next batch sees all that was committed until now.
             start = time.perf_counter()
             try:

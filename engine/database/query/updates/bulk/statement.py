@@ -116,6 +116,9 @@ def _bind_variables(graph: DraftGraph, batch: Batch, runner: BulkRunner, ids: It
         variable: Values([entities.get(target, target) for target in targets])
         for variable, targets in runner.bindings.items()
     }
+    if not runner.assignments:
+        return batch.with_columns(columns)
+
     # The stored columns of properties lack the assignments, so RETURN must read the nodes themselves.
     matched = {variable: Values(list(column.datums(graph))) for variable, column in batch.columns.items()}
     return Batch(batch.size, matched | columns)
