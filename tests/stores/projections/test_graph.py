@@ -586,6 +586,25 @@ def test_unsealed_records_are_applied_again(open_graph: GraphFactory, tmp_path: 
     assert graph_copy.dump() == world.expected_dump
 
 
+@pytest.mark.slow
+def test_seal_holds_without_the_spill_file(open_graph: GraphFactory, tmp_path: Path) -> None:
+    """After a COPY of millions of rows, the engine keeps that file until it is closed."""
+    world = World(6)
+    world.add_random_records(20)
+    graph = open_graph(world)
+    graph.apply(world.records)
+    graph.settle()
+
+    spill_file = tmp_path / "tenant" / "graph.kuzu.tmp"
+    spill_file.touch()
+    graph.close()
+    spill_file.unlink(missing_ok=True)
+
+    reopened_graph = open_graph(world)
+    assert reopened_graph.position == world.records[-1].position
+    assert reopened_graph.dump() == world.expected_dump
+
+
 @pytest.mark.parametrize("damage", ["byte", "length", "missing", "tenant", pytest.param("engine", marks=needs_both)])
 @pytest.mark.slow
 def test_file_that_does_not_match_its_seal_is_not_used(open_graph: GraphFactory, tmp_path: Path, damage: str) -> None:

@@ -69,6 +69,9 @@ _MIN_COPIED_NODES = 10_000
 _MAX_CACHED_IDS = 200_000
 """Ids cached while the store catches up, so that a rebuild need not look them up again for its relations."""
 
+_SPILL_FILE = "graph.kuzu.tmp"
+"""The engine creates it when a COPY exceeds the page cache, and deletes it on closing, which is after the last seal."""
+
 QUICK_CHECK_BYTES = 32 << 20
 """A file up to this size is checked in some hundredths of a second, for which a query may wait."""
 
@@ -116,7 +119,12 @@ class GraphStore(Projection):
         """Whether patterns of several relations may be sent. Ladybug (0.22) loses matches of some, without an error."""
         format_version = f"{engine} {installed_version(engine)}, schema {cypher.SCHEMA}"
         self._seal = StoreSeal(
-            directory / "graph.seal", tenant=tenant, file_format=format_version, base=directory, pattern="graph.kuzu*"
+            directory / "graph.seal",
+            tenant=tenant,
+            file_format=format_version,
+            base=directory,
+            pattern="graph.kuzu*",
+            optional_files=(_SPILL_FILE,),
         )
         self._file = GraphFile(directory / "graph.kuzu", engine, limits, self._initialize)
         self._stale_marker = directory / "graph.kuzu.stale"
