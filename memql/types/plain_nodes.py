@@ -1,7 +1,7 @@
 """Plain nodes: those that CREATE and MERGE make without a kind. Their labels and properties need no declaration, nor
 do the types and properties of their relations."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 PLAIN_KIND = "Plain node"
@@ -43,7 +43,11 @@ def list_labels(kind: str, labels: Sequence[str]) -> list[str]:
 def join_texts(properties: Mapping[str, object]) -> str:
     """Return the text by which a plain node is searched: its strings, also those in lists, one on each line."""
     texts: dict[str, None] = {}
-    for value in (*map(properties.get, _LEADING_PROPERTIES), *properties.values()):
+    values: Iterable[object] = properties.values()
+    if not properties.keys().isdisjoint(_LEADING_PROPERTIES):
+        values = (*map(properties.get, _LEADING_PROPERTIES), *values)
+
+    for value in values:
         if isinstance(value, str):
             texts[value] = None
         elif isinstance(value, list):

@@ -5,9 +5,9 @@ once. Tantivy's score is then a product of which the statistics of the whole ind
 """
 
 import hashlib
-from collections import Counter
-from collections.abc import Iterator, Sequence
-from functools import lru_cache
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import cache, lru_cache
 from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
@@ -73,7 +73,8 @@ def open_index(folder: Path) -> Index:
     return index
 
 
-class Passage(NamedTuple):
+@dataclass(slots=True)
+class Passage:
     """A text to index. `start` is its first character in the text of the version."""
 
     dense: int
@@ -106,18 +107,49 @@ def occurrence_term(word: str, occurrence: int) -> str:
     return f"{word}{_FILLER}{occurrence}" if occurrence in COUNTED_OCCURRENCES else _FILLER
 
 
-def create_document(passage: Passage) -> tuple[str, tuple[int, ...]]:
-    """Return the document of a passage as JSON, and its values for `DocumentNumbers`."""
-    dense, root, audience, start, text = passage
-    words = tokenize(text)
-    terms = list(dict.fromkeys(words))
-    if len(terms) < len(words):
-        counts = Counter(words)
-        terms += [occurrence_term(word, n) for word, count in counts.items() for n in range(2, count + 1)]
-    numbers = dense, audience, len(words), round(100 * question_share(text)), count_names(text)
-    document: dict[str, int | str] = dict(zip(DocumentNumbers._fields, numbers, strict=True))
-    document.update(root=root, start=start, end=start + len(text), words=" ".join(terms))
-    return orjson.dumps(document).decode(), numbers
+def create_documents(passages: Iterable[Passage]) -> tuple[list[str], DocumentNumbers]:
+    """Return the documents of some passages as JSON, and their numbers."""
+    documents = []
+    numbers: list[int] = []
+    analyze = cache(_analyze_text)  # For this call only, so that no erased text stays in memory.
+    for passage in passages:
+        words, length, question_percent, name_count = analyze(passage.text)
+        document = {
+            "dense": passage.dense,
+            "audience": passage.audience,
+            "length": length,
+            "question_percent": question_percent,
+            "names": name_count,
+            "root": passage.root,
+            "start": passage.start,
+            "end": passage.start + len(passage.text),
+            "words": words,
+        }
+        documents.append(orjson.dumps(document).decode())
+        numbers += passage.dense, passage.audience, length, question_percent, name_count
+    return documents, DocumentNumbers(*np.array(numbers, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)
+
+
+def _analyze_text(text: str) -> tuple[str, int, int, int]:
+    """Return the fields `words`, `length`, `question_percent` and `names` of a text."""
+    terms = _number_occurrences(tokenize(text))
+    return " ".join(terms), len(terms), round(100 * question_share(text)), count_names(text)
+
+
+def _number_occurrences(words: list[str]) -> list[str]:
+    """Return a term for each word: first the distinct words, then the terms of their further occurrences."""
+    if len(set(words)) == len(words):
+        return words
+
+    counts = dict.fromkeys(words, 0)
+    for word in words:
+        counts[word] += 1
+
+    terms = list(counts)
+    for word, count in counts.items():
+        if count > 1:
+            terms += [occurrence_term(word, occurrence) for occurrence in range(2, count + 1)]
+    return terms
 
 
 def read_field(searcher: Searcher, name: str, addresses: list[DocAddress]) -> NDArray[np.int64]:

@@ -18,11 +18,9 @@ import shutil
 from collections.abc import Iterable, Iterator, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
-from itertools import islice
 from pathlib import Path
 from weakref import WeakKeyDictionary
 
-import numpy as np
 import orjson
 from tantivy import Index, IndexWriter, Occur, Query
 
@@ -34,10 +32,9 @@ from engine.database.projections.texts.documents import (
     SHARED,
     WRITER_HEAP_BYTES,
     DenseIds,
-    DocumentNumbers,
     Passage,
     audience_of,
-    create_document,
+    create_documents,
     find_documents,
     open_index,
     read_field,
@@ -81,8 +78,6 @@ UNREAD_DELAY_FACTOR = 40
 """Private documents that no read needs stay pending for this many times `limits.text_commit_ms`."""
 MAX_UNREAD_DOCUMENTS = 200
 """Pending documents beyond which they don't, since the next read of any of their owners waits for all of them."""
-_DOCUMENTS_PER_HANDOVER = 256
-"""Documents that Tantivy gets in a row. One by one, each would wake its thread."""
 _USUAL_MATCHES = 100
 PURGE_STEP_SECONDS = 0.02
 """Time for which a step of a purge waits for the rewrite of a segment, and new texts wait for the step."""
@@ -236,9 +231,11 @@ class TextIndex(Projection):
         for record in records:
             if record.position <= self._applied_position:
                 continue
+            # Items come between the other events, since a declaration holds for those after it.
             for event in record.events if record.item_events else record.other_events:
-                if (audience := self._add_event(event)) is not None:
-                    self._pending_since.setdefault(audience, record.position)
+                audience = self._add_item(event) if isinstance(event, ItemRecorded) else self._add_event(event)
+                if audience is not None and audience not in self._pending_since:
+                    self._pending_since[audience] = record.position
             # Commit only between records: after a seal within a record, the rest of it would be applied twice.
             self._applied_position = record.position
             if (
@@ -249,24 +246,32 @@ class TextIndex(Projection):
         if not self._pending_since:
             self.position = self._applied_position
 
+    def _add_item(self, item: ItemRecorded) -> int | None:
+        """Buffer the documents of a version. Return their audience, if there are any."""
+        if self._skipped_labels and self._is_skipped(item):
+            return None
+        text = searchable_text(self._catalog, item)
+        if not text:
+            return None
+
+        audience = SHARED if item.domain == "organization" else audience_of(item.owner)
+        if item.vector is None and len(text) <= PASSAGE_TOKENS:  # Most rows of a load.
+            self._pending_documents.append(Passage(item.dense, item.root, audience, 0, text))
+        else:
+            for start, end in _passages(item, text):
+                self._pending_documents.append(Passage(item.dense, item.root, audience, start, text[start:end]))
+        self._pending_characters += len(text)
+        return audience
+
     def _add_event(self, event: Event) -> int | None:
-        """Buffer what an event changes. Return the audience that sees the change, if there is one."""
-        if isinstance(event, ItemRecorded):
-            if not self._is_skipped(event) and (text := searchable_text(self._catalog, event)):
-                audience = SHARED if event.domain == "organization" else audience_of(event.owner)
-                self._pending_documents += [
-                    Passage(event.dense, event.root, audience, start, text[start:end])
-                    for start, end in _passages(event, text)
-                ]
-                self._pending_characters += len(text)
-                return audience
-        elif isinstance(event, ItemErased):
+        """Buffer what another event changes. Return the audience that sees the change, if there is one."""
+        if isinstance(event, ItemErased):
             self._erased_roots.add(event.root)
             return SHARED
-        elif isinstance(event, VersionsErased):
+        if isinstance(event, VersionsErased):
             self._erased_versions.update(event.versions)
             return SHARED
-        elif isinstance(event, KindDeclared):
+        if isinstance(event, KindDeclared):
             self._catalog = apply_declaration(self._catalog, event)
         elif isinstance(event, TypesDeclared):
             self._skipped_labels = event.constraints.labels_without_words
@@ -289,12 +294,10 @@ class TextIndex(Projection):
                 for passage in self._pending_documents
                 if passage.root not in self._erased_roots and passage.dense not in self._erased_versions
             )
-            rows = []
-            while documents := list(map(create_document, islice(passages, _DOCUMENTS_PER_HANDOVER))):
-                for document, numbers in documents:
-                    writer.add_json(document)
-                    rows.append(numbers)
-            added = DocumentNumbers(*np.array(rows, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)
+            # All are created first: one by one, each would wake Tantivy's thread.
+            documents, added = create_documents(passages)
+            for document in documents:
+                writer.add_json(document)
             self.traits.add(added)
             count_documents(sizes, added)
         has_erased = bool(self._erased_roots or self._erased_versions)

@@ -15,11 +15,14 @@ from functools import cache
 from tantivy import Filter, TextAnalyzer, TextAnalyzerBuilder, Tokenizer
 
 from engine.text.analyzer import STOP_WORDS, separate_words
-from engine.text.languages.detection import find_language, read_local_words
+from engine.text.languages.detection import find_language, read_local_table, read_local_words
 
 _APOSTROPHE_S = re.compile(r"(?<=\w)['’][sS]\b")
 MAX_WORD_BYTES = 64
 """Longer words are not indexed: they are encoded data, not language."""
+_FOLDED_ASCII = "".join(separate_words(chr(code)) for code in range(128)).encode().ljust(256)
+_MAX_QUICK_CHARACTERS = 2_000
+"""`find_language` cuts a longer text, perhaps within a word."""
 
 
 def _analyzer(language: str) -> TextAnalyzer:
@@ -44,7 +47,14 @@ _LOCAL_ANALYZERS = {
 
 def normalize_words(text: str) -> str:
     """Return the words of a text, separated by spaces. All but those in Latin letters are terms already."""
-    words = separate_words(text)
+    if text.isascii() and len(text) <= _MAX_QUICK_CHARACTERS and "\N{ESCAPE}" not in text:
+        # Most texts are such, and this takes a tenth of the time. Only frequent words can show their language.
+        words = text.encode().translate(_FOLDED_ASCII).decode()
+        if _list_foreign_words().isdisjoint(words.split()):
+            return words
+    else:
+        words = separate_words(text)
+
     if not words.isascii():
         for characters, analyzer in _SCRIPT_ANALYZERS:
             if characters.search(words):
@@ -61,6 +71,12 @@ def _find_local_stems(words: str, language: str) -> Iterator[str]:
             for stem in _LOCAL_ANALYZERS[language].analyze(word):
                 if stem not in STOP_WORDS and ANALYZER.analyze(stem) != ANALYZER.analyze(word):
                     yield stem
+
+
+@cache
+def _list_foreign_words() -> frozenset[str]:
+    """Return the frequent words of all languages but English."""
+    return frozenset(word for language in read_local_table("words") for word in read_local_words(language, "frequent"))
 
 
 @cache
