@@ -161,21 +161,27 @@ class PropertyColumn:
     def append_values(self, values: list[Any]) -> None:
         """Append the values of the next versions, as JSON values from the index."""
         count = len(values)
-        if all(value is None for value in values):
+        present_codes = {_TYPE_CODES.get(value_type, NOT_STORED) for value_type in set(map(type, values))}
+        if present_codes <= {ABSENT}:
             self.append_absent(count)
             return
 
         rows = self._claim_rows(count)
         type_codes, numbers = self.type_codes[rows], self.numbers[rows]
-        type_codes[:] = [_TYPE_CODES.get(type(value), NOT_STORED) for value in values]
-        for type_code in np.unique(type_codes).tolist():
-            places = np.flatnonzero(type_codes == type_code)
-            selected_values = [values[place] for place in places.tolist()] if len(places) < count else values
+        is_uniform = len(present_codes) == 1
+        if is_uniform:
+            type_codes.fill(*present_codes)
+        else:
+            type_codes[:] = [_TYPE_CODES.get(type(value), NOT_STORED) for value in values]
+
+        for type_code in sorted(present_codes - {ABSENT}):
+            places = slice(None) if is_uniform else np.flatnonzero(type_codes == type_code)
+            selected_values = values if isinstance(places, slice) else [values[place] for place in places.tolist()]
             if type_code == STRING:
                 numbers[places] = self._index_texts(selected_values)
             elif type_code in (FLOAT, BOOLEAN) or (type_code == INTEGER and _are_exact(selected_values)):
                 numbers[places] = selected_values
-            elif type_code != ABSENT:
+            else:
                 encoded_values = self._encode_json(selected_values)
                 type_codes[places], numbers[places] = encoded_values.T
                 self.is_complete = self.is_complete and not (type_codes[places] == NOT_STORED).any()
@@ -188,6 +194,9 @@ class PropertyColumn:
 
     def _encode_json(self, values: Sequence[Any]) -> NDArray[np.float64]:
         """Return the type code and the number of each JSON value."""
+        if type(values[0]) is list and values.count(values[0]) == len(values):
+            return np.full((len(values), 2), self._encode(from_json(values[0])), np.float64)
+
         rows: list[tuple[int, float]] = []
         previous = None
         for value in values:
@@ -381,13 +390,15 @@ def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, 
     try:
         # Parsing one array takes two thirds of the time of as many objects.
         contents = orjson.loads(b"[%b]" % b",".join([body or b"{}" for _, _, _, body in rows]))
-        return [
-            {**content.get("properties", {}), LABELS: content.get(LABELS) or None}
-            if LABELS in content or LABELS in content.get("properties", ()) else content.get("properties", {})
-            for content in contents
-        ]  # fmt: skip
+        versions = []
+        for content in contents:
+            properties = content.get("properties", {})
+            if LABELS in content or LABELS in properties:
+                properties[LABELS] = content.get(LABELS) or None
+            versions.append(properties)
     except (TypeError, ValueError, AttributeError):
         raise JournalError("rows of items do not match their checksums") from None
+    return versions
 
 
 def _read_rows(index: ItemIndex, first: int, count: int) -> list[tuple[int, int, str, bytes | None]]:

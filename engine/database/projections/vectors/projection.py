@@ -157,7 +157,8 @@ class VectorIndex(Projection):
         for record in records:
             if record.position <= position:
                 continue
-            for event in record.item_events + record.other_events:
+            embedded_items = [item for item in record.item_events if item.vector]
+            for event in (*embedded_items, *record.other_events):
                 if isinstance(event, ItemRecorded | VectorRecorded) and event.vector:
                     suffix = "" if isinstance(event, ItemRecorded) else ADDED
                     passages, sentences = event.vector.split_sentences()
