@@ -169,6 +169,25 @@ def test_checkpoint_is_written_as_the_tenant_grows_and_when_it_closes(tmp_path, 
     assert check_opening(tmp_path)
 
 
+def test_import_causes_one_checkpoint(tmp_path, monkeypatch):
+    monkeypatch.setattr("engine.database.projections.columns.checkpoint.MIN_GROWTH", 10)
+    batch = [(Remember(text="tea"), None)] * 10
+    with open_tenant(tmp_path) as tenant:
+        had_file = []
+
+        def continue_import(_seconds):
+            had_file.append((tmp_path / FILE_NAME).exists())
+            if len(had_file) <= 3:
+                tenant.write_batch(batch, ADMIN)
+            return len(had_file) <= 4
+
+        monkeypatch.setattr(tenant.checkpoint_writer, "_sleep", continue_import)
+        tenant.write_batch(batch, ADMIN)
+        wait_until((tmp_path / FILE_NAME).exists)
+        assert had_file == [False] * 4
+        assert map_arrays(tmp_path / FILE_NAME)[0]["position"] == 40
+
+
 KILLED_PROGRAM = """
 import os, signal, sys, zlib
 from pathlib import Path

@@ -46,7 +46,7 @@ _OPEN_SHARE, _CLOSING_SHARE = 32, 512
 """The same as a share of all, one in this many. The first bounds the replay after a crash; from the second on, writing
 takes less time than the replay would."""
 _DELAY_SECONDS = 10.0
-"""Time between the need and the writing, so that an import doesn't cause one checkpoint after another."""
+"""Time between the need and the writing, in which an import shows by its growth."""
 
 
 class OpenedColumns(NamedTuple):
@@ -282,8 +282,11 @@ class CheckpointWriter(Worker):
         self._update(is_due=self._is_due(_CLOSING_SHARE))
 
     def _is_due(self, share: int) -> bool:
+        return self._has_grown(self._written_size, share)
+
+    def _has_grown(self, earlier_size: int, share: int) -> bool:
         size = _measure_size(self._columns, self._adjacency)
-        return size - self._written_size >= max(MIN_GROWTH, size // share)
+        return size - earlier_size >= max(MIN_GROWTH, size // share)
 
     def _has_erased(self) -> bool:
         return self._columns.erasure_count != self._purged_erasures
@@ -292,9 +295,13 @@ class CheckpointWriter(Worker):
         while True:
             with self._condition:
                 self._condition.wait_for(lambda: self._is_closing or self._is_due(_OPEN_SHARE) or self._has_erased())
-                if not self._sleep(_DELAY_SECONDS):
-                    return
-            self._update(is_due=self._is_due(_OPEN_SHARE))
+
+            earlier_size = _measure_size(self._columns, self._adjacency)
+            if not self._sleep(_DELAY_SECONDS):
+                return
+            # While an import lasts, each checkpoint would be outdated before the next delay is over.
+            is_importing = self._has_grown(earlier_size, _OPEN_SHARE)
+            self._update(is_due=self._is_due(_OPEN_SHARE) and not is_importing)
 
     def _update(self, *, is_due: bool) -> None:
         if is_due:
