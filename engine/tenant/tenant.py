@@ -33,6 +33,7 @@ from engine.database.projections.columns.shape_file import ShapeFile
 from engine.database.projections.columns.statistics import StatisticsCollector
 from engine.database.projections.columns.visibility import Scope
 from engine.database.projections.contract import Projection, StoreDamagedError
+from engine.database.projections.graph.demand import is_mostly_plain
 from engine.database.projections.stores import STORES, Stores
 from engine.database.projections.texts.property_text import PropertyTextIndex
 from engine.database.projections.worker import ProjectionWorker
@@ -145,10 +146,7 @@ class Tenant:
         self.record_feed = Feed(journal.position, self._record_source)
         self.live_queries = LiveQueries(self, self.record_feed)
         projections: tuple[Projection, ...] = self.stores
-        self._workers = {
-            store.name: ProjectionWorker(store, journal, self._record_source, self.clock, self.limits, self._is_small)
-            for store in projections
-        }
+        self._workers = {store.name: self._create_worker(store) for store in projections}
         self._names = {code: self.columns.names[code] for code in self.columns.names.keys() - self.columns.author_codes}
         """Cache of the index's names by number, shared by all read views. Authors may be erased, and aren't read."""
         self._commit_thread = CommitThread(self.committer, name)
@@ -573,6 +571,13 @@ class Tenant:
         """Return the progress of each store, of embedding and reading older texts while these last, and of
         consolidation and the models that are on."""
         return [*(worker.status() for worker in self._workers.values()), *self._lifecycle.statuses()]
+
+    def _create_worker(self, store: Projection) -> ProjectionWorker:
+        is_dispensable = self._is_graph_dispensable if store is self.stores.graph else self._is_small
+        return ProjectionWorker(store, self.journal, self._record_source, self.clock, self.limits, is_dispensable)
+
+    def _is_graph_dispensable(self) -> bool:
+        return self._is_small() or (self.limits.pattern_store != "graph" and is_mostly_plain(self.columns))
 
     def _is_small(self) -> bool:
         return max(self.journal.position, self.columns.count) <= self.limits.small_tenant_items

@@ -39,8 +39,8 @@ _SEAL_DELAY_FACTOR = 10
 
 
 class ProjectionWorker(Worker):
-    """Applies records to one projection. `is_small` says whether the tenant is so small that files for the projection
-    would cost more than applying all records again."""
+    """Applies records to one projection. `is_dispensable` says whether files for the projection would cost the tenant
+    more than they save. A store that no read depends on then gets no records until somebody asks for it."""
 
     def __init__(
         self,
@@ -49,7 +49,7 @@ class ProjectionWorker(Worker):
         source: RecordSource,
         clock: Clock,
         limits: Limits,
-        is_small: Callable[[], bool],
+        is_dispensable: Callable[[], bool],
     ) -> None:
         super().__init__(f"follow-{projection.name}")
         self.projection = projection
@@ -57,13 +57,13 @@ class ProjectionWorker(Worker):
         self._source = source
         self._clock = clock
         self._limits = limits
-        self._is_small = is_small
+        self._is_dispensable = is_dispensable
         self._flush_delay = self._min_flush_delay = projection.flush_delay_ms / 1000
         self._buffered_since: float | None = None
         self._is_requested = False
         """Whether a query could have used the store since the last write."""
         self._may_defer = projection.unread_delay_ms > projection.flush_delay_ms and not projection.has_files
-        """Whether the store may lag, and nobody has needed it yet."""
+        """Whether the store may lag, has got no records, and nobody has needed it yet."""
         self._idle_at: float | None = None
         """When the store releases memory, unless it is used before."""
         self._is_needed = False
@@ -172,7 +172,7 @@ class ProjectionWorker(Worker):
 
     def _is_deferred(self) -> bool:
         """Return whether the store needs no records yet."""
-        return self._may_defer and self._is_small()
+        return self._may_defer and self._is_dispensable()
 
     def close(self) -> None:
         """Stop after the current step and close the projection. It is purged and sealed, unless a rebuild is due or
@@ -180,7 +180,7 @@ class ProjectionWorker(Worker):
         super().close()
         try:
             # A store that must be rebuilt may have erased content.
-            if self._must_rebuild or (not self.projection.has_files and self._is_small()):
+            if self._must_rebuild or (not self.projection.has_files and self._is_dispensable()):
                 self.projection.clear()
             while self._phase is WorkerPhase.FOLLOWING and self.projection.has_stale_bytes:
                 self.projection.purge()
@@ -302,6 +302,7 @@ class ProjectionWorker(Worker):
         return max(self._flush_delay, 0 if self._is_requested else self.projection.unread_delay_ms / 1000)
 
     def _apply_records(self) -> None:
+        self._may_defer = False  # A store that has content must also get its erasure.
         is_following = self._phase is WorkerPhase.FOLLOWING
         recent_records = self._source.recent_records(self._applied_position) if is_following else []
         records = recent_records or self._source.read_records(self._applied_position)

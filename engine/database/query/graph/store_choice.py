@@ -10,6 +10,7 @@ from functools import partial
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.graph.demand import is_mostly_plain
 from engine.database.query.execution import QueryExecution
 from engine.database.query.graph.costs import estimate_cache_ms, estimate_graph_ms
 from engine.database.query.graph.statements import Statement, pattern_statement
@@ -21,6 +22,8 @@ from memql.planner.operators import GraphMatch
 
 MIN_SAVED_SHARE, MIN_SAVED_MS = 0.5, 5.0
 """The cache answers if it is expected to save more than this share of the store's time, and more than this time."""
+MAX_CHEAP_ROWS = 20_000
+"""A store with so many versions of items and relations is created in about a second."""
 _DEADLINE_FACTOR = 4
 """How many times its estimate the store may take."""
 
@@ -68,6 +71,8 @@ def choose_store(execution: QueryExecution, operator: GraphMatch) -> StoreChoice
         # The reasons have no numbers: those of the store would tell how much the caller can't see.
         if graph_ms - cache_ms > max(MIN_SAVED_SHARE * graph_ms, MIN_SAVED_MS):
             return StoreChoice(f"the cache is expected to save more than half the time, and {MIN_SAVED_MS:.0f} ms")
+        if graph_ms > MIN_SAVED_SHARE * cache_ms and _is_costly_to_create(view):
+            return StoreChoice("the graph store has no file, and is expected to save less than half the time")
         reason = "a pattern without a bound start"
         deadline_ms = min(deadline_ms, max(limits.graph_match_ms, int(_DEADLINE_FACTOR * graph_ms)))
     graph = view.stores.graph
@@ -76,6 +81,12 @@ def choose_store(execution: QueryExecution, operator: GraphMatch) -> StoreChoice
     if not has_pattern_data(view, operator, graph.written_position, tests_values=bool(statement.conditions)):
         return StoreChoice(BEHIND, wants_graph=True)
     return StoreChoice(reason, True, statement, deadline_ms)
+
+
+def _is_costly_to_create(view: ReadView) -> bool:
+    """Return whether asking for the store would make it read a long journal, which it does without otherwise."""
+    is_large = view.scope.count + view.adjacency.count > MAX_CHEAP_ROWS
+    return is_large and not view.stores.graph.has_files and is_mostly_plain(view.scope.columns)
 
 
 def write_statement(execution: QueryExecution, operator: GraphMatch) -> Statement:
