@@ -1,9 +1,12 @@
-"""The own properties of relations as columns. Each has the relations that queries have asked for so far."""
+"""The own properties of relations as columns. Each has the relations that queries have asked for so far, and the
+others of their blocks."""
 
 import threading
+from typing import Any
 
 import numpy as np
 
+from engine.database.journal.relation_blocks import BLOCK_SIZE, read_blocks
 from engine.database.projections.columns.properties import NOT_STORED, PropertyColumn
 from engine.database.projections.columns.shared_access import unite
 from engine.database.projections.columns.visibility import Numbers
@@ -45,11 +48,23 @@ class _RelationColumn:
 
     def _read(self, view: ReadView, rows: Numbers) -> None:
         name = self.values.name
-        values = [properties.get(name) for properties in view.index.relation_properties(rows.tolist())]
+        # A block is decoded whole. A scan would otherwise read it again for each of its relations.
+        first_rows = []
+        values: list[Any] = []
+        for block in read_blocks(view.index.db, rows.tolist()):
+            first_rows.append(block.first_row)
+            values += [properties.get(name) for properties in block.properties] or [None] * BLOCK_SIZE
+        block_rows = np.add.outer(np.array(first_rows, np.int64), np.arange(BLOCK_SIZE)).ravel()
+
+        single_rows = rows[np.isin(rows, block_rows, invert=True)]
+        if len(single_rows):
+            values += [properties.get(name) for properties in view.index.relation_properties(single_rows.tolist())]
+
         with self._lock:
             first_place = self.values.next_dense
             self.values.append_values(values)
-            self._places[self._find_slots(rows)] = np.arange(first_place, self.values.next_dense)
+            slots = self._find_slots(np.concatenate([block_rows, single_rows]))
+            self._places[slots] = np.arange(first_place, self.values.next_dense)
 
     def _find_slots(self, rows: Numbers) -> Numbers:
         """Return the index in `_places` of each row, after adding the pages that are missing."""
