@@ -262,7 +262,8 @@ class Limits(BaseModel):
     contain long texts."""
     query_steps: int = Field(5_000_000, ge=1)
     """Steps of a query: the rows that its scans, expansions and UNWINDs produce, and for each row the parts of the
-    expressions that are evaluated. Sixteen rows that are processed as arrays are one step. This takes a few seconds."""
+    expressions that are evaluated. Sixteen rows that are processed as arrays are one step, and so are 64 values that
+    are computed or copied for them. This takes a few seconds."""
     query_characters_held: int = Field(200_000_000, ge=1)
     """Characters of text, plus list members, that a query may hold in memory to sort or group. It complements
     `query_rows_held`, because rows can contain long texts."""

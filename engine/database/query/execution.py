@@ -65,10 +65,14 @@ MIN_COLUMN_ROWS = 64
 """Below this number of rows, items are read one by one instead of loading the column of a property for all versions."""
 ARRAY_ROWS_PER_STEP = 16
 """Rows of arrays that take the time of one step of the interpreter."""
+ARRAY_VALUES_PER_STEP = 64
+"""Values of arrays that are copied, compared or computed in the time of one step."""
 ARRAY_ROWS_PER_HELD_ROW = 8
 """Rows of arrays that take the memory of one row of Python's values."""
 _ARRAY_OVERHEAD_ROWS = 512
 """The first rows of arrays count in full: each pass has a fixed cost."""
+_INCLUDED_COLUMNS = 3
+"""Columns whose copying is part of the cost of a row: a relation and its ends."""
 
 
 @dataclass(slots=True)
@@ -180,10 +184,16 @@ class QueryExecution:
         relative to that of following a relation."""
         self.count(min(rows, _ARRAY_OVERHEAD_ROWS + passes * rows // ARRAY_ROWS_PER_STEP))
 
+    def count_values(self, count: int) -> None:
+        """Count operations on single values of arrays towards the limit `query_steps`."""
+        if count >= ARRAY_VALUES_PER_STEP:
+            self.count(count // ARRAY_VALUES_PER_STEP)
+
     def count_batch(self, batch: Batch) -> None:
         """Count the rows that an operator has produced towards the limit `query_steps`."""
         # A column of Python's values is copied row by row.
         self.count_array(batch.size, passes=1 + 2 * sum(not is_array(column) for column in batch.columns.values()))
+        self.count_values(batch.size * max(0, len(batch.columns) - _INCLUDED_COLUMNS))
 
     def check_array_size(self, rows: int) -> None:
         """Refuse to have more rows at once than `query_steps`. Rows of arrays are quick, but they need memory."""
@@ -350,6 +360,7 @@ class PreparedExpression:
         """Return the value of the expression for each row. A variable returns its column unchanged."""
         if isinstance(self._expression, ir.Local):
             return batch.columns[self._expression.variable]
+        self._execution.count_values(batch.size * self._traits.steps)
         if (column := self._compute_column(batch)) is not None:
             return column
         if match := self._find_inputs(batch):
@@ -396,6 +407,7 @@ class PreparedExpression:
 
     def mask(self, batch: Batch) -> Mask:
         """Return the rows for which the condition is true."""
+        self._execution.count_values(batch.size * self._traits.steps)
         kinds = self._traits.tested_kinds
         if kinds is not None and isinstance(column := batch.columns[self._variables[0]], Nodes):
             return self._graph.view.scope.columns.are_of_kinds(column.numbers, kinds) & (column.numbers > 0)

@@ -121,6 +121,20 @@ def test_resources_of_a_query_are_limited(tenant: Tenant, query: str, limit: str
         assert isinstance(result, QueryResult), result
 
 
+@pytest.mark.parametrize(
+    "clauses",
+    [
+        f"WHERE {' + '.join(['a.importance * b.importance'] * 20)} < 0 RETURN count(*)",
+        f"RETURN {', '.join(f'max(a.importance + b.importance + {number})' for number in range(20))}",
+        f"RETURN {', '.join(f'a.importance + b.importance + {number}' for number in range(20))}, count(*)",
+    ],
+)
+def test_work_on_arrays_counts_beside_their_rows(tenant: Tenant, monkeypatch: pytest.MonkeyPatch, clauses: str) -> None:
+    monkeypatch.setattr(tenant, "limits", Limits(read_ms=600_000, query_steps=10_000))
+    assert isinstance(run(tenant, "MATCH (a), (b) RETURN max(a.importance + b.importance)", {}, ME), QueryResult)
+    assert "`query_steps`" in str(run(tenant, f"MATCH (a), (b) {clauses}", {}, ME))
+
+
 def test_members_of_a_range_exist_only_when_they_are_read(tenant: Tenant) -> None:
     """A range can therefore be larger than any list."""
     for query, rows in {

@@ -71,6 +71,7 @@ class _AggregateValues:
                     self._second_values.append(value)
         column = None if self._operand is None else self._operand.column(batch)
         if column is not None:
+            self._execution.count_values(batch.size)
             if not (is_present := column.not_null()).all():
                 rows = np.flatnonzero(is_present)
                 numbers, column = numbers[rows], column.take(rows)

@@ -60,6 +60,7 @@ def _expand_single(execution: QueryExecution, operator: Expand, batch: Batch) ->
         roots, ends = _find_bound_ends(execution, operator, batch, roots)
         if not roots.any():
             return
+    execution.count_values(batch.size * (1 if ends is None else 4))  # Finding no relation takes time too.
     for steps in neighbours.follow_in_parts(execution, roots, ends):
         if len(steps.rows):
             yield _join_steps(execution, operator, batch, steps)
@@ -81,12 +82,8 @@ def _join_steps(execution: QueryExecution, operator: Expand, batch: Batch, steps
     """Return a row for each step that the pattern allows."""
     view = execution.view_at(operator.time)
     step_count = len(steps.rows)
-    for used_variable in operator.distinct_from:
-        used = batch.columns[used_variable]
-        if isinstance(used, Relations) and used.roots is None and used.time == execution.time_index(operator.time):
-            steps = steps.select(used.numbers.take(steps.indexes) != steps.rows)  # Each has one version at a time.
-        else:
-            steps = steps.select(unused_mask(execution, used, steps.indexes, steps.rows))
+    if operator.distinct_from:
+        steps = _select_unused(execution, operator, batch, steps)
     if operator.relation_is_bound:
         # The variable keeps the version it was bound to; at other times another version is the same relation.
         bound_rows = row_numbers(batch.columns[operator.step.variable])[steps.indexes]
@@ -102,6 +99,19 @@ def _join_steps(execution: QueryExecution, operator: Expand, batch: Batch, steps
         columns[operator.step.variable] = execution.relations(steps.rows, operator.time)
     execution.count_array(step_count - len(steps.rows))
     return batch.take(steps.indexes).with_columns(columns)
+
+
+def _select_unused(execution: QueryExecution, operator: Expand, batch: Batch, steps: Steps) -> Steps:
+    """Return the steps whose relation is not in their row already."""
+    execution.count_values(len(steps.rows) * len(operator.distinct_from))
+    is_unused = np.ones(len(steps.rows), np.bool_)
+    for used_variable in operator.distinct_from:
+        used = batch.columns[used_variable]
+        if isinstance(used, Relations) and used.roots is None and used.time == execution.time_index(operator.time):
+            is_unused &= used.numbers.take(steps.indexes) != steps.rows  # Each has one version at a time.
+        else:
+            is_unused &= unused_mask(execution, used, steps.indexes, steps.rows)
+    return steps.select(is_unused)
 
 
 def _find_end_versions(execution: QueryExecution, operator: Expand, steps: Steps) -> Steps:

@@ -13,6 +13,8 @@ from engine.database.query.execution import QueryExecution
 MAX_UNMERGED_GROUPS = 1_024
 """With so few groups, no batch waits for the next: a LIMIT above may not need that."""
 _MAX_MERGED_CHARACTERS = 2**24
+_KEY_OPERATIONS = 2
+"""Each value of a key gets a code, which is then combined with those of the other keys."""
 
 
 class GroupTable:
@@ -26,6 +28,7 @@ class GroupTable:
     def assign(self, columns: Sequence[Column], size: int) -> tuple[Indexes, Indexes]:
         """Return the group number of each row, and the rows that begin new groups."""
         self._execution.count_members(columns)
+        self._execution.count_values(_KEY_OPERATIONS * size * len(columns))
         numbers, new_rows = group_rows(columns, size)
         keys = [column.take(new_rows) for column in columns]
         if self.count:
