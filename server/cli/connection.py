@@ -6,6 +6,7 @@ server is read from the lock of the data directory, which only a living process 
 
 import asyncio
 import os
+import ssl
 import sys
 from collections.abc import AsyncIterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -246,7 +247,8 @@ async def _create_http_client(stack: AsyncExitStack, url: str, headers: Mapping[
         timeout=httpx.Timeout(RESPONSE_SECONDS, connect=CONNECT_SECONDS),
         # A proxy can't reach this machine's own addresses. Certificates are checked against the system's authorities.
         trust_env=parsed.host not in ("localhost", "127.0.0.1", "::1"),
-        verify=create_system_tls_context() if parsed.scheme == "https" else True,
+        # Without TLS, the time to load them is saved.
+        verify=create_system_tls_context() if parsed.scheme == "https" else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT),
     )
     return Client(await stack.enter_async_context(http), is_in_process=False)
 

@@ -31,6 +31,8 @@ def find_certificate_problem(options: ClusterSettings) -> Problem | None:
     if options.certificate and not tls_count:
         message = "the certificate is of no use, since etcd is addressed without TLS"
         return Problem("SETTING_INVALID", message, "cluster.certificate", "write https:// before the addresses of etcd")
+    if not (options.certificate_authority or options.certificate):
+        return None  # Loading the authorities of the system would only delay the start.
     try:
         context = ssl.create_default_context(cafile=options.certificate_authority)
     except (OSError, ValueError):
