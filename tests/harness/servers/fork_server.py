@@ -4,7 +4,7 @@
 
 A forked process runs a module as `python -m` does, with the arguments, environment, directory and files of the request.
 It needs no time for the imports, which take two seconds. LISTENER is the file descriptor of a socket for requests; the
-server ends when its standard input is closed.
+server ends when its standard input is closed. With TEST_PRELOAD=1, it also loads the models.
 """
 
 import gc
@@ -87,13 +87,17 @@ def run(request: Mapping[str, Any]) -> None:
 
 
 if __name__ == "__main__":
+    gc.disable()
     for module_name in PRELOADED:
         importlib.import_module(module_name)
     import_libraries()
     # LanceDB starts its thread again in each forked process, and warns that it may not have been idle.
     warnings.filterwarnings("ignore", "lancedb fork support", RuntimeWarning)
     make_schema(RequestLimits())  # creates the types that all schemas share
+    if os.environ.get("TEST_PRELOAD"):
+        importlib.import_module("tests.harness.servers.preloading").preload()
     gc.collect()
     gc.freeze()
+    gc.enable()
     if process_request := serve(socket.socket(fileno=int(sys.argv[1]))):
         run(process_request)
