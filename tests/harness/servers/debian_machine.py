@@ -7,6 +7,7 @@ release.
 import ctypes
 import os
 import shutil
+import signal
 import subprocess
 import tempfile
 from collections.abc import Iterator, Mapping
@@ -194,5 +195,9 @@ def boot_debian() -> Iterator[DebianMachine]:
             wait_until(lambda: _find_init(container, log))
             yield DebianMachine(root, container.pid, _find_init(container, log))
         finally:
-            container.terminate()
+            # A shutdown would wait for each service, and write gigabytes to the disk only to have them deleted.
+            if container.poll() is None and (init_pid := _find_init(container, log)):
+                os.kill(init_pid, signal.SIGKILL)
+            else:
+                container.terminate()
             container.wait(2 * MAX_SECONDS)
