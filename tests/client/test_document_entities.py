@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 import pytest
 
 import memql
+from tests.harness.servers.opened_directory import forked_program
 from tests.harness.waiting import wait_until
 
 BILLING = ("billing", "It sends an invoice each month.", "Billing service")
@@ -89,11 +90,11 @@ def test_the_subject_follows_the_title(memql_db):
 
 
 def test_a_change_just_before_closing_is_followed(tmp_path):
-    with memql.open(tmp_path, embedder="none") as db:
+    with memql.open(tmp_path, embedder="none", program=forked_program()) as db:
         put(db, *BILLING)
         assert subjects(db) == ["Billing service"]
         put(db, *BILLING[:2], "Invoice engine")
-    with memql.open(tmp_path, embedder="none") as db:
+    with memql.open(tmp_path, embedder="none", program=forked_program()) as db:
         wait_until(lambda: subjects(db) == entities(db) == ["Invoice engine"])
 
 

@@ -4,6 +4,7 @@ import pytest
 
 import memql
 from memql.client import InvalidInputError
+from tests.harness.servers.opened_directory import forked_program
 
 TEAM = "# Payments team\n\nWe are five.\n\n## On call\n\nRing Mira."
 LINKS = "MATCH (m:Memory)-[r:LINKS_TO]->(t) RETURN m.text AS text, r.start AS first, r.end AS last, t.name, t.text"
@@ -105,10 +106,10 @@ def test_a_corrected_section_loses_the_link_with_its_words(memql_db, ann):
 
 
 def test_links_wait_for_their_target_across_a_restart(tmp_path):
-    with memql.open(tmp_path, embedder="none") as db:
+    with memql.open(tmp_path, embedder="none", program=forked_program()) as db:
         put(db, "page", "Ask the [[Payments team]].")
         assert links(db) == []
-    with memql.open(tmp_path, embedder="none") as db:
+    with memql.open(tmp_path, embedder="none", program=forked_program()) as db:
         put(db, "team", TEAM)
         assert links(db) == [("Payments team", "Payments team")]
 

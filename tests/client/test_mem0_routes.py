@@ -3,7 +3,6 @@
 import json
 import os
 import subprocess
-import sys
 from itertools import count
 
 import pytest
@@ -14,6 +13,7 @@ from tests.harness.clients.chats import accept_erasures
 from tests.harness.example_counts import scale_examples
 from tests.harness.mem0_filters import AGENTS, FILTERS, METADATA, matches
 from tests.harness.program_messages import join_queue
+from tests.harness.servers.opened_directory import forked_program
 from tests.harness.servers.rest_clients import connect, service
 
 __all__ = ["connect", "service"]
@@ -211,7 +211,7 @@ def test_imported_memories_keep_their_scopes_and_ids(memql_db, mem0, connect, tm
     )
     admin = connect("root", "ADMIN")
     key = admin.headers["authorization"].removeprefix("Bearer ")
-    command = [sys.executable, "-m", "server.cli", "import", str(export), "--url", memql_db.url]
+    command = [*forked_program(), "import", str(export), "--url", memql_db.url]
     subprocess.run(command, env={**os.environ, "MEMQL_KEY": key}, check=True, capture_output=True)
     assert mem0.list(filters={"agent_id": "x"}) == ["Likes tea"]
     assert admin.ok(f"GET /v1/memories/{old_id}/")["memory"] == "Likes tea"

@@ -5,6 +5,7 @@ import pytest
 import memql
 from memql.client import InvalidInputError, NotFoundError
 from tests.harness.clients.chats import list_memories, list_plea_records, list_proposals, tell
+from tests.harness.servers.opened_directory import forked_program
 
 DEBT = (
     "between us, I have a lot of debt. I owe 8k on a credit card and Tom doesn't know",
@@ -246,7 +247,7 @@ def test_plain_forms_count_without_the_reader():
         "Please forget that.": True, "can you delete what I just said": True, "Don't save that.": True,
         "Please don't forget that.": False, "My boss said, forget I told you that.": False,
     }  # fmt: skip
-    with memql.open(embedder="none") as db:
+    with memql.open(embedder="none", program=forked_program()) as db:
         for number, (text, is_plea) in enumerate(texts.items()):
             tell(user := db.user(f"user{number}"), *DEBT[:2], text, "Understood.")
             assert (DEBT[0] not in list_memories(user)) == is_plea, text
@@ -254,7 +255,7 @@ def test_plain_forms_count_without_the_reader():
 
 @pytest.mark.slow
 def test_operator_turns_it_off():
-    with memql.open(settings={"limits.pleas_to_forget": False}) as db:
+    with memql.open(settings={"limits.pleas_to_forget": False}, program=forked_program()) as db:
         tell(db.user("ann"), *DEBT)
         assert list_memories(db.user("ann")) == list(DEBT)
 

@@ -15,6 +15,7 @@ import memql
 from memql.client import ForbiddenError, InvalidInputError, NotFoundError, TableError
 from server.cli.main import app
 from tests.harness.repository import ROOT
+from tests.harness.servers.opened_directory import forked_program
 
 pytestmark = pytest.mark.slow
 
@@ -169,7 +170,7 @@ def test_row_that_returns_is_the_same_node_with_its_relations(db):
 
 def test_partitions_and_low_limits():
     settings = {"embedder": "none", "fact_extractor": "rules", "limits.curated_rows": 1}
-    with memql.open(settings=settings) as server:
+    with memql.open(settings=settings, program=forked_program()) as server:
         server.graphql('mutation { createTenant(input: {name: "parts", partitions: 2}) { __typename } }')
         with memql.open(server.path, tenant="parts") as db:
             check_return(prepare(db))

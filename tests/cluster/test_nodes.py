@@ -5,7 +5,6 @@ import os
 import resource
 import signal
 import subprocess
-import sys
 import time
 from collections.abc import AsyncIterator, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -20,6 +19,7 @@ from websockets.exceptions import ConnectionClosed
 from tests.harness.manual_node import find_in_files
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import find_owner, has_tenant, requires_etcd, run_etcd
+from tests.harness.servers.opened_directory import forked_program
 from tests.harness.servers.server_process import ServerProcess, Socket, connect_websocket
 
 pytestmark = requires_etcd
@@ -249,7 +249,7 @@ def test_rolling_restart_fails_no_write(servers: list[ServerProcess]) -> None:
 def run_command(server: ServerProcess, *arguments: str) -> tuple[int, str]:
     """Run a command of `memql cluster` on a node. Return its exit code and output."""
     url = server.url.removesuffix("/graphql")
-    command = [sys.executable, "-m", "server.cli", "cluster", *arguments, "--url", url]
+    command = [*forked_program(), "cluster", *arguments, "--url", url]
     result = subprocess.run(command, cwd=ROOT, env=os.environ, capture_output=True, text=True, check=False)
     assert not result.stderr
     return result.returncode, result.stdout

@@ -15,6 +15,7 @@ from tests.harness.clients.chats import (
     to_messages,
 )
 from tests.harness.clients.operations import mutate
+from tests.harness.servers.opened_directory import forked_program
 
 pytestmark = pytest.mark.slow
 in_both_batchings = pytest.mark.parametrize("is_at_once", [False, True])
@@ -129,7 +130,7 @@ def test_group_member_with_a_generic_name_is_not_the_user(memql_db, name, knows_
 
 
 def test_wiping_a_chat_reaches_back_to_the_last_pause():
-    with memql.open(settings={"limits.erased_items": 200}) as db:
+    with memql.open(settings={"limits.erased_items": 200}, program=forked_program()) as db:
         ann, yesterday = db.user("ann", "Ann"), (datetime.now(UTC) - timedelta(days=1)).isoformat()
         ann.add({"role": "user", "content": "I play the oboe.", "time": yesterday})
         tell(

@@ -1,7 +1,6 @@
 """The log of a cluster that a release wrote, in etcd and in the archive, opens whole on a node without files."""
 
 import subprocess
-import sys
 from contextlib import closing
 
 import httpx
@@ -22,6 +21,7 @@ from tests.cluster.etcd_twin import EtcdTwin
 from tests.harness.manual_node import KEYS, ManualNode
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, requires_etcd, run_etcd
+from tests.harness.servers.opened_directory import forked_program
 from tests.harness.waiting import wait_until
 from tests.releases.release_files import KEY_PREFIX, find_changed_answers, read_json, unpack
 
@@ -119,6 +119,6 @@ async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_p
 
 def start_node(data, endpoint, archive):
     settings = f"cluster.etcd={endpoint}", f"cluster.name={KEYS.name}", f"cluster.archive={archive}"
-    command = [sys.executable, "-m", "server.cli", "serve", "--data", str(data), "--port", "0"]
+    command = [*forked_program(), "serve", "--data", str(data), "--port", "0"]
     command += [word for setting in settings for word in ("--set", setting)]
     return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)

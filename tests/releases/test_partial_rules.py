@@ -1,13 +1,13 @@
 """A series goes on although its words give no rule any more. The sentences are model-written."""
 
 import subprocess
-import sys
 from datetime import timedelta
 from pathlib import Path
 
 import pytest
 
 from tests.harness.servers.default_server import open_with_defaults
+from tests.harness.servers.opened_directory import forked_program
 from tests.harness.waiting import wait_until
 from tests.releases.sample_chats import derive_again, say
 
@@ -17,7 +17,7 @@ EXPORT = Path(__file__).with_name("partial-rules.jsonl")
 
 @pytest.mark.slow
 def test_stored_rule_stays_until_its_words_are_corrected(tmp_path):
-    subprocess.run([sys.executable, "-m", "memql", "import", EXPORT, "--data", tmp_path], check=True)
+    subprocess.run([*forked_program(), "import", EXPORT, "--data", tmp_path], check=True)
     with open_with_defaults(tmp_path) as db:
         ann = db.user("ann")
         (task,) = ann.tasks()

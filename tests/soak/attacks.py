@@ -97,7 +97,7 @@ async def attack(server: ServerProcess, name: str, connections: int = CONNECTION
 
         attacks |= {name: send_query(query) for name, query in QUERIES.items()}
         attacks |= {name: lambda body=body: send(body) for name, body in BODIES.items()}  # type: ignore[misc]
-        bomb = gzip.compress(bytes(50_000_000))
+        bomb = gzip.compress(bytes(50_000_000)) if name == "inflating body" else b""
         attacks["inflating body"] = lambda: send(bomb, **{"content-encoding": "gzip"})
         attacks["slow bodies"] = lambda: _send_slowly(server, connections // 10)
         attacks["idle connections"] = lambda: _open_connections(server, connections)

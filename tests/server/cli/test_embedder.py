@@ -236,6 +236,7 @@ def test_commands_do_not_import_an_unused_embedder(words: list[str], tmp_path: P
     code += f"print(CliRunner().invoke(app, {words!r}).exit_code); "
     code += "print(sorted({'onnxruntime', 'tokenizers', 'openai', 'httpx2'} & set(sys.modules)))"
     environ = {"MEMQL_EMBEDDER": "none", "HOME": str(tmp_path), "PATH": ""}
+    environ["PYTHONPYCACHEPREFIX"] = sys.pycache_prefix or ""
     process = subprocess.run(
         [sys.executable, "-c", code], cwd=ROOT, env=environ, check=False, capture_output=True, text=True
     )

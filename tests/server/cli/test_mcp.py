@@ -51,6 +51,7 @@ async def start_application(data: Path, *options: str, name: str = "program") ->
     arguments = ["-P", "-m", "server.cli", "mcp", "--data", str(data), "--set", "embedder=none", *options]
     # A search must find what was just recorded, also if the machine is busy.
     environment = {"PYTHONPATH": str(ROOT), "MEMQL_LIMITS__RECENT_MEMORY_WAIT_MS": "60000"}
+    environment["PYTHONPYCACHEPREFIX"] = sys.pycache_prefix or ""
     command = StdioServerParameters(command=sys.executable, args=arguments, env=environment)
     async with Client(command, client_info=Implementation(name=name, version="1")) as client:
         yield Application(client)

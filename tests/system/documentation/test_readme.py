@@ -29,6 +29,7 @@ import tempfile
 import threading
 import time
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -270,6 +271,15 @@ class PageRunner:
             self.server = None
 
 
+def _link_or_copy(source: str, target: str) -> None:
+    # Other processes compile modules meanwhile, and rename their temporary files.
+    with suppress(FileNotFoundError):
+        try:
+            os.link(source, target)
+        except OSError:  # another file system
+            shutil.copy2(source, target)
+
+
 def _link_installation(folder: Path, home: Path) -> None:
     """Link the packages and models that are installed here into the clone, if it would install the same ones, and copy
     the web console, if it is built."""
@@ -284,8 +294,8 @@ def _link_installation(folder: Path, home: Path) -> None:
     if os.environ.get("MEMQL_FRESH") or not is_current or not (environment / "made-by-run").exists():
         return
     try:
-        shutil.copytree(environment, folder / ".venv", symlinks=True, copy_function=os.link)
-    except (OSError, shutil.Error):  # another file system: the clone installs its own packages
+        shutil.copytree(environment, folder / ".venv", symlinks=True, copy_function=_link_or_copy)
+    except (OSError, shutil.Error):  # no space: the clone installs its own packages
         shutil.rmtree(folder / ".venv", ignore_errors=True)
         return
     for file in (folder / ".venv").iterdir():
