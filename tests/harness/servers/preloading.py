@@ -26,6 +26,7 @@ MODULES = (
     "openai.resources",
     "server.http.node_client",
     "server.mcp.tools",
+    "uvloop",
 )
 """What servers import at its first use."""
 
