@@ -5,13 +5,13 @@ else the one row that is at fault, with all rows before it written.
 """
 
 from bisect import bisect_right
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from itertools import accumulate, islice
+from itertools import accumulate
 from typing import Any
 
 from memql.errors import Reason, Refusal
-from server.cli.scripts.csv_files import CsvRow
+from server.cli.scripts.csv_files import CsvRow, CsvRows
 from server.cli.scripts.preparation import ScriptStatement
 from server.cli.scripts.requests import RequestSender
 
@@ -36,7 +36,7 @@ class Failure:
 async def send_batches(
     sender: RequestSender,
     statement: ScriptStatement,
-    rows: Iterator[CsvRow],
+    chunks: Iterator[CsvRows],
     on_result: Callable[[dict[str, Any], int], None],
     *,
     wait_for_memories: bool,
@@ -45,25 +45,30 @@ async def send_batches(
     load, successes = statement.load, 0
     assert load
 
-    async def send(batch: Sequence[CsvRow]) -> dict[str, Any] | Refusal:
-        params = {**statement.params, load.parameter: [row.value for row in batch]}
+    async def send(batch: list[Any]) -> dict[str, Any] | Refusal:
+        params = {**statement.params, load.parameter: batch}
         return await sender.send(statement.source.text, params, wait_for_memories=wait_for_memories and not successes)
 
     size = load.batch_rows
     may_grow = load.may_grow and len(load.row_indexes) > MAX_GROWN_ROWS
-    pending_rows = list(rows if load.indivisible_because else islice(rows, size))
-    while pending_rows or not successes:  # An empty file has a result too, such as a count of 0.
-        batch = pending_rows if load.indivisible_because else _limit_characters(pending_rows[:size])
+    pending = CsvRows()
+    while True:
+        while (load.indivisible_because or len(pending.values) < size) and (chunk := next(chunks, None)):
+            pending.extend(chunk)
+        if successes and not pending.values:  # An empty file has a result too, such as a count of 0.
+            break
+
+        batch = pending.values[: None if load.indivisible_because else _count_fitting(pending.characters[:size])]
         started_at = sender.clock.monotonic()
         result = await send(batch)
         if isinstance(result, Refusal):
             if load.indivisible_because or not batch:
                 return Failure(result)
             if result.reason is Reason.UNAVAILABLE or sender.is_in_doubt:
-                return Failure(result, batch[0])
+                return Failure(result, pending.first)
             if len(batch) == 1:
                 fails_without_rows = not successes and await send([]) == result
-                return Failure(result, None if fails_without_rows else batch[0])
+                return Failure(result, None if fails_without_rows else pending.first)
             size = len(batch) // 2
             may_grow = False
             continue
@@ -78,11 +83,10 @@ async def send_batches(
             size = max(size // 2, load.batch_rows)
         elif successes % GROWTH_BATCHES == 0 and size < load.batch_rows:
             size = min(2 * size, load.batch_rows)
-        pending_rows = pending_rows[len(batch) :]
-        pending_rows += islice(rows, max(0, size - len(pending_rows)))
+        pending.drop_first(len(batch))
     return None
 
 
-def _limit_characters(rows: list[CsvRow]) -> list[CsvRow]:
-    count = bisect_right(list(accumulate([row.characters for row in rows])), BATCH_CHARACTERS)
-    return rows[: max(1, count)]
+def _count_fitting(characters: list[int]) -> int:
+    """Return how many rows with these lengths make a batch."""
+    return max(1, bisect_right(list(accumulate(characters)), BATCH_CHARACTERS))

@@ -32,12 +32,35 @@ _Chunk: TypeAlias = tuple[Sequence[int], Sequence[list[Any]], Sequence[int]]
 
 @dataclass(slots=True)
 class CsvRow:
-    """A row, with its number among the rows below the header and that of its first line. Both start at 1."""
+    """The place of a row: its number among the rows below the header and that of its first line. Both start at 1."""
 
     number: int
     line: int
-    value: list[str | None] | dict[str, str | None]
-    characters: int
+
+
+@dataclass(slots=True)
+class CsvRows:
+    """Consecutive rows from that with `first_number` on: maps if the file has a header, else lists."""
+
+    first_number: int = 1
+    lines: list[int] = field(default_factory=list)
+    values: list[Any] = field(default_factory=list)
+    characters: list[int] = field(default_factory=list)
+
+    @property
+    def first(self) -> CsvRow:
+        return CsvRow(self.first_number, self.lines[0])
+
+    def extend(self, following: "CsvRows") -> None:
+        self.first_number = following.first_number - len(self.values)
+        self.lines += following.lines
+        self.values += following.values
+        self.characters += following.characters
+
+    def drop_first(self, row_count: int) -> None:
+        self.first_number += row_count
+        for column in (self.lines, self.values, self.characters):
+            del column[:row_count]
 
 
 class CsvFile:
@@ -71,18 +94,22 @@ class CsvFile:
                 raise RefusedInputError(problem, line=lines[0])
         return columns
 
-    def read_rows(self) -> Iterator[CsvRow]:
-        """Yield the rows: maps if the file has a header, else lists."""
+    def read_rows(self, indexes: range) -> Iterator[CsvRows]:
+        """Yield the rows with these indexes, counted from 0, some at a time."""
         header_characters = sum(map(len, self.columns or ()))
-        number = 1
+        start = 0
         for lines, records, lengths in self._read_body():
-            characters = map(header_characters.__add__, lengths)
-            yield from map(CsvRow, count(number), lines, self._create_values(records), characters)
-            number += len(records)
+            if start >= indexes.stop:
+                return
+            part = slice(max(0, indexes.start - start), indexes.stop - start)
+            if values := self._create_values(records[part]):
+                characters = [header_characters + length for length in lengths[part]]
+                yield CsvRows(start + part.start + 1, list(lines[part]), values, characters)
+            start += len(records)
 
-    def _create_values(self, records: Sequence[list[Any]]) -> Sequence[Any]:
+    def _create_values(self, records: Sequence[list[Any]]) -> list[Any]:
         if self.columns is None:
-            return records
+            return list(records)
         if min(map(len, records), default=0) < len(self.columns):
             records = [fields + [None] * len(self.columns) for fields in records]
 

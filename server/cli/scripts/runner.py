@@ -4,7 +4,6 @@ import shlex
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import islice
 from typing import Any
 
 import typer
@@ -87,7 +86,7 @@ class ScriptRun:
                 reported_at = clock.monotonic()
                 print_note(f"{label}: {describe_progress()} …")
 
-        rows = islice(load.file.read_rows(), indexes.start, indexes.stop)
+        rows = load.file.read_rows(indexes)
         failure = await send_batches(self.sender, statement, rows, add_result, wait_for_memories=self.wait_for_memories)
         return failure, describe_progress()
 
