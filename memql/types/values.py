@@ -220,7 +220,7 @@ def _convert_any(value: object, depth: int) -> "Value | ValueMismatch":
             if set(map(type, value)) == {float} and all(map(math.isfinite, value)):
                 return list(value)  # A vector, like most long lists: checked as a whole, not by member.
             if depth + 2 <= MAX_NESTING and _is_storable_table(value):
-                return list(map(dict.copy, value))
+                return list(value)  # The maps are shared, since no value is changed in place.
             members: list[Value] = []
             for index, member in enumerate(value):
                 converted = _convert_any(member, depth + 1)

@@ -7,7 +7,7 @@ from typing import NamedTuple, Self
 import numpy as np
 
 from engine.database.projections.columns.key_index import KeyIndex, hash_keys
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.read.draft_view import DraftView
 from engine.database.read.read_view import ReadView
 from memql.types.graph_values import Datum
@@ -28,6 +28,11 @@ class Matches(NamedTuple):
     def of(cls, lists: Sequence[Sequence[int]]) -> Self:
         bounds = np.cumsum([0, *map(len, lists)])
         return cls(np.fromiter(chain.from_iterable(lists), np.int64), bounds[:-1], bounds[1:])
+
+    def filter(self, mask: Mask) -> "Matches":
+        """Keep those of `versions` for which the mask is true."""
+        counts = np.append(0, mask.cumsum())
+        return Matches(self.versions[mask], counts[self.begins], counts[self.ends])
 
 
 def find_by_values(

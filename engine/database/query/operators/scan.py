@@ -15,7 +15,7 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.graph.database import GraphError
 from engine.database.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
 from engine.database.query.columns.labels import find_label_mask
-from engine.database.query.execution import QueryExecution, kind_mask
+from engine.database.query.execution import MIN_COLUMN_ROWS, QueryExecution, kind_mask
 from engine.database.query.graph.statements import Statement, scan_statement
 from engine.database.query.graph.store_choice import may_test_values
 from engine.database.query.key_lookup import Matches, find_by_columns, find_by_values
@@ -88,7 +88,13 @@ def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> Ma
     except EvaluationError:
         return None  # The filter reports it, unless another condition rejects the row first.
     check = execution.graph.check
-    return find_by_columns(view, operator.kinds, names, columns, check, includes_retired=operator.includes_retired)
+    matches = find_by_columns(view, operator.kinds, names, columns, check, includes_retired=operator.includes_retired)
+
+    # Tables often number their rows alike, so that each row would be copied once for each table.
+    for label in operator.labels if batch.size >= MIN_COLUMN_ROWS else ():
+        if (has_label := find_label_mask(view, label, len(matches.versions))) is not None:
+            matches = matches.filter(has_label[matches.versions])
+    return matches
 
 
 def _find_by_lists(execution: QueryExecution, operator: Scan, batch: Batch) -> Matches | None:
