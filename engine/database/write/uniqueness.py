@@ -84,7 +84,7 @@ class CommittedKeys:
         self, index: ItemIndex, catalog: Catalog, labels: Set[str], start: int
     ) -> Iterator[list[ItemState]]:
         """Yield batches of the current versions that may have one of these labels, from the dense id `start` on."""
-        versions = self._list_current(catalog, labels, start)
+        versions = self._key_indexes.narrow_to_labels(self._list_current(catalog, labels, start), labels)
         for first in range(0, len(versions), _ROWS_PER_READ):
             yield list(self.columns.read_items(index, versions[first : first + _ROWS_PER_READ].tolist()).values())
 

@@ -113,6 +113,16 @@ def test_start_reads_few_items(directory):
         assert tenant.catalog_for(ANA).plain_names.labels == {"Film", "Zanzibar"}
 
 
+def test_a_key_with_its_owner_and_a_new_constraint_read_few_items(directory):
+    with open_tenant(directory) as tenant, limit_reads(10):
+        assert query(tenant, "MERGE (f:Film {id: 200, domain: 'organization'}) RETURN f.title") == [("t200",)]
+        assert query(tenant, "MERGE (f:Film {title: 't9', owner: $owner}) RETURN f.id", owner=ADMIN.id) == [(9,)]
+        query(tenant, "CREATE CONSTRAINT FOR (n:Zanzibar) REQUIRE n.quokka IS UNIQUE")
+    with open_tenant(directory) as tenant:
+        refusal = run(tenant, "CREATE CONSTRAINT FOR (f:Film) REQUIRE f.code IS UNIQUE", {}, ADMIN)
+        assert refusal.problems[0].code == "NOT_UNIQUE"
+
+
 def test_erasure_removes_its_names_and_keeps_the_rest(directory):
     assert find_secrets(list_files(directory)) == set(SECRETS)
     with open_tenant(directory) as tenant:

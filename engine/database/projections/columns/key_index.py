@@ -7,7 +7,7 @@ of all versions of all owners, so callers check visibility and compare the value
 
 import re
 import threading
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from typing import NamedTuple, TypeAlias
 
 import numpy as np
@@ -28,6 +28,7 @@ from engine.database.projections.columns.properties import (
     PropertyColumn,
 )
 from engine.database.projections.columns.visibility import Columns, Mask, Numbers
+from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from memql.catalog.indexes import IndexDefinition
 from memql.types.comparison import as_time, group_key
@@ -190,6 +191,15 @@ class KeyIndexes:
             key_index.add_hashes(parts[constraint])
         return indexes
 
+    def narrow_to_labels(self, versions: Numbers, labels: Set[str]) -> Numbers:
+        """Return the ascending versions without those that have none of these labels or kinds by their columns."""
+        parts = [_EMPTY]
+        for segment in _split_by_segment(versions):
+            column = self._read_column(LABELS, int(segment[0])) if len(segment) >= _MIN_FILE_ROWS else None
+            for label in labels:
+                parts += self._select_by_label(segment, column, label)
+        return np.unique(np.concatenate(parts))
+
     def _read_column(self, name: str, dense: int) -> PropertyColumn | None:
         return self._files.read(name, dense) if self._files else None
 
@@ -209,20 +219,30 @@ class KeyIndexes:
 
     def _hash_stored(self, versions: Numbers, names: tuple[str, ...]) -> tuple[_Hashes, Numbers]:
         """Return the hashes that the file of a segment has for these versions, and the versions that must be read."""
-        if len(versions) < _MIN_FILE_ROWS or not {LABELS, *ACCESS_PROPERTIES}.isdisjoint(names):
+        if len(versions) < _MIN_FILE_ROWS or LABELS in names:
             return (_EMPTY, _EMPTY), versions
-        columns = [column for name in names if (column := self._read_column(name, int(versions[0])))]
-        if not names or len(columns) < len(names):
+        stored_names = [name for name in names if name not in ACCESS_PROPERTIES]
+        columns = [column for name in stored_names if (column := self._read_column(name, int(versions[0])))]
+        if not columns or len(columns) < len(stored_names):
             return (_EMPTY, _EMPTY), versions
 
         rows = versions - find_segment(int(versions[0])).start
         is_unread = np.logical_or.reduce([_has_type(column, rows, NOT_STORED) for column in columns])
-        if any(name in NODE_PROPERTIES for name in names):  # Only plain nodes store properties with these names.
+        if any(name in NODE_PROPERTIES for name in stored_names):  # Only plain nodes store properties with these names.
             is_unread |= ~self._columns.are_of_kinds(versions, [PLAIN_KIND])
         has_key = ~is_unread & ~np.logical_or.reduce([_has_type(column, rows, ABSENT) for column in columns])
 
-        keys = zip(*(_create_parts(column, rows[has_key]) for column in columns), strict=True)
+        parts = {name: _create_parts(column, rows[has_key]) for name, column in zip(stored_names, columns, strict=True)}
+        parts |= {name: self._create_access_parts(name, versions[has_key]) for name in names if name not in parts}
+        keys = zip(*(parts[name] for name in names), strict=True)
         return (np.fromiter(map(hash, keys), np.int64), versions[has_key]), versions[is_unread]
+
+    def _create_access_parts(self, name: str, versions: Numbers) -> Sequence[object]:
+        """Return what the `owner` or the `domain` of each version is in a key. Most loads name one in their MERGE."""
+        codes = self._columns.column(name)[versions].tolist()
+        texts = DOMAINS if name == "domain" else self._columns.names
+        parts = {code: _create_part(texts[code]) for code in set(codes)}
+        return [parts[code] for code in codes]
 
 
 def _split_by_segment(versions: Numbers) -> Iterator[Numbers]:
