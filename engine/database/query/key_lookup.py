@@ -50,6 +50,9 @@ def find_by_values(
     columns = list(zip(*rows, strict=True))
     matches = find_by_columns(view, kinds, names, columns, check, includes_retired=includes_retired)
     versions = matches.versions.tolist()
+    if not names:
+        return [versions] * len(rows)
+
     bounds = list(zip(matches.begins.tolist(), matches.ends.tolist(), strict=True))
     lists = {(begin, end): versions[begin:end] for begin, end in set(bounds)}
     return [lists[row_bounds] for row_bounds in bounds]

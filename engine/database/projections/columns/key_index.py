@@ -56,8 +56,9 @@ def create_key(values: Iterable[Datum]) -> tuple[object, ...]:
 
 
 def hash_keys(columns: Sequence[Sequence[Datum]]) -> Numbers:
-    """Return the hash of the key of each row, given the values of each property."""
-    return np.fromiter(map(hash, zip(*map(create_key, columns), strict=True)), np.int64)
+    """Return the hash of the key of each row, given the values of each property. Without any, there is one row."""
+    keys = zip(*map(create_key, columns), strict=True) if columns else [()]
+    return np.fromiter(map(hash, keys), np.int64)
 
 
 def _create_part(value: Datum) -> object:
