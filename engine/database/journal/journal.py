@@ -259,7 +259,8 @@ class Journal:
             rows = db.execute(query, (after, limit))
             for row in rows:
                 records.append(unpack_record(row))
-                max_bytes -= weigh_record(records[-1])
+                with suppress(TypeError):  # A damaged row has values of any type, which its decoding reports.
+                    max_bytes -= weigh_record(records[-1])
                 if max_bytes <= 0:
                     break
             rows.close()
