@@ -1,10 +1,10 @@
 """Command-line options and environment of the test suite."""
 
 import gc
+import importlib
 import logging
 import os
 import shutil
-import ssl
 import subprocess
 import tempfile
 from collections.abc import Iterator
@@ -20,6 +20,7 @@ from hypothesis import HealthCheck, settings
 from tests.harness.example_counts import FULL_EXAMPLES, QUICK_EXAMPLES
 from tests.harness.quick_tier import is_quick, may_have_quick_tests
 from tests.harness.servers.forked_process import shared_fork_server
+from tests.harness.ssl_contexts import share_default_context
 
 # How long an example takes says nothing on a busy machine.
 settings.register_profile(
@@ -36,21 +37,7 @@ gc.set_threshold(200_000, 50, 100)
 # Typer's runner would build all commands of `memql` anew for each call, which takes longer than most of them run.
 typer.testing._get_command = cache(typer.testing._get_command)
 
-
-@cache
-def _load_authorities(variables: tuple[str | None, ...], *, trust_env: bool) -> ssl.SSLContext:
-    return httpx.create_ssl_context(trust_env=trust_env)
-
-
-def _share_ssl_context(*, verify: ssl.SSLContext | bool, cert: str | None, trust_env: bool) -> ssl.SSLContext:
-    if verify is not True or cert:
-        return httpx.create_ssl_context(verify, cert, trust_env)
-    variables = (os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR"))
-    return _load_authorities(variables, trust_env=trust_env)
-
-
-# Each client of httpx, also that of a single `httpx.get`, would load all authorities, in a tenth of a second.
-httpx._transports.default.create_ssl_context = _share_ssl_context
+share_default_context(httpx)
 
 
 MEMORY = "/dev/shm"
@@ -135,6 +122,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
         from engine.database.projections.vectors.table import import_libraries
 
         if session.config.getoption("--slow") or session.config.getoption("--all"):
+            share_default_context(importlib.import_module("httpx2"))
             _preload_models()
         import_libraries()
     gc.freeze()  # The modules and the tests stay to the end, so no search for cycles needs to visit them.

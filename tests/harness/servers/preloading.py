@@ -9,6 +9,8 @@ import importlib
 import sys
 from collections.abc import Callable
 
+import httpx2
+
 from engine.embedding import minilm
 from engine.embedding.minilm_models import ENGLISH, VOCABULARY, WEIGHTS
 from engine.text.annotation import estimate
@@ -18,6 +20,7 @@ from memql.syntax.parser_tables import load_tables
 from memql.text.lazy_pattern import LazyPattern
 from tests.harness.minilm_model import MODEL
 from tests.harness.parser_model import PARSER_MODEL
+from tests.harness.ssl_contexts import share_default_context
 
 MODULES = (
     "engine.database.projections.vectors.projection",
@@ -39,6 +42,9 @@ def preload() -> None:
         if type(value) is LazyPattern:
             value.match("")
     load_tables()
+    share_default_context(httpx2)
+    httpx2.Client().close()
+
     for name in classifier._list_weights() - {estimate.ESTIMATE_WEIGHTS, estimate.FIGURE_WEIGHTS}:
         classifier.load_classifier(name)
     classifier.load_classifier(estimate.ESTIMATE_WEIGHTS, estimate.ESTIMATED_LABELS)
