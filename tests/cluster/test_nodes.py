@@ -82,7 +82,7 @@ def test_another_node_takes_over_without_a_loss(servers: list[ServerProcess]) ->
     for number in range(1, 50):
         write(number)
     load = "UNWIND range(1, 100) AS i CREATE (:Port)-[:ROUTE {miles: i}]->(:Port)"
-    execute(entry, f'mutation {{ memqlWrite(input: {{query: "{load}"}}) {{ __typename }} }}')
+    execute(entry, f'mutation {{ memqlWrite(input: {{statement: "{load}"}}) {{ __typename }} }}')
     owner.kill()
     started_at = time.monotonic()
     write(50)
