@@ -392,8 +392,9 @@ def encode_record(record: Record, previous: bytes, entropy: Callable[[int], byte
     """Encode `record` for the journal, after the record whose hash is `previous`. `entropy` returns random bytes, for
     salts."""
     frames, digests = _encode_frames(_list_framed_events(record), entropy)
+    version = _required_version(record.item_events + record.other_events)
     fields = {
-        "v": _RUNS_VERSION if record.relation_runs else _required_version(record.item_events + record.other_events),
+        "v": max(version, _RUNS_VERSION) if record.relation_runs else version,
         "position": record.position,
         "at": record.recorded_at,
         "actor": record.actor,
