@@ -1,6 +1,7 @@
 """Names, keys and columns of an own graph survive a restart and an erasure, without a pass over its items."""
 
 import shutil
+import sqlite3
 from contextlib import closing, contextmanager
 from datetime import date
 
@@ -9,7 +10,14 @@ import pytest
 
 from engine.database.journal import recovery
 from engine.database.journal.item_index import ItemIndex
-from engine.database.projections.columns import column_file, column_writer, key_index, property_cache, shape_file
+from engine.database.projections.columns import (
+    column_file,
+    column_writer,
+    key_index,
+    properties,
+    property_cache,
+    shape_file,
+)
 from engine.database.projections.columns.properties import LABELS, PropertyColumn
 from engine.database.projections.columns.visibility import Columns
 from engine.database.query.queries import QueryResult, run
@@ -223,3 +231,17 @@ def test_check_of_the_tail_is_limited_by_bytes(directory, monkeypatch):
     monkeypatch.setattr(recovery, "TAIL_BYTES", 10_000)
     with open_tenant(directory) as tenant, tenant.journal.read_connection() as db:
         assert recovery._find_tail(db) == tenant.position - 1
+
+
+@pytest.mark.parametrize("largest_value", [2_000, 10**9])
+def test_rows_that_are_read_as_one_value_equal_the_items(directory, largest_value):
+    with open_tenant(directory) as tenant:
+        erase_private_node(tenant)
+        query(tenant, "CREATE (:Film {title: $title})", title="two\n lines, 茶")
+    with closing(sqlite3.connect(directory / "journal.db")) as db:
+        index = ItemIndex(db)
+        items = index.items(range(1, 303)).values()
+        db.setlimit(sqlite3.SQLITE_LIMIT_LENGTH, largest_value)
+        titles = [row.get("title") for row in properties.read_properties(index, 1, 302)]
+        assert titles == [item.properties.get("title") for item in items]
+        assert properties.read_ids(index, 1, 302) == [item.id for item in items]

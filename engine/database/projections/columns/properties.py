@@ -6,6 +6,7 @@ represent exactly is marked `NOT_STORED`, and its item is read instead.
 
 import math
 import mmap
+import sqlite3
 import struct
 import zlib
 from collections.abc import Callable, Sequence
@@ -380,16 +381,17 @@ def select_values(versions: Sequence[dict[str, Any]], name: str) -> list[Any]:
 
 def read_ids(index: ItemIndex, first: int, count: int) -> list[str]:
     """Return the ids of `count` versions from the dense id `first` on, after verifying the checksum of each row."""
-    return [id_ for _, _, id_, _ in _read_rows(index, first, count)]
+    ids, _ = _read_rows(index, first, count)
+    return [id_.decode() for id_ in ids]
 
 
 def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, Any]]:
     """Return the properties and `LABELS`, as JSON values, of `count` versions from the dense id `first` on, after
     verifying the checksum of each row."""
-    rows = _read_rows(index, first, count)
+    _, bodies = _read_rows(index, first, count)
     try:
         # Parsing one array takes two thirds of the time of as many objects.
-        contents = orjson.loads(b"[%b]" % b",".join([body or b"{}" for _, _, _, body in rows]))
+        contents = orjson.loads(b"[%b]" % b",".join([body or b"{}" for body in bodies]))
         versions = []
         for content in contents:
             properties = content.get("properties", {})
@@ -401,14 +403,29 @@ def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, 
     return versions
 
 
-def _read_rows(index: ItemIndex, first: int, count: int) -> list[tuple[int, int, str, bytes | None]]:
-    """Return dense id, checksum, id and content of consecutive versions, verified."""
-    rows = index.db.execute(
-        "SELECT dense, crc, id, body FROM items WHERE dense >= ? AND dense < ? ORDER BY dense", (first, first + count)
-    ).fetchall()
-    if [row[0] for row in rows] != list(range(first, first + count)):
+def _read_rows(index: ItemIndex, first: int, count: int) -> tuple[list[bytes], list[bytes]]:
+    """Return the ids and the contents of consecutive versions, verified. Erased content is empty."""
+    # As one row, since each hands the interpreter to another thread and back. JSON has no line breaks.
+    query = """
+        SELECT json_group_array(dense), json_group_array(crc), CAST(group_concat(id, char(10)) AS BLOB),
+            CAST(group_concat(' ' || ifnull(body, ''), char(10)) AS BLOB)
+        FROM items WHERE dense >= ? AND dense < ?"""
+    if count <= 0:
+        return [], []
+    try:
+        numbers, checksums, id_lines, contents = index.db.execute(query, (first, first + count)).fetchall()[0]
+    except sqlite3.DataError:  # Together they exceed SQLite's largest value.
+        if count == 1:
+            raise
+        rows = [_read_rows(index, dense, 1) for dense in range(first, first + count)]
+        return [id_ for (id_,), _ in rows], [body for _, (body,) in rows]
+
+    if orjson.loads(numbers) != list(range(first, first + count)):
         raise JournalError("rows of items are missing")
     with suppress(TypeError, ValueError, AttributeError):
-        if all(zlib.crc32(body or b"", zlib.crc32(id_.encode())) == crc for _, crc, id_, body in rows):
-            return rows
+        bodies: list[bytes] = contents[1:].split(b"\n ")  # The space keeps older SQLite from dropping empty ones.
+        ids: list[bytes] = id_lines.split(b"\n")
+        actual = list(map(zlib.crc32, bodies, map(zlib.crc32, ids)))
+        if len(ids) == len(bodies) == count and actual == orjson.loads(checksums):
+            return ids, bodies
     raise JournalError("rows of items do not match their checksums")
