@@ -20,9 +20,9 @@ BATCH_CHARACTERS = 2_000_000
 GROWTH_BATCHES = 20
 """Successes after which a halved size is doubled, so that a few costly rows don't slow down the rest of a file."""
 MAX_GROWN_ROWS = 8_000
-QUICK_SECONDS = 0.15
-"""A request costs as much as some hundred relations. So a batch of a large file is doubled if it took less than this,
-and halved again if it took twice as long, since other writers wait meanwhile."""
+TARGET_SECONDS = 0.4
+"""A request costs as much as a thousand relations. So the batches of a large file grow to take this long, and no
+longer, since other writers wait for about half of it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,11 +76,10 @@ async def send_batches(
         if result["plan"]:  # EXPLAIN shows the first batch.
             break
         successes += 1
-        seconds = sender.clock.monotonic() - started_at
-        if may_grow and seconds < QUICK_SECONDS:
-            size = min(2 * size, MAX_GROWN_ROWS)
-        elif size > load.batch_rows and seconds > 2 * QUICK_SECONDS:
-            size = max(size // 2, load.batch_rows)
+        if may_grow:
+            seconds = sender.clock.monotonic() - started_at
+            fitting_rows = int(len(batch) * TARGET_SECONDS / max(seconds, 0.001))
+            size = max(load.batch_rows, min(fitting_rows, MAX_GROWN_ROWS))
         elif successes % GROWTH_BATCHES == 0 and size < load.batch_rows:
             size = min(2 * size, load.batch_rows)
         pending.drop_first(len(batch))

@@ -303,7 +303,7 @@ def test_errors_of_a_long_statement_have_their_place(memql: CommandLine) -> None
 def test_quick_batches_grow_and_a_bad_row_is_still_named(memql, monkeypatch):
     monkeypatch.setattr(load_csv, "BATCH_ROWS", 2)
     monkeypatch.setattr(batches, "MAX_GROWN_ROWS", 8)
-    monkeypatch.setattr(batches, "QUICK_SECONDS", 1_000)
+    monkeypatch.setattr(batches, "TARGET_SECONDS", 1_000)
     monkeypatch.setattr(csv_files, "_CHUNK_CHARACTERS", 10)
     memql.write_file("notes.csv", "", "n", *(f"{number}\n" for number in range(1, 31)))
     assert "30 of 30 rows of notes.csv in 5 batches" in memql.run("query", f"{LOAD} CREATE (:A {{n: row.n}})").stderr
