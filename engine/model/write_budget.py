@@ -5,6 +5,7 @@ A small request can write much: it may use one value many times, and a new versi
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from itertools import chain
 from typing import Any
 
 import orjson
@@ -62,6 +63,10 @@ class WriteBudget:
             if size > self.maximum:
                 return size
 
+            if list not in types and tuple not in types:
+                size += sum(map(len, chain.from_iterable(containers)))
+                level = list(chain.from_iterable(map(dict.values, containers)))
+                continue
             level = []
             for container in containers:
                 if type(container) is dict:
@@ -87,7 +92,10 @@ class WriteBudget:
                 texts += (event.reason, *event.labels)
             elif isinstance(event, ItemRetired | RelationRetired):
                 texts.append(event.reason)
-        return self.measure([*map(dict, maps), *texts]) + _MEMBER_BYTES * empty_count
+        return (
+            self.measure([values if type(values) is dict else dict(values) for values in maps] + texts)
+            + _MEMBER_BYTES * empty_count
+        )
 
 
 def _count_escapes(texts: list[str]) -> int:

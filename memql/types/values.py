@@ -6,6 +6,7 @@ Internally a time is an integer, the microseconds since 1970 in UTC.
 import math
 import re
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, timedelta
 from functools import lru_cache
@@ -248,6 +249,10 @@ def _is_storable_table(rows: Sequence[Any]) -> bool:
     if len(rows) < _MIN_TABLE_ROWS or set(map(type, rows)) != {dict}:
         return False
     names = list(set(chain.from_iterable(rows)))
+    with suppress(TypeError):  # Most rows of a CSV file have only such strings, and need one pass.
+        if all(map(str.isascii, chain(names, chain.from_iterable(map(dict.values, rows))))):
+            return True
+
     values = [*names, *chain.from_iterable(map(dict.values, rows))]
     types = set(map(type, values))
     return types <= _JSON_TYPES and all(type(name) is str for name in names) and are_valid_scalars(values, types)

@@ -37,7 +37,7 @@ from engine.database.query.columns.distinct_inputs import (
     find_distinct_inputs,
     fold_constants,
 )
-from engine.database.query.columns.field_access import read_fields
+from engine.database.query.columns.field_access import find_parsed_field, match_integers, read_fields
 from engine.database.query.columns.identities import identity_mask, streams_of
 from engine.database.query.columns.labels import match_labels
 from engine.database.query.columns.version_overlap import overlap_mask
@@ -439,7 +439,17 @@ class PreparedExpression:
                     return match_labels(self._execution.view, labels, nodes.numbers)
         return None
 
+    def _compare_keys(self, batch: Batch) -> Mask | None:
+        """Return the rows of a load whose node has the key by which it was looked up, if this is that condition."""
+        match self._expression:
+            case ir.Comparison("=", left, right) if (keys := find_parsed_field(right, batch)) is not None:
+                compute = compile_value(self._execution.column_sources, left)
+                return match_integers(compute(batch), keys) if compute else None
+        return None
+
     def _evaluate_rows(self, batch: Batch) -> Mask:
+        if (mask := self._compare_keys(batch)) is not None:
+            return mask
         if batch.size >= MIN_COLUMN_ROWS and (truths := as_floats(self._compute_column(batch), (BOOLEAN,))):
             return (truths.numbers > 0) & ~truths.absent
         if match := self._find_inputs(batch):

@@ -12,7 +12,7 @@ from typing import TypeAlias
 import numpy as np
 
 from engine.database.journal.item_index import ItemIndex
-from engine.database.projections.columns.key_index import KeyIndex, KeyIndexes, read_key
+from engine.database.projections.columns.key_index import KeyIndex, KeyIndexes, hash_keys, read_key
 from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
 from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
 from engine.model.commands import CommandRequest, Curate, Principal
@@ -27,6 +27,7 @@ from memql.functions.function import describe_value
 from memql.types.comparison import is_equal
 from memql.types.field_values import to_comparable
 from memql.types.graph_values import Node, entity_property
+from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
 
 Key: TypeAlias = tuple[object, ...]
 _ROWS_PER_READ = 2_000
@@ -42,6 +43,20 @@ def _read_unique_key(constraint: IndexDefinition, item: ItemState) -> Key | None
         return None
     key = read_key(item, constraint.keys)
     return None if None in key else key
+
+
+def _hash_plain_keys(constraint: IndexDefinition, events: Sequence[ItemRecorded]) -> Numbers | None:
+    """Return the hash of each version's key, if all are plain nodes with the label and a key, as in most loads."""
+    if not all(event.kind == PLAIN_KIND and constraint.label in event.labels for event in events):
+        return None
+    columns = [[event.properties.get(name) for event in events] for name in constraint.keys]
+    if any(None in column for column in columns) or not set(constraint.keys).isdisjoint(ACCESS_PROPERTIES):
+        return None
+    return hash_keys(columns)
+
+
+def _list_labels(events: Sequence[ItemRecorded]) -> set[str]:
+    return {event.kind for event in events}.union(*{tuple(event.labels) for event in events})
 
 
 class CommittedKeys:
@@ -73,9 +88,13 @@ class CommittedKeys:
         events = record.item_events
         if not self._indexes or not events or events[0].dense != self._next_dense:
             return
-        labels = {label for event in events for label in (event.kind, *event.labels)}
+        labels = _list_labels(events)
         for constraint, key_index in self._indexes.items():
-            if constraint.label in labels:
+            if constraint.label not in labels:
+                continue
+            if (hashes := _hash_plain_keys(constraint, events)) is not None:
+                key_index.add_hashes([(hashes, np.arange(len(events)) + events[0].dense)])
+            else:
                 items = (create_item_state(event, record.position, record.recorded_at) for event in events)
                 key_index.add(item for item in items if _has_label(item, constraint.label))
         self._next_dense = events[-1].dense + 1
@@ -116,6 +135,15 @@ class GroupKeys:
         versions = self.columns.newest_versions(np.fromiter(roots, np.int64), self.columns.position)
         return {item.root: item for item in self.index.items(versions.tolist()).values()}
 
+    def are_unused(self, view: DecisionView, constraint: IndexDefinition, events: Sequence[ItemRecorded]) -> bool:
+        """Return whether their hashes alone show that no other version has the key of one of these."""
+        if view.next_dense != self.columns.count or (hashes := _hash_plain_keys(constraint, events)) is None:
+            return False
+        hashes.sort()
+        key_index = self._committed.update_indexes(self.index, view.catalog)[constraint]
+        _, holders = key_index.find_hashes(hashes, self.columns.count)
+        return not len(holders) and bool((hashes[1:] != hashes[:-1]).all())
+
     def find_holders(
         self, catalog: Catalog, constraint: IndexDefinition, keys: Sequence[Key], owners: Set[str], count: int
     ) -> list[ItemState]:
@@ -141,14 +169,19 @@ def check_uniqueness(
             return _check_existing_nodes(view, keys, declaration.definition)
     if not (constraints := view.catalog.constraints):
         return None
+    versions = [event for event in decision.events if type(event) is ItemRecorded]
+    labels = _list_labels(versions)
+    doubtful = [key for key in constraints if key.label in labels and not keys.are_unused(view, key, versions)]
+    if not doubtful:
+        return None
+
     results: dict[int, ItemState | None] = {}
     for event in decision.events:
         if type(event) is ItemRecorded:
             results[event.root] = create_item_state(event, 0, view.recorded_at)
         elif type(event) is ItemRetired:
             results[event.root] = None
-    labels = {label for item in results.values() if item for label in (item.kind, *item.labels)}
-    for constraint in (each for each in constraints if each.label in labels):
+    for constraint in doubtful:
         if item := next(_find_duplicates(view, keys, constraint, results, request.principal), None):
             message = f"another `{constraint.label}` has {_describe_key(constraint, item)}, which {constraint} forbids"
             refusal = conflict("NOT_UNIQUE", message, "", "MERGE by the key alone, and SET the other properties")

@@ -184,3 +184,13 @@ def test_ends_that_one_row_names_get_no_warning(world):
     ask(world, PORTS)
     assert list_codes("{id: row.b}") == []
     assert list_codes("") == ["Q910"]
+
+
+@pytest.mark.parametrize("other_key", [7, 7.0, "7"])
+def test_keys_from_text_match_only_equal_values(world, other_key):
+    """5 has the same hash as 2**61 + 4, and a string of digits the same as its number."""
+    keys = [*range(10, 300), 2**61 + 4, 2**53 + 1, other_key]
+    ask(world, "UNWIND $keys AS key CREATE (:Port {id: key}), (:Buoy {id: key})", keys=keys)
+    wanted = [*range(300), 2**53, 2**53 + 1]
+    text = "UNWIND $rows AS row MATCH (p:Port {id: toInteger(row.id)}) RETURN p.id"
+    assert ask(world, text, rows=[{"id": str(key)} for key in wanted]) == [(key,) for key in wanted if key in keys]

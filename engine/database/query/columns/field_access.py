@@ -9,6 +9,8 @@ from typing import Any
 
 import numpy as np
 
+from engine.database.projections.columns.properties import INTEGER, LARGE_INTEGER
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.batch import Batch, Column, PropertyValues, Values
 from memql import ir
 from memql.functions.numbers import to_float, to_integer
@@ -44,6 +46,26 @@ def read_fields(expression: ir.Expression, batch: Batch) -> list[Datum] | None:
         ):
             is_uniform = {*map(type, lefts), *map(type, rights)} in ({int}, {str})
             return list(map(eq if is_uniform else is_equal, lefts, rights))
+    return None
+
+
+def match_integers(column: Column | None, numbers: Numbers) -> Mask | None:
+    """Return where a property equals these numbers; None unless all its values are integers."""
+    if not isinstance(column, PropertyValues):
+        return None
+    type_codes = column.property_column.type_codes.take(column.numbers)
+    if not ((type_codes == INTEGER) | (type_codes == LARGE_INTEGER)).all():
+        return None
+    mask: Mask = column.property_column.integers(column.numbers) == numbers
+    return mask
+
+
+def find_parsed_field(expression: ir.Expression, batch: Batch) -> Numbers | None:
+    """Return the values of an expression such as `toInteger(row.id)`, if an earlier operator has read them."""
+    match expression:
+        case ir.Call("toInteger", (ir.Property(ir.Local(variable), name),)):
+            column = batch.columns[variable]
+            return column.parsed_fields.get(name) if isinstance(column, Values) else None
     return None
 
 
