@@ -16,6 +16,7 @@ from pydantic import (
 )
 
 from engine.model.bulk_rows import BulkRows
+from engine.model.reach import NO_REACH, Reach
 from engine.model.references import Domain, FrozenModel, ItemReference, Reference
 from engine.model.write_budget import WriteBudget
 from memql.catalog.catalog import PROPERTY_NAME, STATE
@@ -593,6 +594,17 @@ class Principal:
     receives_grants: bool = True
     reads_for_model: bool = False
     """Whether what it reads goes to a language model: see engine/memory/reads/model_view.py."""
+    is_staff: bool = False
+    """Whether it is a member, service, curator or administrator that acts as itself."""
+    is_service: bool = False
+    """Whether it is a service that acts as itself. That reads and writes for all teams."""
+    claimed_teams: frozenset[str] = frozenset()
+    """The teams that its token names."""
+    reach: Reach = NO_REACH
+    """The engine fills this in for each read and each decision, so that nobody keeps a right that has ended."""
+    operation: str = ""
+    """The mutation of the type definitions that it is running."""
+    writes_as_staff: bool = False
 
     def owns(self, owner: str) -> bool:
         return owner == self.id or owner in self.owners

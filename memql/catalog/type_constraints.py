@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal, TypeAlias
 
+from memql.catalog.access_rules import NO_RULE, AccessRule
 from memql.catalog.indexes import IndexDefinition
 from memql.types.comparison import as_time
 from memql.types.graph_values import Datum
@@ -67,6 +68,33 @@ class ValueConstraint:
 
 
 @dataclass(frozen=True, slots=True)
+class Range:
+    """The inclusive bounds of a number, or of each in a list."""
+
+    minimum: float | None = None
+    maximum: float | None = None
+
+    def accepts(self, value: object) -> bool:
+        """Return whether a value is within the bounds. What is no number is left to the check of its type.
+
+        >>> Range(1, 5).accepts([1, 6])
+        False
+        """
+        if isinstance(value, list):
+            return all(map(self.accepts, value))
+        if not isinstance(value, int | float):
+            return True
+        return (self.minimum is None or value >= self.minimum) and (self.maximum is None or value <= self.maximum)
+
+    def __str__(self) -> str:
+        bounds = {"at least": self.minimum, "at most": self.maximum}
+        return " and ".join(f"{words} {bound:.15g}" for words, bound in bounds.items() if bound is not None)
+
+
+NO_RANGE = Range()
+
+
+@dataclass(frozen=True, slots=True)
 class PropertyConstraint:
     """The values of a property. `field` names it in the definitions, as `Product.price`."""
 
@@ -74,6 +102,13 @@ class PropertyConstraint:
     name: str
     value: ValueConstraint
     is_unique: bool = False
+    is_unique_in_tenant: bool = False
+    range: Range = NO_RANGE
+    access: AccessRule = NO_RULE
+    default: str = "null"
+    """With a rule for `create`, the JSON of the value that anybody may give to a new node."""
+    is_automatic: bool = False
+    """Whether the API sets it with each update, so that it needs no right of its own."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +131,14 @@ class NodeConstraint:
     properties: tuple[PropertyConstraint, ...]
     has_vectors: bool = True
     has_words: bool = True
+    team: str = ""
+    """The team that owns the nodes."""
+    access: AccessRule = NO_RULE
+
+    @property
+    def has_authors(self) -> bool:
+        """Whether all users read the nodes, and some of them write their own."""
+        return self.domain == "organization" and not self.access.writers.isdisjoint(("user", "owner"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,6 +151,7 @@ class RelationConstraint:
     target: str
     properties: tuple[PropertyConstraint, ...] = ()
     single_end: Literal["source", "target"] | None = None
+    access: AccessRule = NO_RULE
 
     def __str__(self) -> str:
         return f"(:{self.source})-[:{self.type}]->(:{self.target})"

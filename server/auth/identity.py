@@ -117,8 +117,16 @@ def is_principal_name(name: object) -> bool:
 def make_principal(id_: str, owners: frozenset[str], scopes: frozenset[Scope], role: Role) -> Principal:
     """Return the principal with the permissions that the engine itself checks."""
     admin = Scope.ADMIN in scopes
+    # A member with owners is somebody's agent, and has only their rights.
+    is_staff = role in (Role.SERVICE, Role.CURATOR, Role.ADMIN) or (role is Role.MEMBER and owners <= {id_})
     return Principal(
-        id_, owners, admin=admin, has_erase_scope=admin or Scope.ERASE in scopes, is_end_user=role is Role.USER
+        id_,
+        owners,
+        admin=admin,
+        has_erase_scope=admin or Scope.ERASE in scopes,
+        is_end_user=role is Role.USER,
+        is_staff=is_staff,
+        is_service=role is Role.SERVICE,
     )
 
 
@@ -142,5 +150,5 @@ class RateLimitRefusal(Refusal):
 AuthenticationFunction: TypeAlias = Callable[[HTTPConnection, str | None], Awaitable[Identity | Refusal]]
 """Authenticates a connection by its headers, or by credentials in the form `Bearer …` that were sent in another way."""
 
-LOCAL = Identity(Principal("local", admin=True), frozenset(Scope), key="local", role=Role.ADMIN)
+LOCAL = Identity(Principal("local", admin=True, is_staff=True), frozenset(Scope), key="local", role=Role.ADMIN)
 """The user of this machine, valid while no other machine can reach the server."""

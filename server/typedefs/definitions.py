@@ -1,20 +1,25 @@
 """The types that a file of type definitions describes, and the constraints that follow from them."""
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal
 
+import orjson
+
+from memql.catalog.access_rules import NO_RULE, AccessRule
 from memql.catalog.type_constraints import (
+    NO_RANGE,
     NameProperty,
     NodeConstraint,
     PropertyConstraint,
+    Range,
     RelationConstraint,
     ScalarName,
     TypeConstraints,
     ValueConstraint,
 )
 from memql.errors import Span
-from memql.types.values import Value
+from memql.types.values import Value, to_plain_json
 
 SCALARS: Mapping[str, ScalarName] = {
     "String": "string", "ID": "string", "Boolean": "boolean", "Int": "int32", "BigInt": "integer", "Float": "float",
@@ -73,6 +78,9 @@ class PropertyField(Field):
     is_generated: bool = False
     is_name: bool = False
     has_ordinary_words: bool = False
+    is_unique_in_tenant: bool = False
+    range: Range = NO_RANGE
+    access: AccessRule = NO_RULE
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -82,6 +90,7 @@ class RelationField(Field):
     relation_type: str
     direction: Literal["out", "in"]
     properties: str | None
+    access: AccessRule = NO_RULE
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -123,6 +132,17 @@ class NodeType(PropertiesType):
     has_words: bool = True
     former_plural: str | None = None
     """The name that 0.6.0 gave to the list, if that was another."""
+    team: str | None = None
+    access: AccessRule = NO_RULE
+
+    @property
+    def is_private(self) -> bool:
+        """Whether each node belongs to a user, and not to a team or the organization."""
+        return self.domain != "organization" and not self.team
+
+    def complete_rule(self, rule: AccessRule) -> AccessRule:
+        """Return the rule of this type or of a field with the team that TEAM means in it."""
+        return rule if rule == NO_RULE else replace(rule, team=rule.team or self.access.team or self.team or "")
 
     @property
     def fields(self) -> list[Field]:
@@ -177,13 +197,25 @@ class TypeDefinitions:
 
     def _constrain_node(self, node: NodeType) -> NodeConstraint:
         properties = self._constrain_properties(node)
-        return NodeConstraint(node.label, node.domain, properties, node.has_vectors, node.has_words)
+        rule = node.complete_rule(node.access)
+        return NodeConstraint(
+            node.label, node.domain, properties, node.has_vectors, node.has_words, node.team or "", rule
+        )
 
     def _constrain_properties(self, type_: PropertiesType | None) -> tuple[PropertyConstraint, ...]:
-        return tuple(
-            PropertyConstraint(f"{type_.name}.{it.name}", it.property, self.constrain_value(it.type), it.is_unique)
-            for it in type_.properties
-        ) if type_ else ()  # fmt: skip
+        return tuple(self._constrain_property(type_, field) for field in type_.properties) if type_ else ()
+
+    def _constrain_property(self, type_: PropertiesType, field: PropertyField) -> PropertyConstraint:
+        return PropertyConstraint(
+            field=f"{type_.name}.{field.name}",
+            name=field.property,
+            value=self.constrain_value(field.type),
+            is_unique=field.is_unique,
+            is_unique_in_tenant=field.is_unique_in_tenant,
+            range=field.range,
+            access=type_.complete_rule(field.access) if isinstance(type_, NodeType) else NO_RULE,
+            default=orjson.dumps(to_plain_json(field.default) if field.access.create else None).decode(),
+        )
 
     def _constrain_relations(self, node: NodeType) -> Iterator[RelationConstraint]:
         for field in node.relations:
@@ -193,4 +225,5 @@ class TypeDefinitions:
                 f"{node.name}.{field.name}", field.relation_type, source.label, target.label,
                 self._constrain_properties(self.find_properties(field)),
                 None if field.type.is_list else "source" if is_out else "target",
+                node.complete_rule(field.access),
             )  # fmt: skip

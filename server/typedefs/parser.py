@@ -33,10 +33,13 @@ from graphql import (
 )
 
 from engine.database.write.decide.validation import MAX_PROBLEMS
+from memql.catalog.access_rules import NO_RULE, AccessRule
+from memql.catalog.type_constraints import Range
 from memql.errors import Problem, Reason, Refusal, Span, is_typo, suggest_name
 from memql.types.comparison import as_time
 from memql.types.plain_nodes import ACCESS_PROPERTIES
 from memql.types.values import ValueMismatch, convert_value
+from server.typedefs import access_rules
 from server.typedefs.definitions import (
     SCALARS,
     TIMES,
@@ -58,10 +61,11 @@ from server.typedefs.naming import lower_first, name_list, pluralize
 D = TypeVar("D", bound=Definition)
 INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE = "INVALID_TYPEDEFS", "UNSUPPORTED_DIRECTIVE"
 
-_SCHEMA = build_schema("""
+_OTHER_DIRECTIVES = """
     directive @node(
         labels: [String!]
         domain: Domain! = USER
+        team: String
         screened: Boolean! = true
         vectors: Boolean! = true
         words: Boolean! = true
@@ -74,12 +78,14 @@ _SCHEMA = build_schema("""
     directive @alias(property: String!) on FIELD_DEFINITION
     directive @default(value: Value!) on FIELD_DEFINITION
     directive @id on FIELD_DEFINITION
-    directive @unique on FIELD_DEFINITION
+    directive @unique(scope: KeyScope! = OWNER) on FIELD_DEFINITION
     directive @name(ordinaryWords: Boolean! = false) on FIELD_DEFINITION
     enum Domain { USER AGENT ORGANIZATION }
     enum Direction { IN OUT }
+    enum KeyScope { OWNER TENANT }
     scalar Value
-""")
+"""
+_SCHEMA = build_schema(_OTHER_DIRECTIVES + access_rules.ACCESS_DIRECTIVES)
 _DIRECTIVES = {
     each.name: each
     for each in _SCHEMA.directives
@@ -89,7 +95,7 @@ _ACCESS_DIRECTIVES = frozenset({
     "auth", "authentication", "authorization", "subscriptionsAuthorization", "jwt", "jwtClaim", "private", "exclude",
     "selectable", "settable", "readonly", "writeonly", "query", "mutation", "subscription",
 })  # fmt: skip
-_PROPERTY_DIRECTIVES = ("alias", "default", "id", "unique", "name")
+_PROPERTY_DIRECTIVES = ("alias", "default", "id", "unique", "name", "range", "access")
 _ALTERNATIVES = {
     **dict.fromkeys(("Point", "CartesianPoint"), "there are no spatial types: use a `Float` for each coordinate"),
     "queryDirection": "remove it: a field follows one direction, and one with `@cypher` can follow both",
@@ -150,6 +156,7 @@ class _Parser:
             if each.name in SCALARS:
                 self._add_problem(f"`{each.name}` is a built-in scalar", each.span, "choose another name")
         self._check_nodes(list(types.nodes.values()))
+        self._add_mistakes(access_rules.check_rules(types))
         return _correct_plurals(types, [node.name.value for node in nodes if not _has_directive(node, "plural")])
 
     def _parse_document(self) -> DocumentNode | None:
@@ -192,12 +199,12 @@ class _Parser:
 
     def _read_properties(self, node: ObjectTypeDefinitionNode) -> PropertiesType:
         directives = self._read_directives(node, ("relationshipProperties", "context"))
-        fields = [self._read_property(each, ("alias", "default")) for each in node.fields or ()]
+        fields = [self._read_property(each, ("alias", "default", "range")) for each in node.fields or ()]
         properties = self._check_properties(node, self._index(fields).values())
         return PropertiesType(*self._read_head(node), properties, self._read_context(node, directives, properties))
 
     def _read_node(self, node: ObjectTypeDefinitionNode) -> NodeType:
-        name, directives = node.name.value, self._read_directives(node, ("node", "plural", "context"))
+        name, directives = node.name.value, self._read_directives(node, ("node", "plural", "context", "access"))
         if name in ("Query", "Mutation") and "node" not in directives:
             hint = "the root types are generated; put `@cypher` fields into a type of nodes"
             self._add_problem(f"`{name}` can't be defined", self._span(node), hint)
@@ -227,7 +234,17 @@ class _Parser:
             is_screened=is_screened,
             has_vectors=options.get("vectors", True),
             has_words=options.get("words", True),
+            team=options.get("team"),
+            access=self._read_rule(node, directives, access_rules.TYPE_ARGUMENTS),
         )
+
+    def _read_rule(
+        self, node: Node, directives: Mapping[str, Mapping[str, Any]], allowed: tuple[str, ...]
+    ) -> AccessRule:
+        if "access" not in directives:
+            return NO_RULE
+        self._add_mistakes(access_rules.check_arguments(directives["access"], allowed, self._span(node)))
+        return access_rules.read_rule(directives["access"])
 
     def _read_context(
         self, node: Node, directives: Mapping[str, Mapping[str, Any]], fields: Collection[Field]
@@ -310,10 +327,24 @@ class _Parser:
             default = value_from_ast_untyped(node.default_value) if node.default_value else None
         else:
             self._refuse_arguments(node)
-        return PropertyField(
-            *self._read_head(node), _deprecation(directives), type_, name, self._read_default(node, type_, default),
-            is_unique, is_generated, "name" in directives, directives.get("name", {}).get("ordinaryWords", False),
-        )  # fmt: skip
+        bounds = directives.get("range", {})
+        field = PropertyField(
+            *self._read_head(node),
+            _deprecation(directives),
+            type_,
+            name,
+            self._read_default(node, type_, default),
+            is_unique,
+            is_generated,
+            "name" in directives,
+            directives.get("name", {}).get("ordinaryWords", False),
+            is_unique_in_tenant=directives.get("unique", {}).get("scope") == "TENANT",
+            range=Range(bounds.get("min"), bounds.get("max")),
+            access=self._read_rule(node, directives, access_rules.FIELD_ARGUMENTS),
+        )
+        if "range" in directives:
+            self._add_mistakes(access_rules.check_range(field))
+        return field
 
     def _read_default(self, node: Node, type_: FieldType, value: Any) -> Any:
         if value is None:
@@ -327,7 +358,7 @@ class _Parser:
         return [each if each is None else convert(each) for each in value] if type_.is_list else convert(value)
 
     def _read_relation(self, node: FieldDefinitionNode) -> RelationField:
-        directives = self._read_directives(node, ("relationship", "deprecated"))
+        directives = self._read_directives(node, ("relationship", "deprecated", "access"))
         options = directives.get("relationship", {})
         relation_type, properties = options.get("type", node.name.value), options.get("properties")
         self._check_stored_name(relation_type, node)
@@ -338,6 +369,7 @@ class _Parser:
         return RelationField(
             *self._read_head(node), _deprecation(directives), self._read_type(node.type, self._node_names),
             relation_type, options.get("direction", "OUT").lower(), properties,
+            self._read_rule(node, directives, access_rules.FIELD_ARGUMENTS),
         )  # fmt: skip
 
     def _read_computed(self, node: FieldDefinitionNode) -> ComputedField:
@@ -425,6 +457,10 @@ class _Parser:
         assert location
         token = location.start_token
         return Span(token.line, token.column, token.end - token.start, token.start)
+
+    def _add_mistakes(self, mistakes: Iterable[access_rules.Mistake]) -> None:
+        for mistake in mistakes:
+            self._add_problem(*mistake)
 
     def _add_problem(self, message: str, span: Span, hint: str, code: str = INVALID_TYPEDEFS) -> None:
         self.problems.append(Problem(code, message, "", hint, span))
