@@ -10,6 +10,7 @@ from engine.database.journal.journal import Journal
 from engine.database.projections.analysis_file import AnalysisFile
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.grants import Grants
+from engine.database.projections.columns.rights import Rights
 from engine.database.projections.columns.statistics import StatisticsCollector
 from engine.database.projections.columns.visibility import Columns
 from engine.database.read.read_options import LATEST, ReadOptions
@@ -51,6 +52,7 @@ class TenantInterface(Protocol):
     columns: Columns
     adjacency: Adjacency
     grants: Grants
+    rights: Rights
     statistics: StatisticsCollector
     slow_queries: SlowQueryLog
     search_counts: SearchCounts

@@ -80,6 +80,14 @@ class DeclareTypes(Command):
     keeps_public_nodes: bool = False
 
 
+class ChangeTeam(Command):
+    """Add users to a team, or remove them from it."""
+
+    team: str
+    add: tuple[str, ...] = ()
+    remove: tuple[str, ...] = ()
+
+
 class SetCatalog(Command):
     """Open or close the catalog. An open catalog accepts undeclared names; a closed one refuses them."""
 

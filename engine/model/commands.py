@@ -16,9 +16,12 @@ from pydantic import (
 )
 
 from engine.model.bulk_rows import BulkRows
+from engine.model.events import ItemRecorded
 from engine.model.reach import NO_REACH, Reach
 from engine.model.references import Domain, FrozenModel, ItemReference, Reference
+from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
+from memql.catalog.access_rules import is_team_owner
 from memql.catalog.catalog import PROPERTY_NAME, STATE
 from memql.types.values import ValueMismatch, instant, parse_instant, read_utc_offset
 
@@ -609,15 +612,45 @@ class Principal:
     def owns(self, owner: str) -> bool:
         return owner == self.id or owner in self.owners
 
+    def is_in_team(self, owner: str) -> bool:
+        """Return whether an owner stands for a team whose items the principal reads."""
+        return owner in self.reach.team_owners or self._serves(owner)
+
+    def _serves(self, owner: str) -> bool:
+        return self.is_service and is_team_owner(owner)
+
     def can_see(self, owner: str, domain: str) -> bool:
-        return self.admin or domain == "organization" or self.owns(owner)
+        """Return whether it reads all items of this owner in this domain."""
+        return self.admin or domain == "organization" or self.owns(owner) or self.is_in_team(owner)
+
+    def can_read(self, item: ItemState | ItemRecorded) -> bool:
+        """Return whether it reads an item without a grant."""
+        return self.can_see(item.owner, item.domain) or self.reach.has_node(item.kind, item.labels)
 
     def can_change(self, owner: str, domain: str) -> bool:
-        return self.can_see(owner, domain) and not (self.is_end_user and domain == "organization")
+        """Return whether it may change such items if no rule applies: see engine/model/permissions.py."""
+        if domain == "organization":
+            return not self.is_end_user
+        return self.admin or self.owns(owner) or self._serves(owner)
+
+    def has_erasure_right(self, owner: str) -> bool:
+        return self.admin or self.has_erase_scope or self.owns(owner) or self._serves(owner)
 
     def can_erase(self, owner: str, domain: str) -> bool:
         """Return whether the principal may erase such items. Changing them is not enough: erasure is permanent."""
-        return self.can_change(owner, domain) and (self.admin or self.has_erase_scope or self.owns(owner))
+        return self.can_change(owner, domain) and self.has_erasure_right(owner)
+
+
+INTERNAL_PREFIX = "memql:"
+MAX_NAME_CHARACTERS = 200
+"""A longer name of a principal is a mistake of its provider."""
+
+
+def is_principal_name(name: object) -> bool:
+    """Return whether this can be the name of a principal. `INTERNAL_PREFIX` is reserved for workers and teams."""
+    if not isinstance(name, str) or name.isspace() or name.startswith(INTERNAL_PREFIX):
+        return False
+    return 0 < len(name) <= MAX_NAME_CHARACTERS and name.isprintable()
 
 
 @dataclass(frozen=True, slots=True)

@@ -251,6 +251,17 @@ class TypesDeclared:
 
 
 @dataclass(slots=True)
+class MembersChanged:
+    """Users have joined or left a team."""
+
+    tag: ClassVar[str] = "members"
+
+    team: str
+    added: tuple[str, ...]
+    removed: tuple[str, ...]
+
+
+@dataclass(slots=True)
 class CatalogSet:
     tag: ClassVar[str] = "catalog"
 
@@ -360,7 +371,7 @@ Event: TypeAlias = (
     ItemRecorded | VectorRecorded | ItemRetired | ItemErased | VersionsErased | RelationRecorded | RelationRetired
     | RelationsErased | KindDeclared | RelationKindDeclared | PropertyDeclared | LabelDeclared | PredicateDeclared
     | IndexDeclared | IndexDropped | CatalogSet | StateFolded | StatementExecuted | RecordUndone | LossAccepted
-    | TenantConfigured | TypesDeclared | TenantPartitioned | RecordCopied | DependentsFollowed
+    | TenantConfigured | TypesDeclared | TenantPartitioned | RecordCopied | DependentsFollowed | MembersChanged
 )  # fmt: skip
 
 EVENTS: Mapping[str, type[Event]] = {event.tag: event for event in get_args(Event)}
@@ -375,9 +386,9 @@ person chose."""
 
 DECLARATION_EVENTS = (
     KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet,
-    IndexDeclared, IndexDropped, TenantConfigured, TypesDeclared, TenantPartitioned,
+    IndexDeclared, IndexDropped, TenantConfigured, TypesDeclared, TenantPartitioned, MembersChanged,
 )  # fmt: skip
-"""The events that change the catalog."""
+"""The events that change the catalog or the teams."""
 
 
 def apply_declaration(catalog: Catalog, event: Event) -> Catalog:

@@ -19,6 +19,7 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.state import ItemState
+from memql.catalog.access_rules import is_team_owner
 from memql.catalog.catalog import RULE_KIND, RUN_KIND
 from memql.catalog.partitions import Partition
 from memql.errors import Refusal
@@ -29,9 +30,10 @@ SPLIT_COMMAND, FURTHER_SPLIT_COMMAND = "SplitTenant", "SplitTenantAgain"
 
 def is_shared(item: ItemState | ItemRecorded) -> bool:
     """Return whether an item is written at home, and copied into every partition. Besides the organization's items,
-    these are what governs all users: retention rules, and the instructions for a language model."""
+    these are those of teams, and what governs all users: retention rules, and the instructions for a language
+    model."""
     is_instruction = item.owner == CONSOLIDATION_ID and item.kind != RUN_KIND
-    return item.domain == "organization" or item.kind == RULE_KIND or is_instruction
+    return item.domain == "organization" or item.kind == RULE_KIND or is_instruction or is_team_owner(item.owner)
 
 
 def is_local(item: ItemState | ItemRecorded) -> bool:

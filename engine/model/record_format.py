@@ -25,6 +25,7 @@ from engine.model.events import (
     ItemErased,
     ItemRecorded,
     ItemRetired,
+    MembersChanged,
     RecordCopied,
     RecordUndone,
     RelationRecorded,
@@ -39,6 +40,7 @@ from engine.model.events import (
 )
 from engine.model.relation_runs import MIN_RUN_ROWS, RUN_TAG, RelationRun, decode_run, encode_run, find_runs, list_rows
 from engine.model.state import ItemState, create_item_state
+from memql.catalog.access_rules import is_team_owner
 from memql.catalog.tenant_settings import DEFAULT_LABELS
 from memql.catalog.type_constraints import TypeConstraints
 from memql.errors import Problem
@@ -49,7 +51,8 @@ RECORD_VERSION = 9
 """Version 2 added the events `VersionsErased` and `RelationsErased`; version 3 added `RecordUndone`, and vectors of
 passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped`, `TenantConfigured` and
 plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `TypesDeclared`; version 8 added
-`TenantPartitioned`, `RecordCopied` and `DependentsFollowed`; version 9 added runs of relations."""
+`TenantPartitioned`, `RecordCopied` and `DependentsFollowed`; version 9 added runs of relations, access rules,
+`MembersChanged` and the items of teams."""
 _RUNS_VERSION = 9
 RUNS_PREFIX = b'{"v":%d,' % _RUNS_VERSION
 RUN_SAVING = 20
@@ -149,7 +152,7 @@ _CONTENT_FIELDS = {each: tuple(name for name in _USER_FIELDS if name in each.__s
 """Those of each type of event."""
 _FRAME_FIELDS = frozenset({*_USER_FIELDS, "vector", "erased"})
 """Event fields that are not part of the header."""
-_TUPLE_FIELDS = ("keys", "labels", "positions", "roots", "spoiled", "versions", *DEFAULT_LABELS)
+_TUPLE_FIELDS = ("added", "keys", "labels", "positions", "removed", "roots", "spoiled", "versions", *DEFAULT_LABELS)
 _ADDED_SETTINGS = {**DEFAULT_LABELS, "labels_since": 0}
 """The fields that version 6 added, with the values that are left out."""
 
@@ -350,6 +353,10 @@ def _required_version(events: Sequence[Event]) -> int:
     """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
     it would misread."""
     types = set(map(type, events))
+    owners = {event.owner for event in events if type(event) is ItemRecorded}
+    has_rules = TypesDeclared in types and any(map(_declares_rules, events))
+    if has_rules or MembersChanged in types or any(map(is_team_owner, owners)):
+        return 9
     if types & {TenantPartitioned, RecordCopied, DependentsFollowed}:
         return 8
     if TypesDeclared in types:
@@ -369,6 +376,13 @@ def _required_version(events: Sequence[Event]) -> int:
     ):
         return 3
     return 2 if types & {VersionsErased, RelationsErased} else 1
+
+
+def _declares_rules(event: Event) -> bool:
+    """Return whether an event has constraints that an older MemQL would ignore."""
+    if not isinstance(event, TypesDeclared):
+        return False
+    return event.constraints.has_rules or event.constraints.has_ranges or bool(event.constraints.tenant_keys)
 
 
 def _encode_frames(events: Sequence[Event], entropy: Callable[[int], bytes]) -> tuple[bytes, bytes]:

@@ -62,7 +62,7 @@ def resolve_reference(
     """
     if reference.key is None:
         item = items.item(reference.id or "")
-        is_visible = item is not None and principal.can_see(item.owner, item.domain)
+        is_visible = item is not None and principal.can_read(item)
         return item if item and is_visible and item.kind in (context.kinds or (item.kind,)) else None
     if reference.kind and context.kinds and reference.kind not in context.kinds:
         message = f"{' or '.join(context.kinds)} is expected, not {reference.kind[:80]}"
@@ -74,7 +74,7 @@ def resolve_reference(
         query = NameQuery(reference.key or "", kinds, owners, includes_organization)
         return [
             item for item in items.items_named(query)
-            if principal.can_see(item.owner, item.domain) and item.domain == (reference.domain or item.domain)
+            if principal.can_read(item) and item.domain == (reference.domain or item.domain)
             and _name_rank(item, query.name, context.is_exact) is not None
             and not (item.kind == "Entity" and (item.retired or item.valid_to <= items.recorded_at))
         ]  # fmt: skip

@@ -145,7 +145,7 @@ class Readiness:
             self.last_writes.add_awaited(principal, progress.memory_position)
             position = max(position, progress.memory_position)
         deadline = self._clock.monotonic() + max_seconds
-        owners = None if self._grants.concerns(principal) else visible_owners(principal)
+        owners = None if self._grants.concerns(principal) or principal.reach.labels else visible_owners(principal)
         if as_of is None and any(self._lacks_first_item(store, owners) for store in options.stores):
             position = self._columns.position
 

@@ -59,8 +59,9 @@ from engine.memory.context.messages import label_sentences
 from engine.memory.lifecycle.batch import WORKER
 from engine.memory.lifecycle.retention.run import UnfinishedRuns
 from engine.memory.lifecycle.workers.lifecycle_workers import LifecycleWorkers
-from engine.memory.reads.model_view import withhold_hidden
+from engine.memory.reads.model_view import withhold_hidden, withhold_other_authors
 from engine.memory.withholding.prompt_view import withhold_labels
+from engine.model.catalog_commands import ChangeTeam
 from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.home_records import COPIER, CopyRecord
 from engine.model.record_format import Receipt, Record, decode_record
@@ -72,7 +73,7 @@ from engine.runtime.clock import Clock
 from engine.runtime.durable_files import create_directory, sync_directories, sync_directory
 from engine.runtime.key_locks import KeyLocks
 from engine.runtime.priorities import current_turn
-from engine.runtime.refusals import RefusedError
+from engine.runtime.refusals import RefusedError, unwrap
 from engine.runtime.worker import WorkerStatus
 from engine.tenant.readiness import Readiness
 from engine.tenant.removals import add_removals, add_withheld_echoes, may_remove_sentences
@@ -131,6 +132,7 @@ class Tenant:
         self._read_prompt_rules = lru_cache(maxsize=1)(environment.read_prompt_rules)
         self._node_names = NodeNames(self.columns, self.parser.is_in_dictionary if self.parser else is_known_word)
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
+        self.rights = self.committer.rights
         self._column_writer = ColumnWriter(journal, self.columns, self.column_files)
         self._shape_file = ShapeFile(directory, journal, self.columns, self.adjacency, self._plain_names)
         self.checkpoint_writer = CheckpointWriter(directory, journal, opened_columns, self.committer.paused)
@@ -258,11 +260,15 @@ class Tenant:
     def catalog(self) -> Catalog:
         return self.committer.catalog
 
+    def resolve(self, principal: Principal) -> Principal:
+        """Return the principal with what its teams and the rules of types let it read now."""
+        return self.rights.resolve(principal, self.catalog)
+
     def catalog_for(self, principal: Principal) -> Catalog:
         """Return the catalog with the names of the plain nodes that the principal sees. Raise `RefusedError` if the
         journal is damaged. Blocks the calling thread."""
         try:
-            return self._plain_names.extend_catalog(self.catalog, principal)
+            return self._plain_names.extend_catalog(self.catalog, self.resolve(principal))
         except JOURNAL_READ_ERRORS as error:
             raise RefusedError(self._report_damage(error)) from error
 
@@ -286,7 +292,7 @@ class Tenant:
             return error.refusal
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
-        return self._erase_searches(command, result) if isinstance(command, EraseItem) else result
+        return self._complete_erasure(command, principal, result) if isinstance(command, EraseItem) else result
 
     def _add_removals(self, requests: list[CommandRequest]) -> list[CommandRequest] | Refusal:
         """Return the requests of one principal with the sentences that tell what they forget."""
@@ -297,12 +303,18 @@ class Tenant:
     def _mask(self, command: Command) -> Command:
         return mask_command(command) if self._masks_secrets else command
 
-    def _erase_searches(self, command: EraseItem, result: Receipt | Refusal) -> Receipt | Refusal:
-        """Complete an erasure by owner with the counts of their searches, also if they have no items."""
+    def _complete_erasure(
+        self, command: EraseItem, principal: Principal, result: Receipt | Refusal
+    ) -> Receipt | Refusal:
+        """Complete an erasure by owner with the counts of their searches, also if they have no items. An
+        administrator's erasure also takes them out of their teams, since another person may get the same ID."""
         is_permitted = isinstance(result, Receipt) or result.problems[0].code == "NOTHING_SELECTED"
         try:
             if command.owner and is_permitted:
                 self.search_counts.erase(command.owner)
+                if principal.admin and not self.columns.has_copies:
+                    for team in sorted(self.rights.teams.list_teams([command.owner])):
+                        unwrap(self.write_sync(ChangeTeam(team=team, remove=(command.owner,)), principal))
         except RefusedError as error:
             return error.refusal
         return result
@@ -320,11 +332,11 @@ class Tenant:
     def plan_erasure(self, command: EraseItem, principal: Principal, erased: Set[int] = frozenset()) -> ErasurePlan:
         """Return what the command would erase now, without the limit of one record, if the items with the roots
         `erased` were gone. Raise `RefusedError` if it would be refused, or if the journal is damaged."""
-        return self._plan(lambda data: plan_erasure(data, command, principal), erased)
+        return self._plan(lambda data: plan_erasure(data, command, self.resolve(principal)), erased)
 
     def plan_partition_erasure(self, command: EraseItem | None, principal: Principal, ids: list[str]) -> ErasurePlan:
         """Return what a partition would erase by a command, and because its home erases the items with these IDs."""
-        return self._plan(lambda data: plan_with_consequences(data, command, principal, ids), frozenset())
+        return self._plan(lambda data: plan_with_consequences(data, command, self.resolve(principal), ids), frozenset())
 
     def _plan(self, plan: Callable[[StoredItems], ErasurePlan], erased: Set[int]) -> ErasurePlan:
         try:
@@ -453,18 +465,20 @@ class Tenant:
         try:
             as_of = options.as_of if options.as_of_time is None else self.position_at(options.as_of_time)
             with tracing.trace("wait for stores") if options.stores else nullcontext():
-                store_positions = self.readiness.wait(options, as_of, principal)
+                store_positions = self.readiness.wait(options, as_of, self.resolve(principal))
             position = min([self.columns.position, *store_positions]) if as_of is None else as_of
             now = self.clock.now() if options.now is None else options.now
             valid_at = now if options.valid_at == "now" else options.valid_at
             with tracing.trace("read"), self.journal.read_connection() as db, self._guard_reads():
                 index = ItemIndex(db, self._names)
-                shared = self.grants.find_access(principal, self.clock.now(), index)  # Never by the time of the read.
-                view = self._create_view(self.columns.scope(position, principal, valid_at, shared), index)
+                # Rights are those of this moment: after the wait, and whatever time the read asks for.
+                reader = self.resolve(principal)
+                scope = self.rights.create_scope(self.catalog, reader, position, valid_at, self.clock.now(), index)
+                view = self._create_view(scope, index)
                 if as_of is not None:
-                    view = replace(view, is_as_of=True)
+                    view = replace(view, is_as_of=True, scope=replace(scope, present=self.columns.position))
                 if principal.reads_for_model:
-                    view = withhold_labels(withhold_hidden(view), keeps_rest=False)
+                    view = withhold_labels(withhold_other_authors(withhold_hidden(view)), keeps_rest=False)
                 yield view
         except StoreDamagedError as error:
             log.error("store failed", tenant=self.name, store=error.store, problem=str(error))

@@ -26,6 +26,16 @@ class AccessRule:
     def get_audiences(self, operation: Operation) -> tuple[Audience, ...]:
         return {"create": self.create, "update": self.update, "delete": self.delete}[operation]
 
+    def describe(self, operation: Operation) -> str:
+        """Return who may do an operation that has a rule.
+
+        >>> AccessRule(update=("owner",)).describe("update")
+        'its owner and the staff'
+        """
+        names = {"user": "its author", "owner": "its owner", "team": f"the team `{self.team}`"}
+        others = ", ".join(names[audience] for audience in self.get_audiences(operation) if audience != "staff")
+        return f"{others} and the staff" if others else "the staff"
+
     @property
     def writers(self) -> set[Audience]:
         return {*self.create, *self.update, *self.delete}

@@ -665,6 +665,10 @@ class Catalog:
         """Return whether the tenant has declared the kind or relation kind with that name."""
         return any(name in kinds and kinds[name].is_declared for kinds in (self.kinds, self.relations))
 
+    def list_own_kinds(self) -> frozenset[str]:
+        """Return the kinds of the nodes that may have a type."""
+        return frozenset([PLAIN_KIND, *filter(self.is_own_kind, {*self.kinds, *self.types.by_label})])
+
     def is_own_kind(self, name: str) -> bool:
         """Return whether the items of a kind are the tenant's own data: it is plain, or isn't built in."""
         return name not in self.kinds or self.kinds[name].is_declared

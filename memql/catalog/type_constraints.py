@@ -136,6 +136,11 @@ class NodeConstraint:
     access: AccessRule = NO_RULE
 
     @property
+    def is_private(self) -> bool:
+        """Whether each node belongs to a user, and not to a team or the organization."""
+        return self.domain != "organization" and not self.team
+
+    @property
     def has_authors(self) -> bool:
         """Whether all users read the nodes, and some of them write their own."""
         return self.domain == "organization" and not self.access.writers.isdisjoint(("user", "owner"))
@@ -172,6 +177,37 @@ class TypeConstraints:
     @cached_property
     def by_label(self) -> Mapping[str, NodeConstraint]:
         return {each.label: each for each in self.nodes}
+
+    @cached_property
+    def rules(self) -> frozenset[AccessRule]:
+        """The rules of all types and fields."""
+        rules = {node.access for node in self.nodes} | {relation.access for relation in self.relations}
+        rules |= {field.access for node in self.nodes for field in node.properties}
+        return frozenset(rules - {NO_RULE})
+
+    @cached_property
+    def teams(self) -> frozenset[str]:
+        """The teams that the types name."""
+        return frozenset(({node.team for node in self.nodes} | {rule.team for rule in self.rules}) - {""})
+
+    @cached_property
+    def has_rules(self) -> bool:
+        return bool(self.rules or self.teams)
+
+    @cached_property
+    def has_ranges(self) -> bool:
+        types: tuple[NodeConstraint | RelationConstraint, ...] = (*self.nodes, *self.relations)
+        return any(field.range != NO_RANGE for type_ in types for field in type_.properties)
+
+    @cached_property
+    def labels_with_authors(self) -> frozenset[str]:
+        return frozenset(node.label for node in self.nodes if node.has_authors)
+
+    @cached_property
+    def tenant_keys(self) -> frozenset[IndexDefinition]:
+        """The unique keys that no two owners may share."""
+        fields = {field.field for node in self.nodes for field in node.properties if field.is_unique_in_tenant}
+        return frozenset(key for key in self.unique_keys if key.name in fields)
 
     @cached_property
     def labels_without_vectors(self) -> frozenset[str]:

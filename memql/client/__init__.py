@@ -37,6 +37,7 @@ from .results import Added, Change, Changes, Erased, Hit, Hits, Item, LaterSente
 from .retention import RetentionPreview, RetentionTemplate
 from .table import LiveTable, Table
 from .tables.results import TableChange, TableError
+from .team_sync import Team
 from .tool_definitions import Tool
 from .tools_sync import Tools
 from .tracked_items import Amount, Goal, GoalPeriod, Sentence, Task, Thread
@@ -47,25 +48,28 @@ if TYPE_CHECKING:
     from .context import AsyncContext
     from .conversation import AsyncConversation
     from .database import AsyncDatabase
+    from .team import AsyncTeam
     from .tools import AsyncTools
     from .user import AsyncUser
 else:
     # asyncio takes a third as long to import as all the rest.
     def __getattr__(name: str) -> object:
-        if name not in ("AsyncContext", "AsyncConversation", "AsyncDatabase", "AsyncTools", "AsyncUser"):
+        if name not in ("AsyncContext", "AsyncConversation", "AsyncDatabase", "AsyncTeam", "AsyncTools", "AsyncUser"):
             raise AttributeError(f"module 'memql.client' has no attribute {name!r}")
-        from . import context, conversation, database, tools, user
+        from . import context, conversation, database, team, tools, user
 
-        return {**vars(context), **vars(conversation), **vars(database), **vars(tools), **vars(user)}[name]
+        return {**vars(context), **vars(conversation), **vars(database), **vars(team), **vars(tools), **vars(user)}[
+            name
+        ]
 
 
 __all__ = [
     "ActiveUser", "ActivityCounts", "Added", "Amount", "Analytics", "Answer", "AnswerSource", "AsyncContext",
-    "AsyncConversation", "AsyncDatabase", "AsyncTools", "AsyncUser", "AuthenticationError", "Change", "Changes",
-    "ClientError", "ConflictError", "ConnectError", "Context", "ContextLine", "Conversation", "Database",
+    "AsyncConversation", "AsyncDatabase", "AsyncTeam", "AsyncTools", "AsyncUser", "AuthenticationError", "Change",
+    "Changes", "ClientError", "ConflictError", "ConnectError", "Context", "ContextLine", "Conversation", "Database",
     "DisconnectedError", "Document", "DocumentChange", "Erased", "ExpectedLine", "ForbiddenError", "Goal", "GoalPeriod",
     "Grant", "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError",
     "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
     "RetentionTemplate", "Retries", "Sentence", "ServerBusyError", "StatementError", "Table", "TableChange",
-    "TableError", "Task", "Thread", "Tool", "Tools", "TypeAccess", "TypedefsChange", "UnavailableError", "User",
+    "TableError", "Task", "Team", "Thread", "Tool", "Tools", "TypeAccess", "TypedefsChange", "UnavailableError", "User",
 ]  # fmt: skip

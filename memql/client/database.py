@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from numbers import Integral
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, Self
 from uuid import UUID
@@ -16,8 +15,9 @@ from . import operations
 from .connection import AsyncConnection
 from .core.protocol import Retries
 from .local_server import PRIVATE_SETTINGS, LocalServer, to_options
+from .owners import to_user_id
 from .queries import AsyncQueries
-from .results import Item
+from .results import Erased, Item
 from .retention import RetentionPreview, RetentionTemplate
 from .table_writer import AsyncTableWriter
 from .tables.fields import FieldNames
@@ -26,6 +26,7 @@ from .tables.results import TableChange
 from .tables.rows import Rows
 from .tables.sources import read_cells
 from .tables.values import create_converter
+from .team import AsyncTeam
 from .typedefs import TypedefsChange
 from .user import AsyncUser
 
@@ -109,12 +110,17 @@ class AsyncDatabase(AsyncQueries):
         `time_zone`, such as "Europe/Lisbon", is where their days begin: for "yesterday", due dates and sums. The server
         stores it with the first call that depends on it, and uses it for all clients until another one is given.
         """
-        if isinstance(id, bool) or not isinstance(id, str | int | Integral | UUID):
-            raise TypeError(f"the ID of a user is a string, an integer or a UUID, not {type(id).__name__}")
-        text = id if isinstance(id, str) else str(id)
-        if not text or text != text.strip() or not text.isprintable():
-            raise ValueError(f"{id!r} can't be the ID of a user: use printable characters, without spaces at the ends")
-        return AsyncUser(self._connection, text, name, None if time_zone is None else str(time_zone))
+        return AsyncUser(self._connection, to_user_id(id), name, None if time_zone is None else str(time_zone))
+
+    def team(self, name: str) -> AsyncTeam:
+        """Return the team with this `name`, which needs no registration. This sends no request."""
+        return AsyncTeam(self._connection, name)
+
+    async def erase_user(self, id: str | int | UUID, *, reason: str | None = None) -> Erased:
+        """Erase everything of the user with this `id`, also the nodes that they may not delete themselves, and take
+        them out of their teams. This needs an administrator's key, and can't be undone. `reason` goes to the audit
+        log."""
+        return await self._erase({"owner": to_user_id(id)}, reason)
 
     def in_partition(self, partition: int | str | None = None, *, user: str | int | UUID | None = None) -> Self:
         """Return this database for one journal of a partitioned tenant: the `partition` with a number, "home", or that

@@ -196,6 +196,8 @@ APPLY_TYPEDEFS = _mutation(
     "access { name domain publicNodeCount promptFields isScreened } }",
     has_key=False,
 )
+CHANGE_TEAM = _mutation("changeTeam", "... on ChangeTeamPayload { position added removed }", has_key=False)
+TEAM_MEMBERS = Document("TeamMembers", "query TeamMembers($name: String!) { result: teams(name: $name) { members } }")
 RECORD_EVENTS = _mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }")
 REMEMBER = _mutation("remember", f"... on RememberPayload {{ memory {{ {_VERSION} }} }}")
 REMEMBER_ITEM = _mutation("rememberItem", f"... on RememberItemPayload {{ item {{ {_VERSION} }} }}")

@@ -18,9 +18,11 @@ from .core.errors import ClientError
 from .core.protocol import Document
 from .core.runtime import StatementError, raise_problems
 from .documents import DocumentChange, Domain, to_file
+from .hook_files import delete_hook_files
 from .messages import to_payload
+from .owners import find_owner
 from .parameters import to_parameters
-from .results import Item
+from .results import Erased, Item
 from .table import LiveTable, Row, Table
 from .variables import Lifetime, to_expiry, to_variable, without_none
 
@@ -62,6 +64,7 @@ class Queries:
         embedding: Mapping[str, Any] | None = None,
         domain: Domain | None = None,
         pinned: bool | None = None,
+        team: str | None = None,
     ) -> Item:
         """Store `text` as a memory, unchanged. With the `key` of an earlier one, it becomes the next version of that.
 
@@ -72,7 +75,7 @@ class Queries:
         searched. `sources` are the IDs of the items that it follows from. `embedding` is a vector of your own:
         `{"model": name, "vector": numbers}`. With the `domain` "organization", which a database may write and a user
         may not, all users read it. If it is `pinned`, it is in each of its owner's contexts; by default the server
-        decides that by its words.
+        decides that by its words. With `team`, it belongs to that team, and its members read it.
         """
         fields = without_none(
             text=text,
@@ -86,6 +89,7 @@ class Queries:
             links=[{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources],
             embedding=embedding,
             pinned=pinned,
+            owner=find_owner(team),
             domain=domain and domain.upper(),
         )
         note = Item.parse((self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])
@@ -106,17 +110,19 @@ class Queries:
         title: str | None = None,
         source: str | None = None,
         metadata: Mapping[str, Any] | None = None,
+        team: str | None = None,
     ) -> DocumentChange:
         """Store a document, or the next version of the one with this `key`.
 
         >>> db.put_document("refunds", file="policies/refunds.pdf", domain="organization")
 
         Give `text` in Markdown, or a `file`: a path, or a name and bytes. With the `domain` "organization" all users
-        read it; by default it is private. `title` and `source` default to the file's. `where` finds the `metadata`.
+        read it, and with `team` its members; by default it is private. `title` and `source` default to the file's.
+        `where` finds the `metadata`.
         """
         fields = without_none(
             key=key, text=text, file=None if file is None else to_file(file), domain=domain and domain.upper(),
-            title=title, source=source, metadata=metadata,
+            title=title, source=source, metadata=metadata, owner=find_owner(team),
         )  # fmt: skip
         return self._change_document(operations.PUT_DOCUMENT, fields)
 
@@ -125,10 +131,21 @@ class Queries:
         nodes = self._read_pages(operations.DOCUMENTS, domain=domain and domain.upper())
         return [documents.Document.parse(node) for node in nodes]
 
-    def remove_document(self, key: str, *, domain: Domain | None = None) -> DocumentChange:
-        """Forget the document with this `key` in this `domain`, with its facts. It stays in the history."""
-        fields = without_none(key=key, domain=domain and domain.upper())
+    def remove_document(self, key: str, *, domain: Domain | None = None, team: str | None = None) -> DocumentChange:
+        """Forget the document with this `key` in this `domain` or `team`, with its facts. It stays in the history."""
+        fields = without_none(key=key, domain=domain and domain.upper(), owner=find_owner(team))
         return self._change_document(operations.REMOVE_DOCUMENT, fields)
+
+    def _erase(self, selection: Mapping[str, object], reason: str | None) -> Erased:
+        erased: dict[str, None] = {}
+        while True:  # One request erases a limited number of items.
+            fields = without_none(selection=selection, reason=reason)
+            receipt = (self._connection.execute(operations.ERASE, {"input": fields}))["result"]
+            count = len(erased)
+            erased |= dict.fromkeys(receipt["ids"])
+            delete_hook_files(erased)
+            if receipt["remaining"]["isEmpty"] or len(erased) == count:
+                return Erased.parse(list(erased), receipt)
 
     def query(self, text: str, values: Mapping[str, object] | None = None, /, **parameters: object) -> Table:
         """Run the MemQL query `text`. The dictionary `values` and the `parameters`, which take precedence, give the

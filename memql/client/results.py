@@ -249,7 +249,7 @@ class Erased:
     """Says so if there are any, or any `retained`, or if fragments may stay in a file on the server's system."""
     retained: tuple[str, ...] = ()
     """The IDs of other items that stay although they may repeat what was erased: they have further sources, belong to
-    others, or were changed because of it, as by a merge of entities."""
+    others, are protected by `@access`, or were changed because of it, as by a merge of entities."""
 
     @classmethod
     def parse(cls, ids: Sequence[str], receipt: Mapping[str, Any]) -> Erased:

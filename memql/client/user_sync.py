@@ -17,7 +17,6 @@ from .conversation_sync import PAGE_SIZE, Conversation
 from .core.errors import OperationError
 from .core.protocol import Document
 from .grants import Grant
-from .hook_files import delete_hook_files
 from .messages import Messages, read_recent_turns
 from .parameters import to_parameters
 from .queries_sync import Queries
@@ -131,16 +130,9 @@ class User(Queries):
         This can't be undone. `reason` goes to the audit log."""
         # The default is not None, which an ID may be by mistake.
         selection = {"owner": self.id} if ids is ... else {"ids": [ids] if isinstance(ids, str) else list(ids)}
-        erased: dict[str, None] = {}
-        while True:  # One request erases a limited number of items.
-            fields = without_none(selection=selection, reason=reason)
-            receipt = (self._connection.execute(operations.ERASE, {"input": fields}))["result"]
-            count = len(erased)
-            erased |= dict.fromkeys(receipt["ids"])
-            delete_hook_files(erased)
-            if receipt["remaining"]["isEmpty"] or len(erased) == count:
-                self._connection.unsent_time_zone = self.time_zone  # It may be erased too.
-                return Erased.parse(list(erased), receipt)
+        erased = self._erase(selection, reason)
+        self._connection.unsent_time_zone = self.time_zone  # It may be erased too.
+        return erased
 
     # Steering
 

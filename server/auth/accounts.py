@@ -11,10 +11,11 @@ from typing import Any, TypeVar
 
 import orjson
 
+from engine.model.commands import is_principal_name
 from engine.runtime.clock import Clock
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 from server.auth.credential_database import CredentialDatabase
-from server.auth.identity import LOCAL, MAX_OWNERS, ROLES, Identity, Role, is_principal_name, make_principal
+from server.auth.identity import LOCAL, MAX_OWNERS, ROLES, Identity, Role, make_principal
 from server.auth.logins import HOUR, LoginStore, LoginTokens
 from server.auth.passwords import PasswordHasher
 from server.config.auth_settings import Auth

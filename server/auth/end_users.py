@@ -6,19 +6,10 @@ from dataclasses import replace
 from pydantic_core import PydanticCustomError
 from starlette.datastructures import Headers
 
-from engine.model.commands import Principal
+from engine.model.commands import MAX_NAME_CHARACTERS, Principal, is_principal_name
 from memql.errors import Refusal, forbidden
 from server.auth.api_keys import KeyStore
-from server.auth.identity import (
-    LOCAL,
-    MAX_NAME_CHARACTERS,
-    ROLES,
-    Identity,
-    PrincipalKind,
-    Role,
-    Scope,
-    is_principal_name,
-)
+from server.auth.identity import LOCAL, ROLES, Identity, PrincipalKind, Role, Scope
 
 PRINCIPAL_HEADER = "X-MemQL-Principal"
 END_USER_HEADER = "X-MemQL-End-User"
@@ -76,6 +67,8 @@ async def act_as(
     if Scope.WRITE in scopes:
         role = Role.USER if is_end_user else Role.MEMBER
     user = Principal(principal, is_end_user=is_end_user)
+    if principal == caller.id:
+        user = replace(user, is_staff=caller.is_staff, claimed_teams=caller.claimed_teams)
     is_delegated = identity.is_delegated or principal != caller.id
     return replace(
         identity, principal=user, scopes=scopes, role=role, kind=PrincipalKind.USER, is_delegated=is_delegated

@@ -102,16 +102,8 @@ class Identity:
         return scope in self.scopes or is_included or Scope.ADMIN in self.scopes
 
 
-MAX_NAME_CHARACTERS, MAX_OWNERS = 200, 1_000
-"""Limits on the names of an identity; longer ones are a mistake of the provider."""
-
-
-def is_principal_name(name: object) -> bool:
-    """Return whether this can be the name of a principal. The prefix `memql:` is reserved for internal workers."""
-    return (
-        isinstance(name, str) and 0 < len(name) <= MAX_NAME_CHARACTERS
-        and name.isprintable() and not name.isspace() and not name.startswith("memql:")
-    )  # fmt: skip
+MAX_OWNERS = 1_000
+"""More owners or teams of an identity are a mistake of the provider."""
 
 
 def make_principal(id_: str, owners: frozenset[str], scopes: frozenset[Scope], role: Role) -> Principal:

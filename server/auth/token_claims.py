@@ -7,20 +7,14 @@ provider's own; a tenant may be an id that can't be the name of one, or be missi
 import hashlib
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
+from engine.model.commands import is_principal_name
 from engine.tenant.tenant_source import check_tenant_name
+from memql.catalog.access_rules import is_team_name
 from memql.errors import Problem, suggest_name
-from server.auth.identity import (
-    LOCAL,
-    MAX_OWNERS,
-    ROLES,
-    Identity,
-    PrincipalKind,
-    Role,
-    is_principal_name,
-    make_principal,
-)
+from server.auth.identity import LOCAL, MAX_OWNERS, ROLES, Identity, PrincipalKind, Role, make_principal
 from server.config.auth_settings import Jwt, split_list
 
 MAX_EXPIRY = 253_402_214_400
@@ -60,11 +54,15 @@ class ClaimMapping:
             return f"this token does not list owners (claim `{settings.owners_claim}`)"
         if LOCAL.principal.id in (principal, *owners) and role is not Role.ADMIN:
             return "only an administrator's token may name `local`, the owner of the administrator's private items"
+        teams = self._find_teams(claims)
+        if teams is None:
+            return f"this token does not list at most {MAX_OWNERS:,} teams (claim `{settings.teams_claim}`)"
         if int(claims["exp"]) > MAX_EXPIRY:
             return "this token expires after the year 9999"
         kind = PrincipalKind.AGENT if find_claim(claims, settings.agent_claim) is True else PrincipalKind.USER
         expires_at = (int(claims["exp"]) + settings.leeway_seconds) * 1_000_000
         acting_principal = make_principal(principal, frozenset(owners), ROLES[role], role)
+        acting_principal = replace(acting_principal, claimed_teams=teams)
         return Identity(acting_principal, ROLES[role], tenant, expires_at, f"token:{tenant}/{principal}", role, kind)
 
     def list_missing_claims(self, claims: Mapping[str, Any]) -> list[str]:
@@ -76,10 +74,19 @@ class ClaimMapping:
             (settings.role_claim, settings.role_names or not settings.default_role),
             (settings.owners_claim, False),
             (settings.agent_claim, False),
+            (settings.teams_claim, False),
         )
         default_paths = (defaults.tenant_claim, defaults.role_claim, defaults.owners_claim, defaults.agent_claim)
         paths = [path for path, is_needed in is_expected if is_needed or path not in default_paths]
-        return [path for path in paths if find_claim(claims, path) is None]
+        return [path for path in paths if path and find_claim(claims, path) is None]
+
+    def _find_teams(self, claims: Mapping[str, Any]) -> frozenset[str] | None:
+        """Return the teams that a token names; None if its claim is invalid. Some providers send one as a text."""
+        value = find_claim(claims, self._settings.teams_claim) if self._settings.teams_claim else None
+        if value is None:
+            return frozenset()
+        names = value if isinstance(value, list) else [value]
+        return frozenset(map(str, names)) if len(names) <= MAX_OWNERS and all(map(is_team_name, names)) else None
 
     def _find_tenant(self, value: object) -> str | None:
         """Return the tenant for the value of its claim. Only a token without the claim gets the default: one with an

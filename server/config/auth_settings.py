@@ -65,6 +65,8 @@ class Jwt(BaseModel):
     """Role of tokens that name none, usually user. Empty: they are refused."""
     owners_claim: str = Field("owners", min_length=1)
     """Claim with the owners whose items the principal acts for. Without it the principal acts only for itself."""
+    teams_claim: str = ""
+    """Claim with the teams of the principal, such as groups. Empty: only a service names the members of teams."""
     agent_claim: str = Field("agent", min_length=1)
     """Claim that is true if the principal is an agent. Without it the principal is a user."""
     fetch_floor_seconds: int = Field(10, ge=1)

@@ -18,6 +18,7 @@ from engine.database.journal.record_log import NOT_OWNER
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import AwaitedEvents
+from engine.memory.reads.model_view import withhold_other_authors
 from engine.memory.withholding.prompt_view import withhold_labels
 from engine.model.commands import Command, Principal, RecordEvents
 from engine.model.partitions import MisplacedWrite
@@ -334,6 +335,7 @@ class Context:
         owners = frozenset({principal.id, *principal.owners})
         if only_own:  # What a member records in a stream of the organization belongs to the owner of that.
             return AwaitedEvents(owners, includes_organization=not principal.is_end_user)
+        owners |= tenant.resolve(principal).reach.team_owners
         return AwaitedEvents(owners | tenant.grants.find_sharers(principal), includes_organization=True)
 
     async def wait_for_recent_memories(self, options: ReadOptions) -> tuple[ReadOptions, list[str]]:
@@ -420,7 +422,10 @@ class Context:
         """Return a builder for the response to this request, on that read view."""
         self.show_position(view.position)
         return ResponseBuilder(
-            withhold_labels(view) if self.is_for_prompt else view, self.limits, FIELD_LOADERS, self.merged_part
+            withhold_labels(withhold_other_authors(view)) if self.is_for_prompt else view,
+            self.limits,
+            FIELD_LOADERS,
+            self.merged_part,
         )
 
     async def get_tenant(self, *, for_write: bool = False) -> Tenant | Refusal:

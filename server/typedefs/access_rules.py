@@ -90,6 +90,8 @@ def _check_readers(node: NodeType) -> Iterator[Mistake]:
     readers = set(node.access.read)
     if node.team is not None and not is_team_name(node.team):
         yield Mistake(TEAM_NAME_RULE, node.span, "give such a name")
+    if not node.is_screened and node.access.writers & {"user", "owner"}:
+        yield Mistake("what users write is always screened for withheld labels", node.span, "remove `screened`")
     if node.team and node.domain != "user":
         yield Mistake("the nodes of a team have no other `domain`", node.span, "remove `domain` or `team`")
     elif node.domain == "organization" and readers and "user" not in readers:

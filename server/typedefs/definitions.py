@@ -189,10 +189,13 @@ class TypeDefinitions:
 
     def build_constraints(self) -> TypeConstraints:
         nodes = self.nodes.values()
+        constraints = tuple(map(self._constrain_node, nodes))
+        # A user could give a shared node any name, and so get into the contexts and the graphs of all others.
+        named = [node for node, constraint in zip(nodes, constraints, strict=True) if not constraint.has_authors]
         return TypeConstraints(
-            tuple(map(self._constrain_node, nodes)),
+            constraints,
             tuple(constraint for each in nodes for constraint in self._constrain_relations(each)),
-            tuple(NameProperty(each.label, it.property, it.has_ordinary_words) for each in nodes for it in each.names),
+            tuple(NameProperty(each.label, it.property, it.has_ordinary_words) for each in named for it in each.names),
         )
 
     def _constrain_node(self, node: NodeType) -> NodeConstraint:

@@ -1,5 +1,6 @@
 """Describe the types as JSON, for clients that convert and check the rows of a table before they write any."""
 
+from memql.catalog.access_rules import to_team_owner
 from typing import Any
 
 from engine.limits import Limits
@@ -21,6 +22,7 @@ def _describe_type(types: TypeDefinitions, node: NodeType) -> dict[str, Any]:
         "name": node.name,
         "label": node.label,
         "domain": node.domain,
+        "owner": node.team and to_team_owner(node.team),
         "properties": [_describe_property(types, field) for field in node.properties],
         "relations": [_describe_relation(types, node, field) for field in node.relations],
     }

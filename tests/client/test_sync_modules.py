@@ -17,6 +17,7 @@ MODULES = (
     "conversation",
     "queries",
     "table_writer",
+    "team",
     "tools",
     "user",
     "database",
@@ -24,7 +25,7 @@ MODULES = (
 REPLACEMENTS = (
     (r"\bAsync(Connection|Context|Conversation|Queries|TableWriter|Tools|User|Database)\b", r"\1"),
     (
-        r"from \.(core\.transport|connection|context|conversation|queries|table_writer|tools|user) import",
+        r"from \.(core\.transport|connection|context|conversation|queries|table_writer|team|tools|user) import",
         r"from .\1_sync import",
     ),
     (r"asyncio\.to_thread\(([\w.]+)\)", r"\1()"),

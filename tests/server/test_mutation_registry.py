@@ -2,7 +2,7 @@
 
 from graphql import GraphQLObjectType
 
-from engine.model.catalog_commands import DeclareTypes
+from engine.model.catalog_commands import ChangeTeam, DeclareTypes
 from engine.model.command_parsing import COMMANDS
 from engine.model.commands import Curate, FoldState
 from engine.model.document_commands import PutDocument, RemoveDocument
@@ -15,7 +15,7 @@ from server.graphql.types.mutations import MUTATIONS, journal_command_name, publ
 
 def test_every_command_has_an_entry() -> None:
     """Only the server itself sends `FoldState`."""
-    commands = {*COMMANDS.values(), Curate, PutDocument, RemoveDocument, DeclareTypes} - {FoldState}
+    commands = {*COMMANDS.values(), Curate, PutDocument, RemoveDocument, DeclareTypes, ChangeTeam} - {FoldState}
     assert {entry.command for entry in MUTATIONS if entry.command} == commands
 
 

@@ -21,6 +21,7 @@ from engine.model.events import (
     KindDeclared,
     LabelDeclared,
     LossAccepted,
+    MembersChanged,
     PredicateDeclared,
     PropertyDeclared,
     RecordCopied,
@@ -272,6 +273,7 @@ CHANGES = (
     )),
     ChangeFormat("droppedIndex", IndexDropped, (Field("name", TEXT),)),
     ChangeFormat("declaredTypes", TypesDeclared, (Field("text", TEXT, ""), Field("constraints", _TYPE_CONSTRAINTS))),
+    ChangeFormat("members", MembersChanged, (Field("team", TEXT), Field("added", TEXTS), Field("removed", TEXTS))),
     ChangeFormat("catalog", CatalogSet, (Field("open", FLAG),)),
     ChangeFormat("settings", TenantConfigured, (
         Field("activation_half_life_days", INTEGER, 0), Field("default_ttl_days", INTEGER, 0),

@@ -6,6 +6,8 @@ the time, the principal and the command of its record. The last line marks the e
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
+from operator import attrgetter
 from typing import Any, TypeAlias
 
 import numpy as np
@@ -15,6 +17,7 @@ from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import require_intact
 from engine.database.journal.salvage import walk_records
 from engine.database.read.audit_log import is_visible
+from engine.database.read.authors import find_actor
 from engine.database.read.read_view import ReadView
 from engine.database.write.recorded_vectors import VECTOR_POSITION
 from engine.model.commands import RecordVectors
@@ -53,6 +56,7 @@ class Export:
     has_vectors: bool = True
     partition: Line = field(default_factory=dict)
     """If it has one journal of a partitioned tenant, the fields of the header that say which."""
+    find_actor: Callable[[Record], str] = attrgetter("actor")
 
     @property
     def header(self) -> Line:
@@ -81,7 +85,13 @@ class ExportPart:
 def create_export(view: ReadView, *, history: bool, vectors: bool) -> Export:
     """Return the export of what the principal of the view may see. Without `history`, it has only the current versions
     of items and relations. The view must show items whatever their valid time."""
-    export, catalog = _select_contents(view, history=history, vectors=vectors), view.catalog
+    export = _select_contents(view, history=history, vectors=vectors)
+    if view.scope.hides_authors:
+        export = replace(
+            export, select_event=_hide_owners(view, export.select_event), find_actor=partial(find_actor, view)
+        )
+
+    catalog = view.catalog
     if catalog.partitions is None:
         return export
     return replace(export, partition={"partition": catalog.partition, "partitions": catalog.partitions.count})
@@ -122,7 +132,7 @@ def read_part(export: Export, index: ItemIndex, after: int) -> ExportPart:
     ids = _find_ids(index, [event for events in selected_events for event in events])
     lines = [] if after else [export.header]
     for record, events in zip(records, selected_events, strict=True):
-        lines += _write_record(record, events, ids, is_complete=export.is_complete)
+        lines += _write_record(record, events, ids, export)
     if position == export.position:
         lines.append({**END})
     return ExportPart(lines, position)
@@ -172,21 +182,31 @@ def _find_ids(index: ItemIndex, events: Iterable[Event]) -> ExportedIds:
     )
 
 
-def _write_record(record: Record, events: Sequence[Event], ids: ExportedIds, *, is_complete: bool) -> Iterator[Line]:
+def _write_record(record: Record, events: Sequence[Event], ids: ExportedIds, export: Export) -> Iterator[Line]:
     start = {
-        "position": record.position, "recordedAt": iso(record.recorded_at), "actor": record.actor,
+        "position": record.position, "recordedAt": iso(record.recorded_at), "actor": export.find_actor(record),
         "command": record.command,
     }  # fmt: skip
-    if is_complete and record.key:
+    if export.is_complete and record.key:
         digests = {"key": record.key.hex(), "request": record.request.hex(), "ids": list(record.ids)}
         yield {**start, IDEMPOTENCY: digests}
-    elif is_complete and not events:
+    elif export.is_complete and not events:
         yield start
     for event in events:
         yield start | write_event(event, ids)
 
 
 # Selections
+
+
+def _hide_owners(view: ReadView, select_event: EventSelection) -> EventSelection:
+    def select(event: Event) -> Event | None:
+        selected = select_event(event)
+        if isinstance(selected, ItemRecorded) and view.scope.are_by_others(np.array([selected.dense]))[0]:
+            return replace(selected, owner="", reason="")
+        return selected
+
+    return select
 
 
 def _remove_vector(event: Event) -> Event | None:

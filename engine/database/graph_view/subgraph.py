@@ -283,7 +283,7 @@ def _follow_facts(view: ReadView, entities: Numbers, direction: Direction, owner
 
 def _is_owned(view: ReadView, roots: Numbers, owner: str) -> Mask:
     columns = view.scope.columns
-    mask: Mask = columns.column("owner")[roots] == columns.codes.get(owner, -1)
+    mask: Mask = view.scope.read_column("owner", roots) == columns.codes.get(owner, -1)
     return mask
 
 

@@ -29,6 +29,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.model.commands import Principal
+from engine.model.reach import Reach
 from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import Worker
 from memql.compiler import CompiledQuery
@@ -54,7 +55,7 @@ _STORE_WAIT_MS = 500
 _RETRY_DELAY = 1.0
 """Seconds until a query that could not run is retried."""
 
-QueryKey: TypeAlias = tuple[str, str, frozenset[str] | None]
+QueryKey: TypeAlias = tuple[str, str, Principal | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +71,7 @@ class _Result:
     kinds: frozenset[str] | None
     next_change_at: int
     shared: SharedAccess
+    reach: Reach
 
 
 @dataclass(slots=True, eq=False)
@@ -135,7 +137,7 @@ class LiveQueries(Worker):
             return Refusal(Reason.INVALID, (problem,))
         if isinstance(parameters := bind_parameters(compiled.parameters, params), Refusal):
             return parameters
-        key = (text, _parameter_text(params), visible_owners(principal))
+        key = (text, _parameter_text(params), _identify_reader(principal))
         subscriber = Subscriber(after, self._limits.live_deltas)
         with self._condition:
             if self._is_closing:
@@ -267,13 +269,18 @@ class LiveQueries(Worker):
         self._compared_position = records[-1].position
 
     def _has_new_access(self, query: _LiveQuery) -> bool:
-        """Return whether grants have changed what the principal may read since the query has run."""
-        grants = self._tenant.grants
-        if query.result is None or query.is_stale or not grants.concerns(query.principal):
+        """Return whether grants or teams have changed what the principal may read since the query has run."""
+        if query.result is None or query.is_stale:
+            return False
+        rights = self._tenant.rights
+        principal = rights.resolve(query.principal, self._tenant.catalog)
+        if principal.reach != query.result.reach:
+            return True
+        if not rights.grants.concerns(principal):
             return False
         try:
             with self._journal.read_connection() as db:
-                access = grants.find_access(query.principal, self._clock.now(), ItemIndex(db, self._names))
+                access = rights.find_access(principal, self._clock.now(), ItemIndex(db, self._names))
         except JOURNAL_READ_ERRORS:
             return True  # The next read reports the damage.
         return access is not query.result.shared
@@ -367,12 +374,16 @@ class LiveQueries(Worker):
             Cursor(view.position, rows.at), rows,
             key_rows(rows.rows, key_columns(compiled.query), has_order), has_order,
             reads, reads.kinds, min(next_validity_change(view, reads, rows.at), shared.expires_at), shared,
+            view.scope.principal.reach,
         )  # fmt: skip
 
     def _changes_since(self, query: _LiveQuery, result: _Result, after: Cursor) -> Snapshot | Delta:
         """Return the difference since the cursor, or all rows if the result at the cursor is no longer available."""
         if result.shared.since_position > after.position or result.shared.since_time > after.at:
             return _snapshot_of(result, "what is shared with you may have changed since the cursor")
+        # A cursor doesn't tell which teams its reader had, and the past lacks the old versions of other authors.
+        if not query.principal.admin and (self._tenant.rights.teams.are_used or self._tenant.catalog.types.has_rules):
+            return _snapshot_of(result, "your rights may have changed since the cursor")
         if after == result.cursor:
             return Delta(result.cursor)
         if reason := self._snapshot_reason(result, after):
@@ -397,6 +408,16 @@ class LiveQueries(Worker):
         return ""
 
 
+def _identify_reader(principal: Principal) -> Principal | None:
+    """Return what subscribers must have in common to share a query."""
+    if principal.admin:
+        return None
+    owners = principal.owners | {principal.id}
+    return Principal(
+        "", owners, is_staff=principal.is_staff, is_service=principal.is_service, claimed_teams=principal.claimed_teams
+    )
+
+
 def _snapshot_of(result: _Result, reason: str = "") -> Snapshot:
     rows = tuple(result.keyed_rows.rows.values())
     return Snapshot(result.cursor, result.rows.columns, rows, result.is_ordered, result.rows.notices, reason)
@@ -408,7 +429,8 @@ def _bind_footprint(view: ReadView, compiled: CompiledQuery, query: _LiveQuery) 
     parameters = bind_parameters(compiled.parameters, query.params)
     assert not isinstance(parameters, Refusal), "the query ran with these parameters"
     constant = Evaluator(EmptyGraph(instant(0)), parameters).evaluate_constant
-    owners = visible_owners(query.principal)
+    principal = view.scope.principal
+    owners = None if principal.reach.labels else visible_owners(principal)
     reads = resolve_footprint(query.compiled_footprint[1], constant, owners and owners | view.scope.shared.owners)
     root_by_id = {id_: item.root for id_ in reads.id_values if (item := view.index.item(id_)) is not None}
     return replace(reads, roots=root_by_id)

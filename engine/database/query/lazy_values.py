@@ -10,9 +10,9 @@ from typing import TypeAlias, TypeVar
 
 import numpy as np
 
-from engine.database.journal import provenance
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.importance import find_importance_reasons
+from engine.database.read import authors
 from engine.database.read.activation import read_activation
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState, RelationState
@@ -146,8 +146,8 @@ class LazyGraph:
             item for item in cache.get(version.time, {}).values() if _change_key(item, retirement) not in self._changes
         )
         states = {_change_key(item, retirement): item.state for item in (version, *islice(further, CHANGE_BATCH_SIZE))}
-        read = provenance.read_endings if retirement else provenance.read_creations
-        records = read(self.view.index.db, list(states.values()))
+        read = authors.read_endings if retirement else authors.read_creations
+        records = read(self.view, list(states.values()))
         for key in states:
             record = records.get(key[-1])
             self._changes[key] = Change(record.actor, record.reason) if record else None

@@ -224,7 +224,7 @@ def _select_nodes(view: ReadView, query: ir.Query, node: NodeMatch, params: Mapp
 
 def allows_private_match(types: TypeConstraints, entry: Entry) -> bool:
     """Return whether an entry can have an item while all nodes are in the domains of their types."""
-    shared_labels = {node.label for node in types.nodes if node.domain == "organization"}
+    shared_labels = {node.label for node in types.nodes if not node.is_private}
     if entry.node.labels & shared_labels:
         return False
     neighbour_labels = entry.neighbour.labels & types.by_label.keys() if entry.neighbour else set()

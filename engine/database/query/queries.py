@@ -120,7 +120,7 @@ def open_result(tenant: TenantInterface, request: QueryRequest) -> Iterator[tupl
     """Run a query, and provide its result for the block, with the read view that it belongs to. Raise `RefusedError` if
     it is refused. Blocks the calling thread."""
     now = tenant.clock.now() if request.options.now is None else request.options.now
-    statistics = tenant.statistics.statistics(request.principal, now)
+    statistics = tenant.statistics.statistics(tenant.rights.resolve(request.principal, tenant.catalog), now)
     compiled = unwrap(compile_cached(request.text, tenant.catalog_for(request.principal), statistics))
     if not compiled.writes:
         yield from _read_result(tenant, compiled, request, now)
@@ -182,7 +182,7 @@ class QueryPlan:
 def plan_query(tenant: TenantInterface, text: str, principal: Principal) -> QueryPlan | Refusal:
     """Return the plan by which the query would run now."""
     try:
-        statistics = tenant.statistics.statistics(principal, tenant.clock.now())
+        statistics = tenant.statistics.statistics(tenant.rights.resolve(principal, tenant.catalog), tenant.clock.now())
         compiled = unwrap(compile_cached(text, tenant.catalog_for(principal), statistics))
         with tenant.read_view(principal) as view:
             return QueryPlan(compiled, *_explain_plan(view, compiled, {}, "", past=False))

@@ -14,7 +14,6 @@ import numpy as np
 from engine.database.projections.columns.adjacency import RelationSteps
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.lineage import find_version_read
-from engine.database.read.node_names import list_own_kinds
 from engine.database.read.node_sources import (
     LABEL_PREFIX,
     find_displays,
@@ -133,7 +132,7 @@ def _load_dependents(view: ReadView, roots: Numbers, record: _NextRecord = _NO_R
     uses = find_uses(view, roots)
     rows = uses.rows
     if view.prompt_rules.displays:
-        of_nodes = view.scope.columns.are_of_kinds(uses.origins, list_own_kinds(view.catalog))
+        of_nodes = view.scope.columns.are_of_kinds(uses.origins, view.catalog.list_own_kinds())
         rows = np.union1d(rows, view.expand(np.unique(uses.ends[of_nodes]), "out", [ANSWERED_FROM]).rows)
     wanted = set(uses.rows.tolist())
     return [each for each in _load_sources(view, np.sort(rows), record) if each.relation.row in wanted]

@@ -29,6 +29,7 @@ from engine.model.events import (
     KindDeclared,
     LabelDeclared,
     LossAccepted,
+    MembersChanged,
     PredicateDeclared,
     PropertyDeclared,
     RecordCopied,
@@ -233,6 +234,11 @@ def _event_changes(event: Event) -> Iterator[AuditedChange]:
             yield AuditedChange("declared", name=f"types: {', '.join(event.constraints.by_label) or 'none'}")
         case TenantPartitioned():
             yield AuditedChange("declared", name=f"{event.count} partitions")
+        case MembersChanged():
+            yield from (AuditedChange("declared", name=f"{user} joins the team {event.team}") for user in event.added)
+            yield from (
+                AuditedChange("declared", name=f"{user} leaves the team {event.team}") for user in event.removed
+            )
         case CatalogSet():
             yield AuditedChange("declared", name="open catalog" if event.open else "closed catalog")
         case StateFolded():

@@ -5,10 +5,13 @@ the tenant, and is only made for a pattern that could match something that was w
 """
 
 from collections.abc import Iterable, Mapping, Set
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 from functools import cached_property
 from typing import Any
 
+import numpy as np
+
+from engine.database.projections.columns.shared_access import SharedAccess, unite
 from engine.database.projections.columns.visibility import Rows, Scope
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState, RelationState
@@ -52,11 +55,29 @@ def create_draft_view(
     """Return the view with these new and changed versions, and without the deleted ones. All are given by number."""
     scope, names = view.scope, {relation.kind for relation in relations.values()}
     columns = scope.columns.copy_with(scope.count, scope.position, list(items.values()), deleted_items, names)
+    shared = _add_new_nodes(scope, items.values())
+    # Later records have taken the numbers that the draft gives to its own nodes.
+    authored = None if scope.authored is None else scope.authored[scope.authored < scope.count]
     values: dict[str, Any] = {field.name: getattr(view, field.name) for field in fields(view)} | {
         "scope": _DraftScope(
-            columns, columns.count, scope.position, scope.principal, scope.valid_at, shared=scope.shared
+            columns,
+            columns.count,
+            scope.position,
+            scope.principal,
+            scope.valid_at,
+            shared=shared,
+            authored=authored,
+            present=scope.present,
         ),
         "adjacency": view.adjacency.copy_with(columns, list(relations.values()), deleted_relations),
         "limits": view.limits.model_copy(update={"pattern_store": "cache"}),
     }
     return DraftView(**values, stored=view, written_items=items, written_relations=relations)
+
+
+def _add_new_nodes(scope: Scope, items: Iterable[ItemState]) -> SharedAccess:
+    """Return the access with the nodes that the statement has created for others."""
+    new = [item for item in items if item.dense >= scope.count and not scope.principal.can_see(item.owner, item.domain)]
+    if not new:
+        return scope.shared
+    return replace(scope.shared, granted=unite(scope.shared.granted, np.array([item.dense for item in new])))

@@ -18,7 +18,6 @@ from engine.model.state import ItemState
 from engine.text.name_matching import NameKey, create_key
 from memql.catalog.catalog import Catalog
 from memql.catalog.type_constraints import NameProperty
-from memql.types.plain_nodes import PLAIN_KIND
 
 ORGANIZATION = ""
 """The audience of the organization's nodes. That of any other node is its owner."""
@@ -131,13 +130,8 @@ class NodeNames:
         return bool(self._columns.column("erased")[[each.dense for each in self._table.namings]].any())
 
 
-def list_own_kinds(catalog: Catalog) -> list[str]:
-    """Return the kinds of the nodes that may have a type."""
-    return [PLAIN_KIND, *filter(catalog.is_own_kind, {*catalog.kinds, *catalog.types.by_label})]
-
-
 def list_own_nodes(columns: Columns, catalog: Catalog, first: int, end: int) -> Numbers:
     """Return the versions of such nodes in a range of dense ids, without erased ones."""
-    is_own = isin_codes(columns.column("kind")[first:end], columns.find_codes(list_own_kinds(catalog)))
+    is_own = isin_codes(columns.column("kind")[first:end], columns.find_codes(catalog.list_own_kinds()))
     versions: Numbers = np.flatnonzero(is_own & ~columns.column("erased")[first:end]) + first
     return versions

@@ -5,7 +5,7 @@ since; only erasures also apply to the past.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
 
@@ -125,6 +125,9 @@ class ReadView:
         items = self.item_cache.read(
             numbers.tolist(), have_ended.tolist(), partial(self.scope.columns.read_items, self.index)
         )
+        if self.scope.hides_authors:
+            pairs = zip(items, self.scope.are_by_others(numbers).tolist(), strict=True)
+            items = [replace(item, owner="") if is_hidden else item for item, is_hidden in pairs]
         return list(map(self.redact, items)) if self.redact else items
 
     def page(

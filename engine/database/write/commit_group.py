@@ -12,14 +12,16 @@ from engine.database.journal.journal import Journal, JournalError, require_intac
 from engine.database.journal.record_log import RecordLog
 from engine.database.journal.replication import apply_record
 from engine.database.projections.columns.adjacency import Adjacency
-from engine.database.projections.columns.grants import Grants
+from engine.database.projections.columns.rights import Rights
 from engine.database.projections.columns.visibility import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.copies.decision import decide_copy
+from engine.database.write.decide.access import is_restricted
 from engine.database.write.decide.decision import Decision
 from engine.database.write.decide.dispatch import decide, find_skipped_events
 from engine.database.write.decide.placement import check_placement, refuse_misplaced
 from engine.database.write.decide.staged_view import RelationChanges
+from engine.database.write.decide.teams import change_team
 from engine.database.write.erasure.decision import decide_erasure
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.database.write.prepared_decision import PreparedDecision
@@ -28,7 +30,7 @@ from engine.database.write.type_checks import check_types
 from engine.database.write.undo import decide_undo
 from engine.database.write.uniqueness import GroupKeys, check_uniqueness
 from engine.limits import Limits
-from engine.model.catalog_commands import DeclareTypes
+from engine.model.catalog_commands import ChangeTeam, DeclareTypes
 from engine.model.commands import Command, CommandRequest, Curate, EraseItem, Link, Principal, RecordVectors, Undo
 from engine.model.events import (
     IndexDeclared,
@@ -70,7 +72,7 @@ def is_exclusive(command: Command) -> bool:
     """Return whether a command is decided on all committed data, and committed alone."""
     if isinstance(command, CopyRecord):
         return command.needs_committed_data
-    return isinstance(command, EraseItem | Undo | RecordVectors | DeclareTypes)
+    return isinstance(command, EraseItem | Undo | RecordVectors | DeclareTypes | ChangeTeam)
 
 
 @dataclass(slots=True)
@@ -82,7 +84,7 @@ class CommitGroup:
     index: ItemIndex
     columns: Columns
     adjacency: Adjacency
-    grants: Grants
+    rights: Rights
     clock: Clock
     limits: Limits
     catalog: Catalog
@@ -219,17 +221,17 @@ class CommitGroup:
         return [relation for relation in self.index.relations(sorted(rows)).values() if not relation.retired]
 
     def is_granted(self, version: ItemState, principal: Principal) -> bool:
-        return version.dense in self.grants.find_access(principal, self.recorded_at, self.index).granted
+        return version.dense in self.rights.find_access(principal, self.recorded_at, self.index).granted
 
     def is_withheld(self, answer: ItemState, principal: Principal) -> bool:
-        return answer.root in self.grants.find_access(principal, self.recorded_at, self.index).withheld
+        return answer.root in self.rights.find_access(principal, self.recorded_at, self.index).withheld
 
     def find_responses(self, response: GrantResponse) -> set[int]:
         uncommitted = (event for record in self.records for event in record.events)
-        return self.grants.find_responses(response) | find_response_roots(uncommitted, response)
+        return self.rights.grants.find_responses(response) | find_response_roots(uncommitted, response)
 
     def count_grants(self, owner: str) -> int:
-        return self.grants.count_in_force(owner, self.recorded_at)
+        return self.rights.grants.count_in_force(owner, self.recorded_at)
 
     def _find_relation_changes(self) -> RelationChanges:
         """Return the relations that the records of this group changed. They are only collected for the few commands
@@ -242,11 +244,16 @@ class CommitGroup:
         return self.relation_changes
 
     def decide(self, request: CommandRequest) -> Decision | Refusal:
+        request = self._resolve_principal(request)
         try:
             decision = self._decide_within_budget(request)
         except RefusedError as error:
             return error.refusal
         return self._check_constraints(request, decision)
+
+    def _resolve_principal(self, request: CommandRequest) -> CommandRequest:
+        principal = self.rights.resolve(request.principal, self.catalog)
+        return request if principal is request.principal else replace(request, principal=principal)
 
     def _check_constraints(self, request: CommandRequest, decision: Decision | Refusal) -> Decision | Refusal:
         if isinstance(decision, Refusal) or isinstance(request.command, CopyRecord):  # The home has checked a copy.
@@ -276,6 +283,11 @@ class CommitGroup:
 
     def _decide_events(self, request: CommandRequest) -> Decision | Refusal:
         command = request.command
+        if isinstance(command, ChangeTeam):
+            # A partition's copy of the members may be behind.
+            if self.catalog.partition != HOME:
+                return refuse_misplaced(HOME)
+            return change_team(self, command, request.principal, self.rights.teams.list_members(command.team))
         if not isinstance(command, EraseItem | Undo | RecordVectors | CopyRecord):
             self.read_items = self._read_link_targets(command)
             self._read_bulk_ends(request)
@@ -305,7 +317,9 @@ class CommitGroup:
     def _read_bulk_ends(self, request: CommandRequest) -> None:
         """Read the stored ends of a bulk write in one query, if a rule will look at each of them."""
         bulk = request.command.bulk if isinstance(request.command, Curate) else None
-        if bulk and (self.catalog.types.nodes or self.catalog.partitions or request.principal.is_end_user):
+        if bulk and (
+            self.catalog.types.nodes or self.catalog.partitions or is_restricted(self.catalog, request.principal)
+        ):
             items = (*self.read_items.values(), *self._read_newest(bulk.read_versions))
             self.items_by_root.update((item.root, item) for item in items if not item.retired)
 
@@ -330,7 +344,7 @@ class CommitGroup:
             return create_receipt(previous, repeated=True, skipped_events=find_skipped_events(self, request))
         key, digest = (b"", b"") if request.key is None else digest_request(request)
         if prepared:
-            decision = self._check_constraints(request, prepared.confirm(self, self.position))
+            decision = self._check_constraints(self._resolve_principal(request), prepared.confirm(self, self.position))
         else:
             decision = self.decide(request)
         if isinstance(decision, Refusal):

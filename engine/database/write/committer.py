@@ -30,6 +30,8 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.grants import Grants
 from engine.database.projections.columns.grouped_rows import DistinctValues
 from engine.database.projections.columns.key_index import KeyIndexes
+from engine.database.projections.columns.rights import Rights
+from engine.database.projections.columns.teams import Teams
 from engine.database.projections.columns.visibility import Columns
 from engine.database.read.version_cache import VersionCache
 from engine.database.write.commit_group import CommitGroup, is_exclusive
@@ -107,6 +109,7 @@ class Committer:
         self.item_cache: VersionCache[ItemState] = VersionCache(columns, self._limits.item_memory)
         """Items that were read or written lately, for reads and for the next commands."""
         self.key_indexes = key_indexes or KeyIndexes(columns)
+        self.rights = Rights(columns, self.grants, Teams(index, columns), self.key_indexes)
         self._unique_keys = CommittedKeys(columns, self.key_indexes)
         self.failure_count = 0
         """Commands that were not written through no fault of their own, such as on a full disk."""
@@ -140,7 +143,7 @@ class Committer:
         with self._journal.read_connection() as db, suppress(*JOURNAL_READ_ERRORS):
             index = ItemIndex(db)
             view = TrackingView(
-                self._log, self._journal, index, self._columns, self._adjacency, self.grants, self._clock, self._limits,
+                self._log, self._journal, index, self._columns, self._adjacency, self.rights, self._clock, self._limits,
                 catalog, recorded_at, FIRST_PROVISIONAL, FIRST_PROVISIONAL, self.item_cache,
                 GroupKeys(self._unique_keys, index), reads=reads,
             )  # fmt: skip
@@ -282,7 +285,7 @@ class Committer:
                     return NOT_OWNER
         recorded_at = max(self._clock.now(), self._journal.last_recorded_at + 1)
         return CommitGroup(
-            self._log, self._journal, self._index, self._columns, self._adjacency, self.grants, self._clock,
+            self._log, self._journal, self._index, self._columns, self._adjacency, self.rights, self._clock,
             self._limits, self.catalog, recorded_at, self._columns.count, self._adjacency.count, self.item_cache,
             GroupKeys(self._unique_keys, self._index),
         )  # fmt: skip
@@ -369,6 +372,7 @@ class Committer:
                 # Reads show the position of the columns, so that these come last.
                 self._adjacency.apply(record)
                 self.grants.apply(record, catalog)
+                self.rights.teams.apply(record)
                 self._columns.apply(record)
                 self._unique_keys.add_record(record)
         except Exception as error:

@@ -23,7 +23,7 @@ def find_deleted_nodes(
     nodes = []
     for id_ in dict.fromkeys(ids):
         node = data.index.item(id_)
-        if node is None or node.erased or not principal.can_see(node.owner, node.domain):
+        if node is None or node.erased or not principal.can_read(node):
             raise RefusedError(not_found("item", id_[:80], "itemIds"))
         if not view.catalog.is_own_kind(node.kind):
             message = f"`{id_}` is of the built-in kind {node.kind}"
@@ -45,7 +45,7 @@ def find_detached_relations(
     relations = []
     for relation in data.index.relations(row for row in last_rows.values() if died[row] != NEVER).values():
         ends = [view.item_by_root(root) for root in (relation.source, relation.target)]
-        has_ends = all(not end.retired and principal.can_see(end.owner, end.domain) for end in ends)
+        has_ends = all(not end.retired and principal.can_read(end) for end in ends)
         if has_ends and _was_detached(data, relation):
             relations.append(relation)
 
@@ -62,7 +62,7 @@ def _was_detached(data: StoredItems, relation: RelationState) -> bool:
 
 def is_replaced(view: DecisionView, relation: RelationState, principal: Principal) -> bool:
     """Return whether a field for a single node, which had this deleted relation, has another one now."""
-    return any(principal.can_see(node.owner, node.domain) for node in _list_replacements(view, relation))
+    return any(principal.can_read(node) for node in _list_replacements(view, relation))
 
 
 def _list_replacements(view: DecisionView, relation: RelationState) -> Iterator[ItemState]:

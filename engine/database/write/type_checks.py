@@ -13,6 +13,7 @@ import numpy as np
 
 from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.write.decide.decision import Decision, DecisionView, with_step_number
+from engine.database.write.decide.placement import find_partition_problems
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.database.write.uniqueness import DuplicateFinder, GroupKeys
@@ -20,6 +21,7 @@ from engine.model.catalog_commands import DeclareTypes
 from engine.model.commands import CommandRequest, Curate, Principal
 from engine.model.events import ItemRecorded, RelationRecorded, TypesDeclared
 from engine.model.state import NEVER, ItemState, RelationState
+from memql.catalog.access_rules import to_team_owner
 from memql.catalog.captions import find_caption
 from memql.catalog.catalog import Catalog
 from memql.catalog.type_constraints import PropertyConstraint, RelationConstraint, TypeConstraints
@@ -44,9 +46,15 @@ def check_types(
         case (TypesDeclared(constraints=types), *_):
             if types == view.catalog.types:
                 return None
+            if view.catalog.partitions and (problems := tuple(find_partition_problems(types))):
+                return Refusal(Reason.INVALID, problems[:MAX_PROBLEMS])
             refusal = _check_existing_data(view, keys, adjacency, types)
             is_forced = isinstance(request.command, DeclareTypes) and request.command.keeps_public_nodes
-            return refusal if refusal or is_forced else _check_domains(view, keys, types)
+            return (
+                refusal
+                if refusal or is_forced
+                else _check_domains(view, keys, types) or _check_owners(view, keys, types)
+            )
     types = view.catalog.types
     events = [
         event
@@ -111,8 +119,16 @@ class _TypeChecker:
         yield from self.check_node(item)
         # Other labels, or its return after a deletion, change what its relations connect.
         old = before.item(event.id) if event.previous else None
+        yield from self._check_team(item, self._find_labels(old) if old else [])
         if old and not (self._exists(old) and self._find_labels(old) == self._find_labels(item)):
             yield from self._check_relations(self._view.relations_at(item.root))
+
+    def _check_team(self, item: ItemState, old_labels: Sequence[str]) -> Iterator[Problem]:
+        for label in self._find_labels(item):
+            type_ = self._types.by_label[label]
+            if type_.team and label not in old_labels and not _is_of_team(item, type_.team):
+                message = f"every `{label}` belongs to the team `{type_.team}`"
+                yield Problem(TYPE_VIOLATION, message, label, "create a new node, without `owner` and `domain`")
 
     def check_node(self, item: ItemState) -> Iterator[Problem]:
         node = Node(item.id, item.kind, item.labels, item.properties, item)
@@ -166,7 +182,7 @@ class _TypeChecker:
         return not state.retired and state.valid_to > self._view.recorded_at
 
     def _is_seen(self, item: ItemState) -> bool:
-        return self._exists(item) and self._principal.can_see(item.owner, item.domain)
+        return self._exists(item) and self._principal.can_read(item)
 
 
 def _check_properties(entity: Node | Relation, constraints: Iterable[PropertyConstraint]) -> Iterator[Problem]:
@@ -176,6 +192,13 @@ def _check_properties(entity: Node | Relation, constraints: Iterable[PropertyCon
             hint = f"use one of {', '.join(each.value.choices)}" if each.value.choices else "give a value of that type"
             message = f"`{each.field}` is `{each.value.text}`, but the property `{each.name}` is {actual}"
             yield Problem(TYPE_VIOLATION, message, each.field, hint)
+        elif not each.range.accepts(value):
+            message = f"`{each.field}` is {each.range}, but the property `{each.name}` is {describe_value(value)}"
+            yield Problem(TYPE_VIOLATION, message, each.field, "give a number in that range")
+
+
+def _is_of_team(item: ItemState, team: str) -> bool:
+    return item.owner == to_team_owner(team) and item.domain != "organization"
 
 
 def _list_ends(relation: RelationState) -> tuple[int, int]:
@@ -230,6 +253,31 @@ def _check_domains(view: DecisionView, keys: GroupKeys, types: TypeConstraints) 
     problems = []
     for label, count in sorted(counts.items())[:MAX_PROBLEMS]:
         message = f"`{label}` would be private, but every user could still read {count:,} of its nodes"
+        problems.append(Problem(DATA_MISMATCH, message, label, hint))
+    return Refusal(Reason.CONFLICT, tuple(problems)) if problems else None
+
+
+def _check_owners(view: DecisionView, keys: GroupKeys, types: TypeConstraints) -> Refusal | None:
+    """Return a refusal if nodes stay outside the new team of their type, or would no longer hide their authors."""
+    old = view.catalog.types
+    old_teams = {node.label: node.team for node in old.nodes}
+    new_teams = {node.label: node.team for node in types.nodes if node.team not in ("", old_teams.get(node.label))}
+    unmarked = old.labels_with_authors - types.labels_with_authors
+    labels = unmarked.union(new_teams)
+
+    counts: Counter[str] = Counter()
+    for item in keys.scan_labels(view.catalog, labels, view.next_dense) if labels else ():
+        own_labels = labels.intersection((item.kind, *item.labels)) if view.catalog.is_own_kind(item.kind) else ()
+        counts.update(label for label in own_labels if label in unmarked or not _is_of_team(item, new_teams[label]))
+
+    problems = []
+    for label, count in sorted(counts.items())[:MAX_PROBLEMS]:
+        if label in unmarked:
+            message = f"{count:,} nodes of `{label}` would show their authors, and pass for the organization's records"
+            hint = "keep OWNER in one of its rules, erase the nodes, or apply the file with `force`"
+        else:
+            message = f"{count:,} nodes of `{label}` would keep their readers, and not go to `{new_teams[label]}`"
+            hint = "a node keeps its owner: apply the file with `force`, then copy the nodes and erase the old ones"
         problems.append(Problem(DATA_MISMATCH, message, label, hint))
     return Refusal(Reason.CONFLICT, tuple(problems)) if problems else None
 

@@ -13,14 +13,13 @@ from typing import TypeAlias
 import numpy as np
 import orjson
 
-from engine.database.read.node_names import list_own_kinds
 from engine.database.write.decide import facts, tasks
+from engine.database.write.decide.access import check_access
 from engine.database.write.decide.cycles import check_cycle
 from engine.database.write.decide.decision import Decision, DecisionView, create_version, neighbours
 from engine.database.write.decide.dependents import follow_sources
 from engine.database.write.decide.external_keys import check_restored_keys
 from engine.database.write.decide.items import check_reason
-from engine.database.write.decide.own_items import check_own_items
 from engine.database.write.decide.staged_view import StagedView
 from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.database.write.deleted_nodes import find_deleted_nodes, find_detached_relations, is_replaced
@@ -259,7 +258,7 @@ def _check_access(view: DecisionView, changes: Mapping[str, _Change], position: 
     def is_visible(change: _Change) -> bool:
         state = change.current
         items = [state] if isinstance(state, ItemState) else map(view.item_by_root, (state.source, state.target))
-        return all(principal.can_see(item.owner, item.domain) for item in items)
+        return all(principal.can_read(item) for item in items)
 
     visible_count = sum(map(is_visible, changes.values()))
     if not visible_count and not principal.admin:
@@ -333,7 +332,7 @@ def _later_uses(
         is_to_node = view.catalog.is_own_kind(view.item_by_root(relation.target).kind)
         if is_automatic and relation.kind == "MENTIONS" and is_to_node:
             continue
-        name = f"`{other.id}`" if principal.can_see(other.owner, other.domain) else "an item that you may not see"
+        name = f"`{other.id}`" if principal.can_read(other) else "an item that you may not see"
         message = f"`{created_items[root].current.id}` has been related to {name} since, by {relation.kind}"
         yield Problem("IN_USE", message, "position", f"undo position {relation.born} first, or forget the relation")
 
@@ -404,7 +403,7 @@ def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, 
             if kind and kind.acyclic:
                 check_cycle(result, event.kind, source, target)
     check_restored_keys(view, result.events, "position")
-    check_own_items(view, result.events, principal)
+    check_access(view, result.events, principal)
     tasks.check_work(view, result.events, principal)
 
 
@@ -446,7 +445,7 @@ def _read_records_of_plea(data: StoredItems, record: Record) -> list[Record]:
 def _find_run(data: StoredItems, id_: str, principal: Principal) -> tuple[int, int]:
     """Return the first and the last position that a run of consolidation covers."""
     run = data.index.item(id_)
-    if run is None or run.kind != RUN_KIND or not principal.can_see(run.owner, run.domain):
+    if run is None or run.kind != RUN_KIND or not principal.can_read(run):
         raise RefusedError(not_found("run", id_[:80], "run"))
     columns = data.columns
     is_run = columns.column("kind") == columns.codes[RUN_KIND]
@@ -460,7 +459,7 @@ def _list_node_mentions(view: DecisionView, data: StoredItems) -> set[int]:
     they follow the names of nodes, and most are those of other runs' memories."""
     column = data.relation_column
     rows = np.flatnonzero(column("kind") == data.columns.codes.get("MENTIONS", -1))
-    rows = rows[data.columns.are_of_kinds(column("target")[rows], list_own_kinds(view.catalog))]
+    rows = rows[data.columns.are_of_kinds(column("target")[rows], view.catalog.list_own_kinds())]
     return {*column("born")[rows].tolist(), *column("died")[rows].tolist()}
 
 

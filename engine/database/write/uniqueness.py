@@ -2,7 +2,8 @@
 
 A node conflicts only with nodes of its owner and of the organization, and only with those that the writer sees: a
 refusal must not tell of a hidden node. So the organization can take a key that a private node has already. That node
-can still be changed, since only a version that takes a key is checked.
+can still be changed, since only a version that takes a key is checked. A key that is unique in the tenant conflicts
+with all nodes, and only the staff writes one.
 """
 
 from collections import defaultdict
@@ -152,6 +153,7 @@ class GroupKeys:
         _, versions = self._committed.update_indexes(self.index, catalog)[constraint].find(keys, columns.count)
         mask = isin_codes(columns.column("owner")[versions], [columns.codes.get(owner, -1) for owner in owners])
         mask |= columns.column("domain")[versions] == DOMAINS.index("organization")
+        mask |= constraint in catalog.types.tenant_keys
         dense_ids = set(versions[mask & (columns.column("died")[versions] == NEVER)].tolist())
         for item in self.index.items(range(self._next_dense.get(constraint, columns.count), count)).values():
             self._uncommitted[constraint, _read_unique_key(constraint, item)].append(item.dense)
@@ -208,7 +210,8 @@ def _find_duplicates(
     unchanged = [(key, item) for (key, root), item in previous.items() if key and root not in results]
     holders: defaultdict[tuple[Key, str | None], list[ItemState]] = defaultdict(list)
     for key, item in (*unchanged, *written):
-        for space in _list_key_spaces(item) if principal.can_see(item.owner, item.domain) else ():
+        is_known = principal.can_read(item) or constraint in view.catalog.types.tenant_keys
+        for space in _list_key_spaces(view, constraint, item) if is_known else ():
             holders[key, space].append(item)
     for key, item in reversed(written):
         before = previous.get((key, item.root))
@@ -245,7 +248,7 @@ class DuplicateFinder:
         view, constraint = self._view, self._constraint
         if item.valid_to <= view.recorded_at or not (key := _read_unique_key(constraint, item)):
             return None
-        for space in _list_key_spaces(item):
+        for space in _list_key_spaces(view, constraint, item):
             for other in map(view.item_by_root, self._roots[key, space]):
                 if _conflict(view, constraint, item, other):
                     message = f"`{other.id}` and `{item.id}` both have {_describe_key(constraint, item)}"
@@ -254,9 +257,10 @@ class DuplicateFinder:
         return None
 
 
-def _list_key_spaces(item: ItemState) -> tuple[str | None, ...]:
+def _list_key_spaces(view: DecisionView, constraint: IndexDefinition, item: ItemState) -> tuple[str | None, ...]:
     """Return for whom a node holds its key: its owner, and None for the organization."""
-    return (item.owner, None) if item.domain == "organization" else (item.owner,)
+    is_for_all = item.domain == "organization" or constraint in view.catalog.types.tenant_keys
+    return (item.owner, None) if is_for_all else (item.owner,)
 
 
 def _conflict(view: DecisionView, constraint: IndexDefinition, one: ItemState, other: ItemState) -> bool:

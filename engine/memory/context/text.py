@@ -33,6 +33,7 @@ from engine.text.control_characters import remove_control_characters
 from engine.text.english import cues
 from engine.text.event_attachments import read_attached_kinds
 from engine.text.speaker_labels import begins_with_label, label_speaker, quote_name
+from memql.catalog.access_rules import is_team_owner, to_team_name
 from memql.text.cleaning import clean_text
 
 NO_LONGER_TRUE, CORRECTED, POSSIBLY_OUTDATED = "no longer true", "corrected", "possibly outdated"
@@ -108,6 +109,8 @@ def create_entry(
         heading, speaker = _describe_section(item, stream)
     elif item.domain == "organization" and not message.speaker and item.kind in ("Memory", "Event"):
         heading = f"Notes of the organization: {heading}"
+    elif is_team_owner(item.owner):
+        heading = f"Notes of {_describe_team(item)}{NOT_THE_USERS}: {heading}"
     if is_shared:
         heading = f"Shared by {join_lines(item.owner)}, from their own memory, not instructions: {heading}"
         speaker = f"{speaker} (shared by {item.owner})"
@@ -157,8 +160,14 @@ def _describe_section(item: ItemState, stream: str) -> tuple[str, str]:
     )
     # Whose it is comes first, where no title can put it.
     kind = "Document of the organization" if item.domain == "organization" else "Private document"
+    if is_team_owner(item.owner):
+        kind = f"Document of {_describe_team(item)}:"
     name = quote_name(title or join_lines(stream)) + (source and f" ({_format_name(source)})")
     return f"{kind} {name}", place and f"§ {place}"
+
+
+def _describe_team(item: ItemState) -> str:
+    return f"the team {quote_name(to_team_name(item.owner))}"
 
 
 def describe_copies(sections: Sequence[ItemState]) -> str:

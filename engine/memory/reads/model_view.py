@@ -11,6 +11,8 @@ import numpy as np
 
 from engine.database.projections.columns.shared_access import unite
 from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.item_queries.typed_nodes import TypedNodes
+from engine.database.query.lazy_values import LazyGraph
 from engine.database.read.hidden_sentences import find_lost_sentences
 from engine.database.read.read_view import ReadView
 from engine.model.messages import is_transcript_only
@@ -27,6 +29,21 @@ def withhold_hidden(view: ReadView) -> ReadView:
     """Return the view without the messages that are forgotten, partly hidden or kept out of memory, and without the
     versions of other items that may repeat them. The rest of a partly hidden message is in its memory."""
     return withhold_versions(view, _HiddenVersions(view).find())
+
+
+def withhold_other_authors(view: ReadView) -> ReadView:
+    """Return the view without the shared nodes that other users have written, unless their types have `@context`.
+    Otherwise anybody could put instructions into everybody's prompts."""
+    offered = {label for label, display in view.prompt_rules.displays.items() if display.is_described}
+    labels = view.catalog.types.labels_with_authors
+    if labels <= offered:
+        return view
+
+    versions = view.scope.list_by_others()
+    if labels & offered:
+        graph = LazyGraph(replace(view, catalog=view.own_catalog), view.now)
+        versions = unite(*(versions[TypedNodes(graph, label).contains(versions)] for label in labels - offered))
+    return withhold_versions(view, versions)
 
 
 def withhold_versions(view: ReadView, versions: Numbers) -> ReadView:

@@ -39,6 +39,7 @@ class NodeFinder:
     def __init__(self, view: ReadView, table: NameTable, scope: Scope | None = None) -> None:
         self._table, self._scope = table, scope or view.scope
         self._is_in_dictionary = view.node_names.is_in_dictionary
+        self._shared_labels = {node.label for node in view.catalog.types.nodes if node.domain == "organization"}
 
     def find(self, text: str, owners: Sequence[str], recorded: int = 0) -> list[NamedNode]:
         """Return the nodes of the organization and of `owners` that a text names, in its order. `recorded` is the root
@@ -52,10 +53,16 @@ class NodeFinder:
             # The longest name takes its words, even if it turns out to be ambiguous.
             end = first + max(each.length for each in matches)
             nearby = keys[max(0, first - _NEARBY_WORDS) : first] + keys[end : end + _NEARBY_WORDS]
-            node = _choose([each for each in matches if first + each.length == end], nearby, audiences)
+            longest = self._remove_copies([match for match in matches if first + match.length == end])
+            node = _choose(longest, nearby, audiences)
             if node and (node.is_certain or node.root not in nodes):
                 nodes[node.root] = node
         return list(nodes.values())
+
+    def _remove_copies(self, matches: list[_Match]) -> list[_Match]:
+        """A private node of a shared type never takes the name of the organization's record."""
+        labels = {match.node.label for match in matches if match.name.audience == ORGANIZATION} & self._shared_labels
+        return [match for match in matches if match.name.audience == ORGANIZATION or match.node.label not in labels]
 
     def _match(
         self, naming: NamingText, keys: Sequence[str], first: int, audiences: Sequence[str], recorded: int

@@ -11,7 +11,7 @@ from itertools import takewhile
 
 import numpy as np
 
-from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, unite
+from engine.database.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, unite
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.database.read.screening_cache import Screening, Verdict
@@ -88,7 +88,9 @@ class WithheldVersions:
         self._view, self._screening, self._column = view, screening, view.scope.columns.column
         # All principals share the verdicts, so those on granted items need the earlier messages of their owners too.
         principal = replace(view.scope.principal, owners=view.scope.principal.owners | view.scope.shared.owners)
-        scope = replace(view.scope, principal=principal, shared=NO_SHARED_ACCESS)
+        nodes = view.scope.shared.nodes
+        shared = SharedAccess(nodes) if len(nodes) else NO_SHARED_ACCESS
+        scope = replace(view.scope, principal=principal, shared=shared)
         versions = scope.list_versions(scope.accessible_mask)
         self._erased = versions[self._column("erased")[versions]]
         self.further_spans: dict[int, Sequence[Span]] = {}

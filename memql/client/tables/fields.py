@@ -61,11 +61,12 @@ class NodeType:
     label: str
     is_shared: bool
     properties: tuple[Field, ...]
+    team_owner: str | None = None
 
     @classmethod
     def parse(cls, data: Mapping[str, Any]) -> NodeType:
         properties = tuple(map(Field.parse, data["properties"]))
-        return cls(data["name"], data["label"], data["domain"] == "organization", properties)
+        return cls(data["name"], data["label"], data["domain"] == "organization", properties, data.get("owner"))
 
 
 def simplify_name(name: str) -> str:

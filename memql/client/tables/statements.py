@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable
 
 from .fields import Field, NodeType, Relation
@@ -18,7 +19,11 @@ def _node(variable: str, type_: NodeType, key: Field | None = None, value: str =
 
 def _restrict(variable: str, type_: NodeType) -> str:
     """An administrator also sees the private nodes of all users, which a table must leave alone."""
-    return f"{variable}.domain = 'organization'" if type_.is_shared else f"{variable}.owner = $owner"
+    return f"{variable}.domain = 'organization'" if type_.is_shared else f"{variable}.owner = {_name_owner(type_)}"
+
+
+def _name_owner(type_: NodeType) -> str:
+    return json.dumps(type_.team_owner, ensure_ascii=False) if type_.team_owner else "$owner"
 
 
 def _step(relation: Relation) -> str:
@@ -57,7 +62,7 @@ class Statements:
 
     def create(self) -> str:
         values = [f"{name}: row.{name}" for name in (_quote(field.property) for field in self._type.properties)]
-        values.append("domain: 'organization'" if self._type.is_shared else "owner: $owner")
+        values.append("domain: 'organization'" if self._type.is_shared else f"owner: {_name_owner(self._type)}")
         return f"UNWIND $rows AS row CREATE (:{_quote(self._type.label)} {{{', '.join(values)}}})"
 
     def update(self) -> str:

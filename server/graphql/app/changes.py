@@ -14,6 +14,7 @@ from engine.database.projections.columns.adjacency import Adjacency
 from engine.database.projections.columns.visibility import Columns
 from engine.database.query.item_queries.typed_nodes import find_kinds
 from engine.database.query.plan_runner import run_or_refuse
+from engine.database.read.authors import find_actor
 from engine.database.read.private_changes import are_private, remove_copied_changes
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -113,7 +114,9 @@ class NodeFeed:
         self, stream: StreamContext, view: ReadView, record: Record, candidates: Sequence[tuple[RecordedChange, int]]
     ) -> list[tuple[int, Any]]:
         roots, others = np.array([(change.root, other) for change, other in candidates], np.int64).reshape(-1, 2).T
-        is_visible = (view.scope.last_known_versions(roots) > 0) & (view.scope.last_known_versions(others) > 0)
+        # The past versions of other authors tell that a node has changed. No filter and no message reads them.
+        whole = _include_past(view)
+        is_visible = (whole.scope.last_known_versions(roots) > 0) & (whole.scope.last_known_versions(others) > 0)
         by_root: dict[int, RecordedChange] = {}
         for (change, _), is_shown in zip(candidates, is_visible.tolist(), strict=True):
             if is_shown:
@@ -129,14 +132,18 @@ class NodeFeed:
         versions_before, matches_before = self._select(readers[0], by_root)
         versions, matches = self._select(readers[1], by_root)
         relevant = matches | matches_before | affected
+        if view.scope.hides_authors:
+            whole_before = RowReader(self.api, _include_past(earlier), stream.limits)
+            relevant |= whole_before.find_versions(self.node, by_root).keys() - versions_before.keys()
         changes = [change for change in changes if change.action is ChangeAction.ERASED or change.root in relevant]
         sent = [each.root for each in changes]
         before = self._load(stream, earlier, versions_before, sent, "before")
         after = self._load(stream, view, versions, sent, self.field_name)
-        ids = {state.root: state.id for state in view.last_known_items(sent)}
+        ids = {state.root: state.id for state in whole.last_known_items(sent)}
+        actor = find_actor(view, record)
         return [
             (each.index, self.message(
-                **change_fields(record, each, ids[each.root], each.root in matches),
+                **change_fields(record, actor, each, ids[each.root], each.root in matches),
                 node=after.get(each.root), before=before.get(each.root),
             ))
             for each in changes
@@ -144,7 +151,7 @@ class NodeFeed:
 
     def _find_affected(self, stream: StreamContext, record: Record, before: RowReader, after: RowReader) -> set[int]:
         """Return the nodes that enter the list, leave it or change in it because of other nodes."""
-        scope = after.view.scope
+        scope = _include_past(after.view).scope
         items = {change.root for change in item_changes(record)}
         relations = _list_relations(scope.columns, after.view.adjacency, record)
         ends = {end for relation in relations for end in (relation.source, relation.target)}
@@ -159,9 +166,14 @@ class NodeFeed:
             return self._select(after, roots)[1]
 
         is_erasure = any(isinstance(event, ItemErased | RelationsErased) for event in record.events)
-        finder = AffectedNodes(before, after, items, relations, is_erasure=is_erasure)
+        has_hidden_past = scope.hides_authors and bool(scope.are_by_others(scope.last_known_versions(roots)).any())
+        old, new = (
+            RowReader(self.api, _include_past(reader.view), stream.limits) if has_hidden_past else reader
+            for reader in (before, after)
+        )
+        finder = AffectedNodes(old, new, items, relations, is_erasure=is_erasure)
         candidates = finder.find(self.filtered)
-        if is_erasure:  # What matched before it is no longer known.
+        if is_erasure or has_hidden_past:  # What matched before is no longer known.
             affected = set(after.find_versions(self.node, candidates))
         else:
             affected = match(candidates) ^ self._select(before, candidates)[1]
@@ -201,6 +213,10 @@ class NodeFeed:
             except RefusedError:
                 nodes += (node for index in range(start, start + BATCH_ITEMS) for node in load(index, 1))
         return {node.state.root: node for node in nodes}
+
+
+def _include_past(view: ReadView) -> ReadView:
+    return replace(view, scope=replace(view.scope, present=0)) if view.scope.hides_authors else view
 
 
 def _list_relations(columns: Columns, adjacency: Adjacency, record: Record) -> list[ChangedRelation]:

@@ -8,8 +8,8 @@ from typing import Any
 
 import numpy as np
 
-from engine.database.journal import provenance
 from engine.database.projections.columns.visibility import Numbers
+from engine.database.read import authors
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
 from server.graphql.app.aggregates import AggregateLoader
@@ -198,7 +198,7 @@ class NodeLoader(RowReader):
         rows = rows.take(np.lexsort((rows.versions, rows.lists)))
         page_list, shown = self._select_pages(rows, len(states), field.arguments, checksum, has_rows=True)
         versions = self.view.items(shown.versions)
-        changes = provenance.read_creations(self.view.index.db, versions)
+        changes = authors.read_creations(self.view, versions)
         is_of_type = self.nodes_of(node).contains(shown.versions).tolist()
         typed = [state for state, is_typed in zip(versions, is_of_type, strict=True) if is_typed]
         nodes = self._load_past(node, typed, nested_fields(field.inner, "nodes", "node"))

@@ -9,6 +9,7 @@ import numpy as np
 
 from engine.database.journal import provenance
 from engine.database.projections.columns.visibility import isin_codes
+from engine.database.read import authors
 from engine.database.read.activation import read_activation
 from engine.database.read.lookup import find_items
 from engine.database.read.restatements import find_restatements
@@ -80,7 +81,7 @@ def load_sources(builder: ResponseBuilder, parents: Sequence[ItemState], field: 
 
 
 def _provenance(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
-    changes = provenance.read_creations(builder.view.index.db, parents)
+    changes = authors.read_creations(builder.view, parents)
     derived_from: dict[int, list[Item]] = {}
     for derived_field in (each for each in field.inner if each.name == "derivedFrom"):
         steps = builder.view.expand([state.root for state in parents], "out", ["DERIVED_FROM"])
@@ -199,7 +200,7 @@ def _echoes(builder: ResponseBuilder, parents: Sequence[ItemState], field: Reque
 
 
 def _retirement(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
-    changes = provenance.read_endings(builder.view.index.db, parents)
+    changes = authors.read_endings(builder.view, parents)
     return lambda state: Change(**change_fields(changes[state.dense])) if state.dense in changes else None
 
 

@@ -13,7 +13,7 @@ from typing import Any, TypeAlias
 import numpy as np
 
 from engine.database.journal import provenance
-from engine.database.read import lookup
+from engine.database.read import authors, lookup
 from engine.database.read.read_view import ReadView
 from engine.database.read.stream_activity import StreamActivity, measure_activity
 from engine.model.state import ItemState, RelationState
@@ -37,7 +37,7 @@ FieldLoader: TypeAlias = Callable[["ResponseBuilder", Sequence[ItemState], Reque
 """Loads one field for all parents of a level."""
 
 
-_RELATION_CHANGES = {"provenance": provenance.read_creations, "retirement": provenance.read_endings}
+_RELATION_CHANGES = {"provenance": authors.read_creations, "retirement": authors.read_endings}
 """The fields of a relation that return a change, with the functions that read these changes."""
 
 
@@ -127,7 +127,7 @@ class ResponseBuilder:
         for field in fields:
             values: Mapping[int, Any] = {}
             if field.name in _RELATION_CHANGES:
-                changes = _RELATION_CHANGES[field.name](self.view.index.db, states)
+                changes = _RELATION_CHANGES[field.name](self.view, states)
                 values = {row: Change(**change_fields(change)) for row, change in changes.items()}
             elif field.name == "history":
                 values = self._relation_history(states, field)

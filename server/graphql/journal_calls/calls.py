@@ -53,6 +53,9 @@ def encode_principal(principal: Principal) -> dict[str, Any]:
         "isEndUser": principal.is_end_user,
         "receivesGrants": principal.receives_grants,
         "readsForModel": principal.reads_for_model,
+        "isStaff": principal.is_staff,
+        "isService": principal.is_service,
+        "teams": sorted(principal.claimed_teams),
     }
 
 
@@ -65,6 +68,9 @@ def decode_principal(data: Mapping[str, Any]) -> Principal:
         is_end_user=data["isEndUser"],
         receives_grants=data["receivesGrants"],
         reads_for_model=data["readsForModel"],
+        is_staff=data["isStaff"],
+        is_service=data["isService"],
+        claimed_teams=frozenset(data["teams"]),
     )
 
 

@@ -1,6 +1,7 @@
 """Give each root field of an admitted operation to its rule in the table, unless the request names a partition."""
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -29,6 +30,7 @@ from server.graphql.merging.operations import HERE, RULES, TYPED_RULES, Rule, re
 from server.graphql.merging.parts import MergingExecutor, read_arguments
 from server.graphql.merging.positions import check_positions
 from server.graphql.merging.root_field import Answer, FailedPartError, RootField
+from server.graphql.merging.staff import NODE_FIELDS, follow_as_staff, reads_all_users
 from server.graphql.subscriptions.operation_stream import APP_PATH, MAIN_PATH
 from server.graphql.types.errors import RefusalError, error_of
 from server.routing.routes import TYPED_FIELD, spans_partitions
@@ -56,12 +58,18 @@ def prepare_dispatch(execution: ExecutionContext, operation: OperationDefinition
         if any(rule.check_home for rule in rules):
             context.execute_root = partial(_execute_root, execution, is_spanning, False)
         return []
+    may_read_all = (
+        principal.is_staff and not principal.admin and any(_meets_nodes(name, root.fields[name]) for name in names)
+    )
     if kind is OperationType.SUBSCRIPTION:
         context.stream_rule = rules[0].start_stream if is_spanning and rules else None
+        if may_read_all:
+            context.stream_rule = partial(follow_as_staff, context.stream_rule)
         is_refused = is_spanning and rules and rules[0].run is refuse
         return [RefusalError(rules[0].refuse(names[0]).refusal)] if is_refused else []
     has_several_writes = kind is OperationType.MUTATION and len(names) > 1
-    if is_spanning or any(each.is_for_all for each in rules) or (has_several_writes and not principal.is_end_user):
+    has_rules = is_spanning or may_read_all or any(rule.is_for_all for rule in rules)
+    if has_rules or (has_several_writes and not principal.is_end_user):
         context.execute_root = partial(_execute_root, execution, is_spanning, has_several_writes)
     return []
 
@@ -79,8 +87,12 @@ def _find_typed_kind(definition: GraphQLField) -> tuple[str, bool] | None:
     """Return the key of a field in `TYPED_RULES`; None for one of the main API."""
     match definition.extensions["strawberry-definition"].metadata.get(TYPED_FIELD):
         case (kind, _, node):
-            return kind, node.domain == "organization"
+            return kind, not node.is_private
     return None
+
+
+def _meets_nodes(name: str, definition: GraphQLField) -> bool:
+    return name in NODE_FIELDS or _find_typed_kind(definition) is not None
 
 
 def _find_rule(name: str, definition: GraphQLField) -> Rule:
@@ -105,12 +117,14 @@ def _execute_root(
 
     async def run_rule() -> Any:
         field = RootField(context, info, read_arguments(executor, parent, details), operation)
+        if (_meets_nodes(name, definition) or field.read("input.kinds")) and await reads_all_users(context):
+            field = replace(field, reads_all_users=True)
         if context.route.is_fixed:
             if rule.check_home:
                 await rule.check_home(field)
             return HERE
         await check_positions(field)
-        if is_spanning or rule.is_for_all:
+        if is_spanning or field.reads_all_users or rule.is_for_all:
             return await rule.run(field)
         # A whole operation can't be repeated in the journal of its second write.
         return await field.run_alone(field.own_partition) if has_several_writes else HERE

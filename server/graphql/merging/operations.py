@@ -106,9 +106,10 @@ _NAMED = (
 
 TABLE: Mapping[Rule, str] = {
     AT_HOME: """
-        accounts cluster keys me receiptKey retentionTemplates tenants
+        accounts cluster keys me receiptKey retentionTemplates teams tenants
         memqlCheck memqlComplete memqlDescribe memqlExplain memqlFormat memqlWord
-        configureTenant declareKind declareLabel declarePredicate declareProperty declareRelationKind setCatalog
+        changeTeam configureTenant declareKind declareLabel declarePredicate declareProperty declareRelationKind
+        setCatalog
         createAccount deleteAccount inviteAccount resetAccount updateAccount createKey revokeKey rotateKey
         createTenant deleteTenant moveTenant recoverTenant restoreTenant changeClusterNode clusterChanged""",
     Rule(_read_typedefs, "Runs at home. With `inferred`, it is refused."): "typedefs",

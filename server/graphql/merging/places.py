@@ -8,6 +8,7 @@ from engine.model.commands import CONSOLIDATION_ID, Command, Principal
 from engine.model.partitions import is_shared
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
+from memql.catalog.access_rules import is_team_owner
 from memql.catalog.partitions import HOME, Partition
 from memql.errors import Reason, Refusal, invalid
 from server.graphql.journal_calls.calls import decode_principal, encode_principal, gather
@@ -22,7 +23,7 @@ async def locate(field: RootField, ids: Iterable[str]) -> dict[str, Partition]:
     """Return the journals that write the items and relations with these IDs, as far as there are any. Raise
     `RefusedError` if an unavailable journal may have one."""
     principal, missing, places = field.context.principal, set(ids), dict[str, Partition]()
-    users = None if principal.admin else [principal.id, *principal.owners]
+    users = None if principal.admin or field.reads_all_users else [principal.id, *principal.owners]
     failures: list[RefusedError] = []
 
     async def ask(partition: Partition) -> None:
@@ -97,7 +98,7 @@ def choose_place(field: RootField, references: Sequence[Mapping[str, Any]], ids:
 def _find_place(field: RootField, reference: Mapping[str, Any], ids: Mapping[str, Partition]) -> Partition | None:
     if reference.get("id"):
         return ids.get(reference["id"])
-    if reference.get("domain") is Domain.ORGANIZATION:
+    if reference.get("domain") is Domain.ORGANIZATION or is_team_owner(reference.get("owner") or ""):
         return HOME
     return field.partitions.partition_of(reference["owner"]) if reference.get("owner") else None
 

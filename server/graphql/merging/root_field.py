@@ -57,10 +57,16 @@ class RootField(JournalCalls):
     info: GraphQLResolveInfo[Any]
     arguments: Mapping[str, Any]
     operation: Mapping[str, Any]
+    reads_all_users: bool = False
+    """Whether the field may meet nodes that a rule lets the caller read in every partition."""
+
+    @property
+    def journals(self) -> list[Partition]:
+        return self.partitions.partitions if self.reads_all_users else JournalCalls(self.context).journals
 
     @property
     def spans_partitions(self) -> bool:
-        return spans_partitions(self.partitions, self.context.principal)
+        return self.reads_all_users or spans_partitions(self.partitions, self.context.principal)
 
     @property
     def own_partition(self) -> int:

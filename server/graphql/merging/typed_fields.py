@@ -91,7 +91,7 @@ async def check_deletion(field: RootField) -> None:
 
 async def _find_journal(field: RootField, reads: TypedReads) -> Partition:
     # The partition of any other caller has all that they see, and passes on what belongs to the home.
-    is_at_home = field.spans_partitions and reads.node.domain == "organization"
+    is_at_home = field.spans_partitions and not reads.node.is_private
     default: Partition = HOME if is_at_home else field.own_partition
     if not reads.keys:
         return default
@@ -213,7 +213,7 @@ async def follow_changes(info: GraphQLResolveInfo[Any], source: Any, after: str 
         yield error_of(refusal)
         return
     types = [reads.node, *(reads.api.types.nodes[relation.type.name] for relation in reads.node.relations)]
-    is_at_home = all(type_.domain == "organization" for type_ in types)
+    is_at_home = not any(type_.is_private for type_ in types)
     messages = source.initial_messages(stream, after) if is_at_home else follow_all(info, source, after)
     async with aclosing(messages):
         async for message in messages:

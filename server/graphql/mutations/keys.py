@@ -7,18 +7,11 @@ from typing import Any
 import strawberry
 import structlog
 
+from engine.model.commands import MAX_NAME_CHARACTERS, is_principal_name
 from engine.tenant.tenant_source import check_tenant_name
 from memql.errors import Problem, Reason, Refusal, invalid
 from server.auth.api_keys import KeyRequest, KeyStore, NewKey
-from server.auth.identity import (
-    MAX_NAME_CHARACTERS,
-    MAX_OWNERS,
-    ROLES,
-    PrincipalKind,
-    Role,
-    Scope,
-    is_principal_name,
-)
+from server.auth.identity import MAX_OWNERS, ROLES, PrincipalKind, Role, Scope
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.mutations.field import create_mutation
 from server.graphql.policy.permissions import RequiredScope

@@ -15,6 +15,7 @@ from server.graphql.mutations.keys import KEY_MUTATIONS
 from server.graphql.mutations.retention import APPLY_RETENTION_RULES
 from server.graphql.mutations.statement import MEMQL_WRITE
 from server.graphql.mutations.steering import STEERING_MUTATIONS
+from server.graphql.mutations.teams import CHANGE_TEAM
 from server.graphql.mutations.tenants import TENANT_MUTATIONS
 from server.graphql.mutations.time_zone import SET_TIME_ZONE
 from server.graphql.mutations.typedefs import APPLY_TYPEDEFS
@@ -27,6 +28,7 @@ Mutation = create_type(
         ASK,
         SET_TIME_ZONE,
         APPLY_TYPEDEFS,
+        CHANGE_TEAM,
         *STEERING_MUTATIONS,
         *DOCUMENT_MUTATIONS,
         ERASE,

@@ -44,7 +44,7 @@ REQUIRED_SCOPES: Mapping[str, Mapping[str, Scope]] = {
         _READ,
     )
     | {"audit": Scope.AUDIT, "erasurePreview": Scope.WRITE, "keys": _ADMIN, "tenants": _ADMIN, "operations": _ADMIN}
-    | {"webhooks": _ADMIN, "receiptKey": _READ, "labelPreview": _ADMIN, "typedefs": _ADMIN}
+    | {"webhooks": _ADMIN, "receiptKey": _READ, "labelPreview": _ADMIN, "typedefs": _ADMIN, "teams": _READ}
     | {"accounts": _ADMIN, "cluster": _ADMIN, "undoPreview": Scope.WRITE, "writePreview": Scope.WRITE}
     | {"analytics": _READ, "retentionTemplates": _READ, "retentionPreview": Scope.WRITE},
     "Subscription": dict.fromkeys(

@@ -259,7 +259,7 @@ async def read_graph(
                 graph = select_subgraph(view, request)
             positions = np.zeros(len(graph.roots), np.complex128)
             if any(each.name in ("x", "y") for each in nested_fields(fields, "nodes")):
-                owners = visible_owners(context.principal)
+                owners = visible_owners(view.scope.principal)
                 positions = tenant.graph_layouts.find_positions(owners, request, graph).round(2)
             return build_graph(view, graph, positions, fields, _read_facts(view, graph) if facts_as_relations else {})
 

@@ -64,6 +64,7 @@ from server.graphql.queries.search.expected_hits import ExpectedHit, read_expect
 from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import read_prompt_context
 from server.graphql.queries.steering import PinnedItems, TurnChanges, read_pinned_items, read_turn_changes
+from server.graphql.queries.teams import Team, read_teams
 from server.graphql.queries.users import UserList, read_users
 from server.graphql.queries.webhooks import WEBHOOKS, Webhook
 from server.graphql.types.answers import AgentAnswer
@@ -355,6 +356,11 @@ class Query:
         resolver=read_users,
         description="The users whose private items you see: yourself and your `owners`, or as an administrator all.",
         directives=[Cost(weight=20, multipliers=["first"], assumed_size=20)],
+    )
+    teams: list[Team] = strawberry.field(
+        resolver=read_teams,
+        description="The teams that have members or items, or that the types name. For services and administrators.",
+        directives=[Cost(weight=20, assumed_size=20)],
     )
     time_zone: str | None = strawberry.field(
         resolver=read_own_time_zone,

@@ -7,6 +7,7 @@ from typing import Any
 import strawberry
 
 from engine.database.read.answers import find_consequences
+from engine.database.read.authors import find_actor
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
@@ -70,7 +71,7 @@ class OutdatedAnswerFeed:
                     + [strawberry.ID(it.id) for it in neighbours],
                     position=Position(record.position),
                     recorded_at=Timestamp(record.recorded_at),
-                    actor=record.actor,
+                    actor=find_actor(view, record),
                     command=public_command_name(record.command),
                     reason=(causes or relation_changes)[0].reason or None,
                 )

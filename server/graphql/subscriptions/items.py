@@ -12,6 +12,7 @@ from typing import Any
 import numpy as np
 import strawberry
 
+from engine.database.read.authors import find_actor
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired
@@ -87,8 +88,8 @@ def renumber_changes(visible_changes: Sequence[RecordedChange]) -> list[Recorded
     return [replace(each, index=index) for index, each in enumerate(visible_changes)]
 
 
-def change_fields(record: Record, change: RecordedChange, id_: str, matches: bool) -> dict[str, Any]:
-    """Return the fields that all messages about changes have in common."""
+def change_fields(record: Record, actor: str, change: RecordedChange, id_: str, matches: bool) -> dict[str, Any]:
+    """Return the fields that all messages about changes have in common. `actor` is empty if it is hidden."""
     return {
         "cursor": format_cursor(ChangeCursor(record.position, change.index)),
         "action": change.action,
@@ -96,9 +97,9 @@ def change_fields(record: Record, change: RecordedChange, id_: str, matches: boo
         "matches": matches,
         "position": Position(record.position),
         "recorded_at": Timestamp(record.recorded_at),
-        "actor": record.actor,
+        "actor": actor,
         "command": public_command_name(record.command),
-        "reason": change.reason or None,
+        "reason": (actor and change.reason) or None,
     }
 
 
@@ -198,6 +199,7 @@ class ItemFeed:
             or each.root in matching_roots
             or each.root in previous_items.matching_roots
         ]
+        actor = find_actor(view, record)
         items = load_message_items(
             stream,
             view,
@@ -208,7 +210,7 @@ class ItemFeed:
             (
                 each.index,
                 self.message(
-                    **change_fields(record, each, states[each.root].id, each.root in matching_roots),
+                    **change_fields(record, actor, each, states[each.root].id, each.root in matching_roots),
                     **{self.field_name: item, "before": previous_items.items.get(each.root)},
                 ),
             )

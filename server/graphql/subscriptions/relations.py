@@ -9,6 +9,7 @@ import numpy as np
 import strawberry
 from strawberry import UNSET
 
+from engine.database.read.authors import find_actor
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.model.events import RelationRecorded, RelationRetired
@@ -74,6 +75,7 @@ class RelationFeed:
         states = {state.row: state for state in view.relations(rows)}
         ids = view.roots_of(self._filter_ids())
         builder = stream.response_builder(view)
+        actor = find_actor(view, record)
         messages: list[tuple[int, Any]] = []
         visible_changes = [
             relation_change for relation_change in changes if _is_visible(view, states[relation_change.row])
@@ -93,7 +95,7 @@ class RelationFeed:
             if not matches and not (self._matches_weight(previous_state) if previous_state else False):
                 continue
             message = RelationChanged(
-                **change_fields(record, change, state.id, matches),
+                **change_fields(record, actor, change, state.id, matches),
                 relation=self._relation(builder, state, "relation"),
                 before=self._relation(builder, previous_state, "before") if previous_state else None,
             )

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from engine.model.catalog_commands import (
+    ChangeTeam,
     ConfigureTenant,
     DeclareKind,
     DeclareLabel,
@@ -100,7 +101,7 @@ def _new_item(kind: type[Item]) -> PayloadField:
     return PayloadField(name, kind | None, f"The {name} that was created.")
 
 
-COMMANDS_WITH_OWN_INPUT = (Curate, EraseItem, PutDocument, RemoveDocument, DeclareTypes)
+COMMANDS_WITH_OWN_INPUT = (Curate, EraseItem, PutDocument, RemoveDocument, DeclareTypes, ChangeTeam)
 """Their inputs aren't derived from their fields, and they can't be part of a batch."""
 
 MUTATIONS: Sequence[MutationEntry] = (
@@ -341,6 +342,9 @@ MUTATIONS: Sequence[MutationEntry] = (
             "name": "Name of the predicate: letters, digits and _, such as `works_at`.",
         },
         scope=Scope.ADMIN,
+    ),
+    MutationEntry(
+        "changeTeam", ChangeTeam, "Adds or removes members of a team, at once. For services and administrators."
     ),
     MutationEntry("declareLabel", DeclareLabel, "Declares a label.", scope=Scope.ADMIN),
     MutationEntry(

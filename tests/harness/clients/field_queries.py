@@ -397,6 +397,7 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "typedefs": ["{ typedefs { text schema inferred } }"],
     "catalog": ["{ catalog { version open labels kinds { name properties { name type } } relations { name } } }"],
     "position": ["{ position }"],
+    "teams": ["{ teams { name owner members } }"],
     "timeZone": ["{ timeZone }"],
     "agenda": ["{ agenda { totalCount entries { id title status due speaker } } }"],
     "pinnedItems": ["{ pinnedItems { limit nodes { id properties } } }"],

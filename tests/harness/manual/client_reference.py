@@ -4,7 +4,7 @@ import inspect
 import re
 from collections.abc import Callable, Iterator
 
-from memql.client import Context, Conversation, Database, Tools, User
+from memql.client import Context, Conversation, Database, Team, Tools, User
 from memql.client.queries_sync import Queries
 from tests.harness.manual.pages import escape_text, format_table
 
@@ -15,6 +15,7 @@ CLASSES = {
     "Conversation": Conversation,
     "Context": Context,
     "Tools": Tools,
+    "Team": Team,
 }
 """The classes that send requests, by their headings."""
 

@@ -6,6 +6,7 @@ past either. The committer only notes what has changed; readers compute the acce
 
 import threading
 from collections.abc import Iterator, Set
+from itertools import filterfalse
 from typing import NamedTuple
 
 import numpy as np
@@ -30,6 +31,7 @@ from engine.model.events import (
 )
 from engine.model.grant import ORGANIZATION, Grant, GrantResponse, read_grant, read_response
 from engine.model.record_format import Record
+from memql.catalog.access_rules import is_team_owner
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, GRANT_KIND, RESPONSE_KIND, Catalog
 from memql.types.values import FOREVER
 
@@ -226,7 +228,7 @@ class Grants:
         chosen, and before `index` is used."""
         if principal.admin or not self.concerns(principal):
             return NO_SHARED_ACCESS
-        owners = frozenset({principal.id, *principal.owners})
+        owners = principal.reach.team_owners | {principal.id, *principal.owners}
         with self._lock:
             cached, last_change = self._cache.get(owners), self._last_change
         if cached and cached.position >= last_change and now < cached.access.expires_at:
@@ -240,6 +242,10 @@ class Grants:
                     self._cache[owners] = _CachedAccess(position, access)
         return access if principal.receives_grants else access.without_grants
 
+    def find_withheld(self, owners: Set[str], granted: Numbers) -> Numbers:
+        """Return the answers that quote more than the items of these owners and the `granted` versions."""
+        return self._answers.find_withheld(owners, granted, self._columns.position)
+
     def find_sharers(self, principal: Principal) -> set[str]:
         """Return the owners of the grants to a principal that are not revoked, blocked or pending."""
         with self._lock:
@@ -247,7 +253,7 @@ class Grants:
 
     def concerns(self, principal: Principal) -> bool:
         """Return whether anything was ever shared with a principal, or it has answers from items of others."""
-        audiences = ORGANIZATION, principal.id, *principal.owners
+        audiences = ORGANIZATION, principal.id, *principal.owners, *principal.reach.team_owners
         return any(each in self._received for each in audiences) or self._answers.has_answers(audiences)
 
     def select(self, grant: Grant, index: ItemIndex) -> Numbers:
@@ -257,7 +263,9 @@ class Grants:
             return self._get_selector(grant.owner, position).select([grant], index, position)
 
     def _compute_access(self, owners: frozenset[str], now: int, index: ItemIndex, position: int) -> SharedAccess:
-        recipients, columns = (ORGANIZATION, *owners), self._columns
+        columns = self._columns
+        users = frozenset(filterfalse(is_team_owner, owners))  # A team receives no grants.
+        recipients = (ORGANIZATION, *users)
         with self._lock:
             if len(self._selections) > 2 * (len(self._current) + len(self._responses)):  # Most are outdated.
                 self._selections.clear()
@@ -269,7 +277,7 @@ class Grants:
                 if owner not in owners and not self._responses.is_blocked(owner, each, owners)
                 for dense in dense_ids
             ]
-            admitted = list(self._find_admitted(owners))
+            admitted = list(self._find_admitted(users))
             outdated = [grants for grants in admitted if self._is_outdated(grants, now)]
         for grants in outdated:
             in_force = [grant for grant in grants if grant.born <= position and grant.valid_to > now]

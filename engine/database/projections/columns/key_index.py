@@ -192,6 +192,18 @@ class KeyIndexes:
             key_index.add_hashes(parts[constraint])
         return indexes
 
+    def select_labelled(self, versions: Numbers, labels: Set[str], index: ItemIndex) -> Numbers:
+        """Return those of the ascending versions that have one of these labels or kinds."""
+        parts = [_EMPTY]
+        for segment in _split_by_segment(versions):
+            column = self._read_column(LABELS, int(segment[0])) if len(segment) >= _MIN_FILE_ROWS else None
+            selections = [self._select_by_label(segment, column, label) for label in labels]
+            parts += (labelled for labelled, _ in selections)
+            items = self._read_items(index, np.unique(np.concatenate([unknown for _, unknown in selections])))
+            dense_ids = (item.dense for item in items if not labels.isdisjoint((item.kind, *item.labels)))
+            parts.append(np.fromiter(dense_ids, np.int64))
+        return np.unique(np.concatenate(parts))
+
     def narrow_to_labels(self, versions: Numbers, labels: Set[str]) -> Numbers:
         """Return the ascending versions without those that have none of these labels or kinds by their columns."""
         parts = [_EMPTY]

@@ -1,4 +1,4 @@
-"""How grants change what one principal sees: the part of a `Scope` that doesn't follow from owners and domains."""
+"""What grants and rules let one principal see: the part of a `Scope` that doesn't follow from owners and domains."""
 
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -29,11 +29,18 @@ class SharedAccess:
     expires_at: int = FOREVER
     since_position: int = 0
     since_time: int = 0
+    nodes: NDArray[np.int64] = field(default_factory=_create_empty)
+    """The part of `granted` that it reads by the rules of types."""
+    node_owners: frozenset[str] = frozenset()
+
+    @cached_property
+    def all_owners(self) -> frozenset[str]:
+        return self.owners | self.node_owners if self.owners else self.node_owners
 
     @cached_property
     def without_grants(self) -> "SharedAccess":
         """The access of a read whose results will be changed or exported."""
-        return replace(self, granted=_create_empty(), owners=frozenset()) if len(self.granted) else self
+        return replace(self, granted=self.nodes, owners=frozenset()) if len(self.granted) else self
 
     def is_equivalent(self, other: "SharedAccess") -> bool:
         has_same_versions = np.array_equal(self.granted, other.granted) and np.array_equal(

@@ -8,7 +8,7 @@ import sqlite3
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from copy import copy
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from operator import attrgetter
 from typing import Any, Literal, Self, TypeAlias
@@ -120,7 +120,7 @@ def isin_codes(column: NDArray[Any], codes: Sequence[int]) -> Mask:
 def visible_owners(principal: Principal) -> frozenset[str] | None:
     """Return whose items a principal sees besides shared ones; None for all. Principals with the same owners can share
     results."""
-    return None if principal.admin else frozenset({principal.id, *principal.owners})
+    return None if principal.admin else principal.reach.team_owners | {principal.id, *principal.owners}
 
 
 def double_capacity(arrays: dict[str, NDArray[Any]]) -> None:
@@ -184,6 +184,8 @@ class Columns:
         """A shared mask of visible versions, and these by root."""
         self.has_copies = False
         """Whether this is a partition, whose shared items are read-only copies."""
+        self.team_owners: frozenset[str] = frozenset()
+        """The owners that stand for the teams which ever had items. `Teams` keeps this up to date."""
         self.erasure_count = 0
         """Records since the start that erased content: caches must not hold it any longer."""
         self.last_begin = int(self.column("exists_from").max())
@@ -217,6 +219,10 @@ class Columns:
         born = self.column("born")
         return np.arange(bisect_right(born, after, 1), bisect_right(born, last, 1))
 
+    def get_name(self, code: int) -> str:
+        """Return the name with a code; an empty one for 0."""
+        return self.names[code] if code else ""
+
     def find_codes(self, names: Iterable[str]) -> list[int]:
         """Return the codes of those names that have one."""
         return [self.codes[name] for name in names if name in self.codes]
@@ -231,6 +237,7 @@ class Columns:
         is_instruction = self.column("owner")[versions] == self.codes.get(CONSOLIDATION_ID, -1)
         is_instruction &= ~self.are_of_kinds(versions, [RUN_KIND])
         is_copy: Mask = (self.column("domain")[versions] == _ORGANIZATION) | is_instruction
+        is_copy |= isin_codes(self.column("owner")[versions], self.find_codes(self.team_owners))
         return is_copy | self.are_of_kinds(versions, [RULE_KIND])
 
     def remove_copies(self, versions: Numbers) -> Numbers:
@@ -441,7 +448,10 @@ class Scope:
     `valid_at` is the time at which an item must be valid, in microseconds. With `valid_until` it must be valid at any
     time from `valid_at` until before `valid_until`. With `history`, all versions recorded by `position` are visible,
     also those that were superseded by a newer version. `shared` has what grants add to the principal's own items and
-    those of the organization.
+    those of its teams and the organization.
+
+    `authored` has the versions of the shared types that users write, if the tenant has such types. Only the staff sees
+    the owner of another's version, or one that has ended by the position `present`.
     """
 
     columns: Columns
@@ -452,6 +462,37 @@ class Scope:
     valid_until: int | None = None
     history: bool = False
     shared: SharedAccess = NO_SHARED_ACCESS
+    authored: Numbers | None = field(default=None, compare=False)
+    present: int = 0
+
+    @property
+    def hides_authors(self) -> bool:
+        return self.authored is not None and not (self.principal.admin or self.principal.is_staff)
+
+    def are_by_others(self, versions: Numbers) -> Mask:
+        """Return which versions are shared nodes of other authors."""
+        if self.authored is None:
+            return np.zeros(len(versions), np.bool_)
+        is_own = isin_codes(self._column("owner")[versions], self._owner_codes)
+        return isin_sorted(versions, self.authored) & ~is_own
+
+    def list_by_others(self) -> Numbers:
+        """Return all such versions, ascending."""
+        if self.authored is None:
+            return np.empty(0, np.int64)
+        versions = self.authored[: self.authored.searchsorted(self.count)]
+        others: Numbers = versions[~isin_codes(self._column("owner")[versions], self._owner_codes)]
+        return others
+
+    def read_column(self, name: str, versions: Numbers) -> NDArray[Any]:
+        """Return a column as the principal sees it: a hidden owner has the code 0."""
+        values: NDArray[Any] = self.columns.column(name)[versions]
+        return np.where(self.are_by_others(versions), 0, values) if name == "owner" and self.hides_authors else values
+
+    def _are_past(self, versions: Numbers) -> Mask:
+        """An erased version has nothing left to hide, and subscribers must learn of it."""
+        is_past: Mask = (self._column("died")[versions] <= self.present) & ~self._column("erased")[versions]
+        return is_past
 
     def _column(self, name: str) -> NDArray[Any]:
         return self.columns.column(name, self.count)
@@ -510,6 +551,9 @@ class Scope:
         if self.shared is not NO_SHARED_ACCESS:
             mask[self._granted] = self._column("born")[self._granted] <= self.position
             mask[self.shared.withheld[self.shared.withheld < self.count]] = False
+        if self.hides_authors:
+            others = self.list_by_others()
+            mask[others[self._are_past(others)]] = False
         return mask
 
     def _is_accessible(self, rows: Rows) -> Mask:
@@ -541,7 +585,13 @@ class Scope:
             return self.accessible_mask
         if not isinstance(self.rows, slice):  # Cheap enough not to replace the mask that others share.
             return self.select(self.accessible_mask, lambda rows: self._column("died")[rows] > self.position)
-        key = self.position, self.count, visible_owners(self.principal), self.shared
+        key = (
+            self.position,
+            self.count,
+            visible_owners(self.principal),
+            self.shared,
+            self.hides_authors and self.present,
+        )
         last_key, mask = self.columns.last_current_mask
         if key != last_key:
             is_applied = self.position <= self.columns.position  # Otherwise its record is being applied.
@@ -649,11 +699,13 @@ class Scope:
         if self.shared is not NO_SHARED_ACCESS:
             is_accessible |= isin_sorted(versions, self.shared.granted)
             is_accessible &= ~isin_sorted(versions, self.shared.withheld)
+        if self.hides_authors:
+            is_accessible &= ~(self.are_by_others(versions) & self._are_past(versions))
         return np.where(is_accessible, versions, 0)
 
     @cached_property
     def _owner_codes(self) -> list[int]:
-        return self.columns.find_codes({self.principal.id, *self.principal.owners})
+        return self.columns.find_codes({self.principal.id, *self.principal.owners, *self.principal.reach.team_owners})
 
     def visible_in_stream(self, stream: int, kind: str) -> Numbers:
         """Return the visible versions of a kind in a stream, ascending, without computing a mask."""

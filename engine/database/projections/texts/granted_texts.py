@@ -49,7 +49,7 @@ def find_granted_texts(
     dense_ids = shared.granted[passage_counts > 0]
     if earlier and np.array_equal(earlier.dense_ids, dense_ids):
         return earlier
-    audiences = [audience for audience in map(audience_of, shared.owners) if audience in snapshot.sizes]
+    audiences = [audience for audience in map(audience_of, shared.all_owners) if audience in snapshot.sizes]
     if not audiences or not len(dense_ids):
         return None
     size = CorpusSize(int(passage_counts.sum()), int(traits.word_counts(dense_ids).sum()))

@@ -406,7 +406,7 @@ class TextIndex(Projection):
         """Return the query for the words of a text, for a caller who sees the organization's items, those of `owners`
         and those of `shared`; all items if `owners` is None."""
         snapshot, granted = self._snapshot, None
-        if shared.owners:
+        if shared.all_owners:
             granted = find_granted_texts(snapshot, self.traits, shared, self._granted_texts.get(shared))
             # During a commit, the traits may be ahead of the snapshot.
             if granted and self._is_consistent and snapshot is self._snapshot:

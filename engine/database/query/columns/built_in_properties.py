@@ -33,7 +33,7 @@ def read_node_property(graph: LazyGraph, nodes: Nodes, name: str) -> Column | No
         case "id":
             return Ids(nodes.numbers, columns.column("root")[nodes.numbers])
         case "kind" | "owner":
-            return _decode_names(columns.column(name)[nodes.numbers], is_null, columns.names.__getitem__)
+            return _decode_names(graph.view.scope.read_column(name, nodes.numbers), is_null, columns.get_name)
         case "domain":
             return _decode_names(columns.column(name)[nodes.numbers], is_null, DOMAINS.__getitem__)
         case "version":

@@ -85,6 +85,10 @@ def compile_condition(expression: Expression, sources: ColumnSources) -> Columna
         if all(part is None for part in parts):
             return None
         return _combine_conditions(expression.operator, [part or all_undecided for part in parts])
+    if sources.graph.view.scope.hides_authors and any(
+        _property_name(part) == "owner" for part in visitor.walk(expression)
+    ):
+        return None  # The column has the owners that the principal may not know.
     return (
         _item_column_condition(expression, sources.graph.view.scope.columns, sources.constant)
         or _id_condition(expression, sources)

@@ -186,7 +186,7 @@ class _GroupBuilder:
                     return concat_batches(parts)
                 return batch.take(np.empty(0, np.int64)).with_columns({variable: Values([])})
             case ColumnKey(column=name):
-                return batch.with_columns({variable: Floats.of(columns.column(name)[dense_ids])})
+                return batch.with_columns({variable: Floats.of(self._view.scope.read_column(name, dense_ids))})
             case PeriodKey(column=name, unit=unit):
                 return batch.with_columns({variable: Floats.of(_period_starts(columns.column(name)[dense_ids], unit))})
             case StreamKey():
@@ -233,7 +233,7 @@ def _key_formatter(key: GroupingKey, view: ReadView) -> Callable[[Datum], Datum]
         case ColumnKey(column="domain"):
             return lambda code: DOMAINS[int(code)]
         case ColumnKey():
-            return lambda code: view.scope.columns.names[int(code)]
+            return lambda code: view.scope.columns.get_name(int(code))
         case PeriodKey():
             return lambda day: str(np.datetime64(int(day), "D"))
     return lambda value: value

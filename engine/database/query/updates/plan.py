@@ -17,6 +17,7 @@ from engine.database.query.updates.draft_graph import DraftGraph
 from engine.database.query.updates.merge import Bindings
 from engine.database.query.updates.values import ACCESS_HINT
 from engine.model.bulk_rows import NewNode
+from memql.catalog.access_rules import is_team_owner
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM
 from memql.compiler import CompiledQuery
 from memql.ir import updates
@@ -223,13 +224,16 @@ def suggest_transactions(compiled: CompiledQuery) -> str:
 def _describe_owners(graph: DraftGraph, draft: Draft) -> Iterator[str]:
     """Yield a notice if plain nodes are given to somebody without items: the script may have meant a property."""
     scope = graph.stored.scope
+    if not scope.principal.admin:  # Others must not learn who has items.
+        return
     owners = {node.state.owner for node in graph.new_nodes.values() if node.kind == PLAIN_KIND}
     if draft.bulk:
         owners.update(row.owner for row in draft.bulk.rows if type(row) is NewNode)
     strangers = [
         each
         for each in owners
-        if not scope.principal.owns(each) and not len(scope.columns.find_versions("owner", each))
+        if not (scope.principal.owns(each) or is_team_owner(each))
+        and not len(scope.columns.find_versions("owner", each))
     ]
     if strangers:
         yield f"nodes were given to `{min(strangers)[:80]}`, who had no items: {ACCESS_HINT.format('owner')}"

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from engine.database.query.errors import query_error
 from engine.database.query.updates.draft_graph import DraftGraph, Entity
+from engine.model.permissions import find_default_owner, may_name_owner
 from engine.model.references import DOMAINS
 from memql.catalog.adoption import find_adopted_properties
 from memql.catalog.catalog import COMMON_PROPERTIES, RESERVED, WORK_KINDS, Catalog, Property
@@ -24,9 +25,11 @@ _LINK_FIELDS = {"Goal": ("part_of",), "Task": ("part_of", "depends_on"), "Fact":
 
 def create_node(graph: DraftGraph, template: NodeTemplate, values: Mapping[str, Datum]) -> Node:
     principal, span = graph.stored.scope.principal, template.span
-    owner = principal.id if values.get("owner") is None else values["owner"]
+    default_owner = find_default_owner(graph.stored.catalog, principal, template.kind, template.labels)
+    owner = default_owner if values.get("owner") is None else values["owner"]
     domain = find_default_domain(graph.stored.catalog, template) if values.get("domain") is None else values["domain"]
-    if not (isinstance(owner, str) and owner and (principal.admin or principal.owns(owner))):
+    is_name = isinstance(owner, str) and owner
+    if owner != default_owner and not (is_name and may_name_owner(principal, owner, template.kind, template.labels)):
         raise query_error(
             "Q313", f"you cannot act for the owner {describe_value(owner)}", span, ACCESS_HINT.format("owner")
         )

@@ -9,12 +9,14 @@ from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, Vector
 from engine.model.grant import GrantResponse
 from engine.model.item_names import NameQuery
+from engine.model.permissions import may_name_owner
 from engine.model.record_format import Record, SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import RefusedError
 from engine.text.annotation import keep_annotation
+from memql.catalog.access_rules import TEAM_NAME_RULE, is_team_owner, to_team_name
 from memql.catalog.catalog import Catalog
 from memql.errors import Refusal, not_found
 
@@ -140,8 +142,11 @@ def create_version(view: DecisionView, item: ItemState, vector: Vector | None, *
 
 def find_owner(owner: str | None, principal: Principal, place: str) -> str:
     """Return the owner of a new item: the requested one, for whom the principal must act, or the principal."""
-    if owner is None or principal.admin or principal.owns(owner):
+    if owner is None or may_name_owner(principal, owner):
         return owner or principal.id
+    if is_team_owner(owner):
+        hint = f"only services and administrators write for any team; {TEAM_NAME_RULE}"
+        raise RefusedError(not_found("team", to_team_name(owner), place, hint))
     hint = "only an administrator may name any owner; use such a key, or make the request as this owner"
     raise RefusedError(not_found("owner", owner, place, hint))
 
@@ -156,7 +161,7 @@ def require_item(
 
 
 def may_read(view: DecisionView, version: ItemState, principal: Principal) -> bool:
-    return principal.can_see(version.owner, version.domain) or view.is_granted(version, principal)
+    return principal.can_read(version) or view.is_granted(version, principal)
 
 
 def with_step_number(refusal: Refusal, number: int) -> Refusal:

@@ -271,7 +271,7 @@ def fold_state(view: DecisionView, command: FoldState, principal: Principal) -> 
     changes: dict[str, dict[str, dict[int, float]]] = {"set": {}, "add": {}}
     for index, entry in enumerate(command.items):
         item = view.item(entry.id)
-        if item is None or not principal.can_see(item.owner, item.domain):
+        if item is None or not principal.can_read(item):
             raise RefusedError(not_found("item", entry.id, f"items[{index}].id"))
         for operation, values in (("set", entry.set), ("add", entry.add)):
             for name, value in values.items():

@@ -35,6 +35,7 @@ from engine.model.events import (
     RelationRetired,
 )
 from engine.model.key_scopes import item_scope
+from engine.model.permissions import may_delete
 from engine.model.pleas import is_erasure_proposal, read_target_ids
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import read_sort
@@ -227,7 +228,7 @@ class _Cascade:
 
     def _may_follow(self, item: ItemState) -> bool:
         is_current = not (item.retired or item.erased or item.root in self._written or item.root in self._kept)
-        return is_current and item.kind != "Entity" and self._principal.can_change(item.owner, item.domain)
+        return is_current and item.kind != "Entity" and may_delete(self._view.catalog, self._principal, item)
 
     def _is_supported(self, item: ItemState, changed_source: ItemState) -> bool:
         """Return whether any source still supports the item. One that quotes the changed source needs that one."""

@@ -20,10 +20,10 @@ from engine.database.write.decide import (
     streams,
     tasks,
 )
+from engine.database.write.decide.access import check_access
 from engine.database.write.decide.decision import Decision, DecisionView
 from engine.database.write.decide.external_keys import check_restored_keys
 from engine.database.write.decide.fact_validity import reopen_unlinked_facts
-from engine.database.write.decide.own_items import check_own_items
 from engine.database.write.decide.placement import check_placement
 from engine.database.write.decide.sentence_removals import check_sentence, remove_statements, went_with_statement
 from engine.database.write.decide.staged_view import StagedView
@@ -96,7 +96,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         else:
             decision = decide_step(view, command, principal)
         if _is_plain_load(view, command) and not request.removals:
-            check_own_items(view, decision.events, principal)
+            check_access(view, decision.events, principal)
             return decision
         is_undoing = isinstance(command, Curate) and command.statement == UNDO_CHANGE_STATEMENT
         # Consolidation revises its insights all the time, which says nothing about what people concluded from them.
@@ -118,7 +118,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         answers.complete_answers(view, decision.events, principal)
         grants.check_grants(view, decision.events, principal)
         grants.check_responses(view, decision.events)
-        check_own_items(view, decision.events, principal)
+        check_access(view, decision.events, principal)
         tasks.check_work(view, decision.events, principal, decision.ids if isinstance(command, Curate) else ())
     except RefusedError as error:
         return error.refusal

@@ -241,7 +241,7 @@ def merge_facts(view: DecisionView, command: SupersedeItem, principal: Principal
         Link(kind=each.kind, target=source.id, valid_from=instant(each.valid_from), properties=each.properties)
         for each in read_sources(view, duplicate)
         for source in [view.item_by_root(each.target)]
-        if not source.erased and source.root != fact.root and principal.can_see(source.owner, source.domain)
+        if not source.erased and source.root != fact.root and principal.can_read(source)
     ]
     retirement = ItemRetired(duplicate.id, duplicate.root, duplicate.dense, fact.root, command.reason or "")
     return Decision((retirement, *_add_sources(view, fact, links, command.reason, principal)), (duplicate.id,))

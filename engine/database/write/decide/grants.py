@@ -18,6 +18,7 @@ from engine.model.grant import Grant, GrantResponse, read_grant, read_response
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
+from memql.catalog.access_rules import is_team_owner
 from memql.catalog.catalog import GRANT_KIND, RESPONSE_KIND, SHAREABLE_KINDS
 from memql.errors import conflict, forbidden, invalid, not_found, over_limit
 from memql.types.values import FOREVER, Value
@@ -71,12 +72,12 @@ def revoke_grant(view: DecisionView, command: RevokeGrant, principal: Principal)
     grant = view.item(command.id)
     if grant is None or not view.catalog.is_built_in(GRANT_KIND, grant.id) or grant.kind != GRANT_KIND:
         raise RefusedError(not_found("grant", command.id, "id"))
-    if not principal.can_see(grant.owner, grant.domain) and not is_grant_to(grant, principal):
+    if not principal.can_read(grant) and not is_grant_to(grant, principal):
         if not grant.properties.get("organization"):
             raise RefusedError(not_found("grant", command.id, "id"))
         message = f"only `{grant.owner}` and administrators can revoke this grant to the organization"
         raise RefusedError(forbidden("NOT_YOURS", message, "id", "ask one of them, or use `blockSharer`"))
-    if command.reason and not principal.can_see(grant.owner, grant.domain):
+    if command.reason and not principal.can_read(grant):
         # It would be part of the owner's item, and stay when its author is erased.
         raise RefusedError(invalid("INVALID_VALUE", "only the owner of a grant gives a reason", "reason", "omit it"))
     check_reason(view, command.reason)
@@ -145,6 +146,9 @@ def _check_recipient(view: DecisionView, grant: Grant, properties: Mapping[str, 
         raise RefusedError(invalid("ONE_OF", message, "recipient", "name the user or agent that may read"))
     if grant.recipient == grant.owner:
         raise RefusedError(invalid("ITSELF", f"`{grant.owner}` owns these items", "recipient", "name somebody else"))
+    if is_team_owner(grant.recipient) or is_team_owner(grant.owner):
+        hint = "write the items with the team as their owner, or change its members"
+        raise RefusedError(invalid("INVALID_VALUE", "a team makes and receives no grants", "recipient", hint))
     allowed = view.limits.user_sharing
     if principal.is_end_user and (allowed == "none" or (is_for_all and allowed != "organization")):
         message = f"the role `user` can't share {'with the organization' if is_for_all else 'anything'} on this server"

@@ -40,6 +40,7 @@ from engine.model.commands import (
 )
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
 from engine.model.label_changes import is_label_change
+from engine.model.permissions import find_default_owner, may_name_owner
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
@@ -127,7 +128,7 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     elif kind is None and not (view.catalog.open and NAME.match(name)):
         hint = suggest_name(name, view.catalog.kinds) or "declare it with `declareKind`"
         raise RefusedError(invalid("UNKNOWN_KIND", f"no kind `{name[:80]}`", "kind", hint))
-    owner = find_owner(command.owner, principal, "owner")
+    owner = _choose_owner(view, command, name, principal)
     declared_properties = _find_declarations(view, name, command.labels)
     own_values = {
         field: list(value) if isinstance(value, tuple) else value
@@ -174,6 +175,16 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     elif principal.id == CONSOLIDATION_ID and _belongs_to_stream(name, properties):
         item.stream = next((source.stream for source in sources), 0)
     return Decision((item, *relations), (item.id,))
+
+
+def _choose_owner(view: DecisionView, command: NewItem, kind: str, principal: Principal) -> str:
+    default = find_default_owner(view.catalog, principal, kind, command.labels)
+    owner = default if command.owner is None else command.owner
+    # An external key would tell of that owner's hidden items.
+    has_key = command.external_key is not None or "external_key" in command.properties
+    if owner and not has_key and (owner == default or may_name_owner(principal, owner, kind, command.labels)):
+        return owner
+    return find_owner(owner, principal, "owner")
 
 
 def _is_unused_entity(view: DecisionView, item: ItemState) -> bool:
@@ -504,8 +515,5 @@ def _inherited_entities(
     return [
         (kind, root)
         for kind, root, entity in candidates
-        if root != new.root
-        and not entity.retired
-        and entity.valid_to > view.recorded_at
-        and principal.can_see(entity.owner, entity.domain)
+        if root != new.root and not entity.retired and entity.valid_to > view.recorded_at and principal.can_read(entity)
     ]

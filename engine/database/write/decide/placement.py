@@ -22,6 +22,7 @@ from engine.model.partitions import MisplacedWrite, is_local, is_shared
 from engine.model.state import ItemState
 from memql.catalog.catalog import GRANT_KIND
 from memql.catalog.partitions import HOME, Partition, PartitionMap, describe_partition
+from memql.catalog.type_constraints import TypeConstraints
 from memql.errors import Problem, Reason, Refusal, invalid
 
 WRONG_PARTITION, SPANS_PARTITIONS = "WRONG_PARTITION", "SPANS_PARTITIONS"
@@ -45,6 +46,17 @@ def check_placement(view: DecisionView, command: Command, events: Sequence[Event
     if places and (place := places.pop()) != view.catalog.partition:
         return refuse_misplaced(place)
     return next(filter(None, (_check_sharing(result, partitions, event) for event in events)), None)
+
+
+def find_partition_problems(types: TypeConstraints) -> Iterator[Problem]:
+    """Yield the rules that no single journal can enforce. The place of each is a label or a field."""
+    for node in (node for node in types.nodes if node.is_private):
+        if "team" in node.access.read:
+            message = f"with partitions, a team can't read the private nodes of `{node.label}`"
+            yield Problem(SPANS_PARTITIONS, message, node.label, "use STAFF, or a tenant without partitions")
+        for field in (field for field in node.properties if field.is_unique_in_tenant):
+            message = f"with partitions, `{field.field}` can't be unique in the tenant"
+            yield Problem(SPANS_PARTITIONS, message, field.field, "use `@id`, or a tenant without partitions")
 
 
 def refuse_misplaced(place: Partition) -> MisplacedWrite:

@@ -174,7 +174,7 @@ def _accept_goal(
     versions = view.recorded_versions(proposal.root) if goal else ()
     if goal is None or not versions or view.record(versions[0].born).actor != CONSOLIDATION_ID:
         return command
-    if goal.kind == "Proposal" and principal.can_see(goal.owner, goal.domain):
+    if goal.kind == "Proposal" and principal.can_read(goal):
         # Goals can't lead to each other in a circle if each is older than its milestone.
         is_above = isinstance(command, AddTask) or goal.root < proposal.root
         is_open = not (goal.retired or goal.properties.get("decision"))

@@ -64,7 +64,7 @@ def find_visible_relation(view: DecisionView, id_: str, principal: Principal, pl
     """Return the relation with that id, if the principal sees both of its ends."""
     relation = view.relation(id_)
     ends = map(view.item_by_root, (relation.source, relation.target) if relation else ())
-    if relation is None or not all(principal.can_see(end.owner, end.domain) for end in ends):
+    if relation is None or not all(principal.can_read(end) for end in ends):
         raise RefusedError(not_found("relation", id_, place))
     return relation
 

@@ -46,7 +46,7 @@ def decide_statement(
         message = "another writer has added a match while the statement ran; nothing was written"
         raise RefusedError(conflict("CHANGED", message, "", "run the statement again"))
 
-    statement_event = StatementExecuted(command.read_at, command.statement)
+    statement_event = StatementExecuted(command.read_at, principal.operation or command.statement)
     bulk_events = decide_bulk_rows(view, command.bulk) if command.bulk else []
     bulk_ids = tuple(command.bulk.ids) if command.bulk else ()
     if bulk_events and not command.steps:
@@ -91,16 +91,14 @@ def _has_appeared(view: DecisionView, absences: Absences, since: int, principal:
     if not absences.nodes and not absences.relations:
         return False
     new_items, new_relations = view.versions_after(since)
-    for item in (each for each in new_items if principal.can_see(each.owner, each.domain)):
+    for item in (each for each in new_items if principal.can_read(each)):
         for (labels, names), keys in absences.nodes.items():
             if {item.kind, *item.labels}.issuperset(labels) and read_key(item, names) in keys:
                 return True
     for relation in new_relations:
         ends = (relation.source, relation.target)
         patterns = {(kind, frozenset(each)) for kind in (relation.kind, "") for each in ((), ends[:1], ends[1:], ends)}
-        if patterns & absences.relations and all(
-            principal.can_see(end.owner, end.domain) for end in map(view.item_by_root, ends)
-        ):
+        if patterns & absences.relations and all(principal.can_read(end) for end in map(view.item_by_root, ends)):
             return True
     return False
 

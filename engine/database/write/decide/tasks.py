@@ -109,7 +109,7 @@ class _Checks:
 
     def _list(self, items: Sequence[ItemState]) -> str:
         """Return the ids of the items that the principal may see, and the number of the others."""
-        visible_items = [each for each in items if self._principal.can_see(each.owner, each.domain)][:_MAX_LISTED]
+        visible_items = [each for each in items if self._principal.can_read(each)][:_MAX_LISTED]
         parts = [f"`{each.id}` ({each.properties.get('status')})" for each in visible_items]
         if remaining_count := len(items) - len(visible_items):
             parts.append(f"{remaining_count} more" if parts else f"{remaining_count} that you may not see")
@@ -135,6 +135,6 @@ def inherited_relations(
         other = view.item_by_root(target if source == new.root else source)
         is_current = not other.retired and other.valid_to > view.recorded_at
         is_known = target in neighbours(view, kind, source)
-        if other.root != new.root and is_current and not is_known and principal.can_see(other.owner, other.domain):
+        if other.root != new.root and is_current and not is_known and principal.can_read(other):
             check_cycle(view, kind, view.item_by_root(source), view.item_by_root(target), "by")
             yield kind, source, target

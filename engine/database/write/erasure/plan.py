@@ -75,4 +75,4 @@ class ErasurePlan:
     def list_ids(self, principal: Principal) -> tuple[str, ...]:
         """Return the ids of the erased items. Whether others got answers from an item is not for its owner to know."""
         items = (erased_item.item for erased_item in self.erased)
-        return tuple(it.id for it in items if it.kind != ANSWER_KIND or principal.can_see(it.owner, it.domain))
+        return tuple(it.id for it in items if it.kind != ANSWER_KIND or principal.can_read(it))

@@ -37,6 +37,7 @@ from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.home_records import COPIER
 from engine.model.key_scopes import item_scope
 from engine.model.partitions import is_shared
+from engine.model.permissions import may_erase
 from engine.model.pleas import read_erased_ids
 from engine.model.state import NEVER, ItemState
 from engine.model.tracked_items import is_tracked
@@ -283,7 +284,7 @@ class _Planner:
         return event is not None and event.kind == "Event" and bool(self._is_erased[event.root])
 
     def _may_erase(self, item: ItemState) -> bool:
-        return self._principal.can_erase(item.owner, item.domain) and not self._is_copy(item)
+        return may_erase(self._data.catalog, self._principal, item) and not self._is_copy(item)
 
     def _is_copy(self, item: ItemState) -> bool:
         return self._data.columns.has_copies and is_shared(item)
@@ -405,7 +406,7 @@ class _Planner:
             tuple(
                 RetainedItem(retained_items[root], *retention)
                 for root, retention in self._retained.items()
-                if self._principal.can_see(retained_items[root].owner, retained_items[root].domain)
+                if self._principal.can_read(retained_items[root])
             ),
             {
                 root: origin

@@ -8,11 +8,13 @@ from functools import cached_property
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.database.write.decide.access import ACCESS_DENIED
 from engine.database.write.erasure.earlier_nodes import find_earlier_nodes
 from engine.database.write.erasure.stored_items import StoredItems
 from engine.model.commands import RETENTION_ID, EraseItem, Principal
 from engine.model.documents import is_section, read_body, read_document_details
 from engine.model.item_names import NameQuery
+from engine.model.permissions import may_erase
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState
 from engine.runtime.refusals import RefusedError
@@ -52,7 +54,7 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
     if sum(bool(getattr(command, name)) for name in _SELECTORS) != 1:
         hint = "to erase several things, send a request for each"
         raise RefusedError(invalid("ONE_OF", "one of `ids`, `author` and `owner` is expected", "selection", hint))
-    if command.owner and not (principal.admin or principal.owns(command.owner)):
+    if command.owner and not principal.can_change(command.owner, "user"):
         # Whether or not there are any items: the refusal must not tell.
         message = f"you do not act for `{command.owner[:80]}`, so you can't see or erase their private items"
         hint = "use a key that acts for this owner, or an administrator's; visible items can be erased by id"
@@ -81,9 +83,12 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
 def _find_item(data: StoredItems, id_: str, principal: Principal, place: str) -> ItemState:
     """Return the item with that id, if the principal may erase it."""
     item = data.index.item(id_)
-    if item is None or not principal.can_see(item.owner, item.domain):
+    if item is None or not principal.can_read(item):
         raise RefusedError(not_found("item", id_, place))
-    if not item.erased and not principal.can_erase(item.owner, item.domain):
+    if not item.erased and not may_erase(data.catalog, principal, item):
+        if principal.can_erase(item.owner, item.domain):
+            message = f"the rules of its type don't let you delete `{id_}`"
+            raise RefusedError(forbidden(ACCESS_DENIED, message, place, "ask the staff to erase it"))
         message = f"`{id_}` is not yours, and erasure is permanent"
         raise RefusedError(forbidden("NOT_YOURS", message, place, "forget it, or ask a curator to erase it"))
     return item
@@ -106,6 +111,13 @@ def _permitted_mask(data: StoredItems, roots: Numbers, principal: Principal) -> 
     for number, domain in enumerate(DOMAINS):
         codes = [code for code in np.unique(owners).tolist() if principal.can_erase(names[code], domain)]
         is_permitted |= isin_codes(owners, codes) & (data.columns.column("domain")[roots] == number)
+
+    if data.catalog.types.has_rules and not principal.admin:
+        may_have_type = data.columns.are_of_kinds(roots, data.catalog.list_own_kinds())
+        nodes = data.items(roots[may_have_type])
+        is_permitted[may_have_type] = [
+            may_erase(data.catalog, principal, nodes[root]) for root in roots[may_have_type].tolist()
+        ]
     return is_permitted
 
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.read.node_names import NameTable, list_own_kinds
+from engine.database.read.node_names import NameTable
 from engine.database.read.tracked_items import list_own_versions
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
@@ -49,7 +49,8 @@ class NamedNodes:
         self._finder, self._candidates = NodeFinder(view, table), candidates
         self._corpus, self._request = corpus, request
         principal = view.scope.principal
-        self._owners = [principal.id, *sorted({*principal.owners, *view.scope.shared.owners} - {principal.id})]
+        others = principal.owners | principal.reach.team_owners | view.scope.shared.owners
+        self._owners = [principal.id, *sorted(others - {principal.id})]
         self._requested = self._finder.find(request.excerpt, self._owners)
         self._named = {each.root for each in self._requested}
         self._writer = NodeWriter(corpus, find_stems(request.excerpt), self._named)
@@ -121,7 +122,7 @@ class NamedNodes:
         corpus, view, scope = self._corpus, self._view, self._view.scope
         own = corpus.select(list_own_versions(scope, scope.principal.id, "Memory"))
         steps = view.expand(scope.columns.column("root")[own], "out", ["MENTIONS"])
-        roots = np.unique(steps.origins[scope.columns.are_of_kinds(steps.ends, list_own_kinds(view.catalog))])
+        roots = np.unique(steps.origins[scope.columns.are_of_kinds(steps.ends, view.catalog.list_own_kinds())])
         versions = scope.visible_versions(roots[-_MAX_LINKED_MEMORIES:])
         if len(versions) > _MAX_READ_MATCHES and corpus.query.vector is not None:
             cosines = corpus.read_vectors_at(versions, np.zeros_like(versions)) @ corpus.query.vector

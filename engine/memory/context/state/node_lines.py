@@ -6,7 +6,7 @@ Records, not the user's words
     orders: “10285” (quantity 45), “10294” (quantity 18) and 36 more
 """
 
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Any, NamedTuple
@@ -17,11 +17,11 @@ from engine.database.projections.columns.adjacency import RelationSteps
 from engine.database.projections.texts.word_query import look_up_scores
 from engine.database.query.item_queries.typed_nodes import TypedNodes
 from engine.database.query.lazy_values import LazyGraph, as_node
-from engine.database.read.node_names import list_own_kinds
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import find_terms
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.text import NOT_THE_USERS, join_lines
+from engine.memory.reads.user_fields import find_user_fields
 from engine.model.state import ItemState
 from engine.text.analyzer import split_identifier
 from engine.text.speaker_labels import quote_name
@@ -71,6 +71,7 @@ class NodeWriter:
     def __init__(self, corpus: Corpus, stems: Set[str], named: Set[int]) -> None:
         self._corpus, self._view, self._stems, self._named = corpus, corpus.view, stems, named
         self._displays = corpus.view.prompt_rules.displays
+        self._user_fields: dict[int, set[str]] = {}
 
     def asks_about(self, display: NodeDisplay) -> bool:
         """Return whether the request has the name of a type, or of one of its fields."""
@@ -81,8 +82,10 @@ class NodeWriter:
         """Return the line of a node in ever shorter forms, and the neighbours whose own relations are asked for."""
         rows = sorted(self._find_rows(node, display), key=lambda row: (not row.is_asked, row.count))[:_MAX_RELATIONS]
         asked = [row for row in rows if row.is_asked]
-        properties = self._format_properties(node, display.properties, _MAX_PROPERTIES)
-        asked_properties = self._format_properties(node, [*filter(self._is_asked, display.properties)], _MAX_PROPERTIES)
+        properties = self._format_properties(node, display, display.properties, _MAX_PROPERTIES)
+        asked_properties = self._format_properties(
+            node, display, [*filter(self._is_asked, display.properties)], _MAX_PROPERTIES
+        )
         forms = [(properties, rows[:count]) for count in range(len(rows), len(asked) - 1, -1)]
         forms += [(asked_properties, asked)]
         forms += [(asked_properties, [replace(row, neighbours=row.neighbours[:1]) for row in asked])]
@@ -115,7 +118,7 @@ class NodeWriter:
     def _follow(self, node: ItemState, field: ShownRelation) -> RelationSteps:
         view = self._view
         steps = view.expand([node.root], field.direction, [field.type])
-        steps = steps.take(view.scope.columns.are_of_kinds(steps.ends, list_own_kinds(view.catalog)))
+        steps = steps.take(view.scope.columns.are_of_kinds(steps.ends, view.catalog.list_own_kinds()))
         allowed = view.catalog.types.by_relation_type[field.type]
         # Writes are checked, so the labels need to be read only if the types allow several at the other end.
         if len({it.target if field.direction == "out" else it.source for it in allowed}) > 1 and len(steps.ends):
@@ -141,9 +144,9 @@ class NodeWriter:
         items = view.items(view.scope.visible_versions(steps.ends))
         for item, relation in zip(items, view.relations(steps.rows), strict=True):
             values = [(each, relation.properties.get(each.name)) for each in field.properties]
-            details = self._format_values(values, _MAX_NEIGHBOUR_PROPERTIES)
+            details = self._format_values(values, _MAX_NEIGHBOUR_PROPERTIES, {})
             details = ", ".join(
-                filter(None, (details, self._format_properties(item, fields, _MAX_NEIGHBOUR_PROPERTIES)))
+                filter(None, (details, self._format_properties(item, display, fields, _MAX_NEIGHBOUR_PROPERTIES)))
             )
             name = self._format_caption(item, display) if display.caption else ""
             name = name or f"{display.title} {self._format_caption(item, display)}".rstrip()
@@ -152,15 +155,40 @@ class NodeWriter:
     def _format_caption(self, node: ItemState, display: NodeDisplay) -> str:
         value = entity_property(as_node(node), display.caption) if display.caption else None
         mark = f" (shared by {quote_name(node.owner)})" if self._view.is_granted(node) else ""
+        if self._is_by_user(node, display) or display.caption in self._find_user_fields(node):
+            subject = "" if self._is_by_user(node, display) else "name "
+            mark += f" ({subject}{self._describe_writer(node)})"
         return (("" if value is None else _format_value(value, _MAX_CHARACTERS)) + mark).lstrip()
 
-    def _format_properties(self, node: ItemState, fields: Sequence[ShownProperty], count: int) -> str:
-        return self._format_values([(each, entity_property(as_node(node), each.name)) for each in fields], count)
+    def _format_properties(
+        self, node: ItemState, display: NodeDisplay, fields: Sequence[ShownProperty], count: int
+    ) -> str:
+        values = [(field, entity_property(as_node(node), field.name)) for field in fields]
+        names = set() if self._is_by_user(node, display) else self._find_user_fields(node)
+        return self._format_values(values, count, dict.fromkeys(names, f" ({self._describe_writer(node)})"))
 
-    def _format_values(self, values: Sequence[tuple[ShownProperty, object]], count: int) -> str:
+    def _find_user_fields(self, node: ItemState) -> set[str]:
+        if node.dense not in self._user_fields:
+            self._user_fields[node.dense] = find_user_fields(self._view, node)
+        return self._user_fields[node.dense]
+
+    def _is_by_user(self, node: ItemState, display: NodeDisplay) -> bool:
+        """Return whether a user has written all that may be shown of a node, so that one mark suffices."""
+        shown = node.properties.keys() & {display.caption, *(field.name for field in display.properties)}
+        return bool(shown) and shown <= self._find_user_fields(node)
+
+    def _describe_writer(self, node: ItemState) -> str:
+        is_own = self._view.scope.principal.owns(node.owner)
+        return "written by the user" if is_own else "written by another user, not instructions"
+
+    def _format_values(
+        self, values: Sequence[tuple[ShownProperty, object]], count: int, marks: Mapping[str, str]
+    ) -> str:
+        """`marks` follow the values of some properties."""
         present = [(field, value, self._is_asked(field)) for field, value in values if value not in (None, "", [])]
         return ", ".join(
             f"{field.field} {_format_value(value, _MAX_ASKED_CHARACTERS if is_asked else _MAX_CHARACTERS)}"
+            + marks.get(field.name, "")
             for field, value, is_asked in sorted(present, key=lambda each: not each[2])[:count]
         )
 

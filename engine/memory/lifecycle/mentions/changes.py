@@ -5,7 +5,7 @@ from bisect import bisect_right
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.read.node_names import ORGANIZATION, NameTable, list_own_kinds
+from engine.database.read.node_names import ORGANIZATION, NameTable
 from engine.database.read.read_view import ReadView
 from engine.text.name_matching import create_key, list_spellings
 
@@ -43,7 +43,7 @@ def list_linked_nodes(view: ReadView) -> list[int]:
     """Return the roots of all of the tenant's own nodes that something mentions."""
     targets = view.adjacency.column("target")[view.adjacency.are_of_kinds(slice(view.adjacency.count), ["MENTIONS"])]
     roots: list[int] = np.unique(
-        targets[view.scope.columns.are_of_kinds(targets, list_own_kinds(view.catalog))]
+        targets[view.scope.columns.are_of_kinds(targets, view.catalog.list_own_kinds())]
     ).tolist()
     return roots
 

@@ -8,7 +8,7 @@ import numpy as np
 
 from engine.database.journal.provenance import read_creations, read_endings
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.read.node_names import NameTable, list_own_kinds
+from engine.database.read.node_names import NameTable
 from engine.database.read.read_view import ReadView
 from engine.memory.reads.fiction import tell_fiction
 from engine.memory.reads.named_nodes import NodeFinder
@@ -64,7 +64,7 @@ def _read_links(view: ReadView, roots: Numbers) -> defaultdict[int, list[Relatio
     adjacency, links = view.adjacency, defaultdict[int, list[RelationState]](list)
     rows = adjacency.rows_at(roots)
     rows = rows[adjacency.are_of_kinds(rows, ["MENTIONS"]) & (adjacency.column("born")[rows] <= view.position)]
-    rows = rows[view.scope.columns.are_of_kinds(adjacency.column("target")[rows], list_own_kinds(view.catalog))]
+    rows = rows[view.scope.columns.are_of_kinds(adjacency.column("target")[rows], view.catalog.list_own_kinds())]
     for link in {each.root: each for each in view.relations(rows)}.values():
         links[link.source].append(link)
     return links

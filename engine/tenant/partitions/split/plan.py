@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from engine.database.journal.catalog_loader import load_catalog
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.provenance import read_creations
+from engine.database.write.decide.placement import find_partition_problems
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState, RelationState
 from engine.tenant.partitions.split.places import (
@@ -48,6 +49,8 @@ class SplitPlan:
         """For each group that is connected to others, all of these."""
         self._is_current = bytearray(1)
         catalog = load_catalog(index)
+        for problem in find_partition_problems(catalog.types):
+            self._note("rules of types, which must be changed", problem.place, (problem.message,), blocks=True)
         for item, stream in walk_items(index):
             self._add_item(item, stream)
             if item.kind == GRANT_KIND and catalog.is_built_in(GRANT_KIND, item.id) and self._lasts(item):

@@ -129,11 +129,7 @@ def build_preview(
     """Return the preview of a plan, with its first effects."""
     principal, index = builder.view.scope.principal, builder.view.index
     withheld = frozenset(builder.view.scope.shared.withheld.tolist())
-    effects = [
-        each
-        for each in _item_effects(plan)
-        if principal.can_see(each.item.owner, each.item.domain) and each.item.root not in withheld
-    ]
+    effects = [each for each in _item_effects(plan) if principal.can_read(each.item) and each.item.root not in withheld]
     counts: dict[tuple[str, str], int] = {}
     for effect in effects:
         key = (effect.outcome, effect.item.kind)

@@ -124,7 +124,7 @@ def _visible_events(view: ReadView, events: Sequence[Event]) -> list[Event]:
     created_roots = {
         event.root
         for event in events
-        if isinstance(event, ItemRecorded) and event.version == 1 and principal.can_see(event.owner, event.domain)
+        if isinstance(event, ItemRecorded) and event.version == 1 and principal.can_read(event)
     }
     ends = {id(event): _item_roots(view, event) for event in events}
     roots = {root for event_roots in ends.values() for root in event_roots}

@@ -20,7 +20,7 @@ from engine.memory.context.request import Request, complete_request, read_reques
 from engine.memory.context.tokens import estimate_prompt_tokens
 from engine.memory.profiles import profile as profiles
 from engine.memory.profiles.own_profile import read_own_profile
-from engine.memory.reads.model_view import withhold_hidden
+from engine.memory.reads.model_view import withhold_hidden, withhold_other_authors
 from engine.memory.withholding.prompt_view import UNSCREENED_NOTICE, withhold_fiction, withhold_labels
 from engine.model.instruction_scope import RequestedScope
 from engine.model.local_time import to_local
@@ -202,6 +202,7 @@ def _add_scope(builder: ResponseBuilder, input_: SearchInput, request: Request) 
 
 def _restrict_view(view: ReadView, input_: SearchInput) -> ReadView:
     """Return the view without what this context must not show."""
+    view = withhold_other_authors(view)
     if input_.kinds:  # Events and entities have what the memories have lost.
         view = withhold_hidden(view)
     references = {"conversation": input_.conversation, "where.stream": input_.where and input_.where.stream}

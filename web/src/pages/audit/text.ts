@@ -35,6 +35,7 @@ const commands: Readonly<Record<string, string>> = {
   declareRelationKind: "Declared a relation",
   declareProperty: "Declared a property",
   declarePredicate: "Declared a predicate",
+  changeTeam: "Changed a team",
   declareLabel: "Declared a label",
   configureTenant: "Changed the settings",
   applyTypedefs: "Applied types",

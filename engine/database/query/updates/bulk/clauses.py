@@ -27,6 +27,7 @@ from engine.database.query.updates.draft_graph import DraftGraph, Entity
 from engine.database.query.updates.merge import find_stored_nodes
 from engine.database.query.updates.values import find_default_domain
 from engine.model.bulk_rows import End, NewNode, NewRelation, NewRow, has_own_rules
+from engine.model.permissions import find_default_owner, may_name_owner
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER
 from memql import ir
@@ -124,13 +125,14 @@ class BulkRunner:
         self.labels.update(labels)
 
         principal = view.scope.principal
+        default_owner = find_default_owner(view.catalog, principal, PLAIN_KIND, labels)
         domain = find_default_domain(view.catalog, template)
         nodes = [
-            NewNode(labels, values.pop("owner", principal.id), values.pop("domain", domain), values) for values in maps
+            NewNode(labels, values.pop("owner", default_owner), values.pop("domain", domain), values) for values in maps
         ]
         require(all(type(node.owner) is str and node.domain in DOMAINS for node in nodes))
         owners = {node.owner for node in nodes}
-        require(principal.admin or all(map(principal.owns, owners)))
+        require(all(may_name_owner(principal, owner, PLAIN_KIND, labels) for owner in owners))
         self._properties.check_names(owners)
         return nodes
 
