@@ -27,7 +27,7 @@ from langgraph.types import Command
 from typing_extensions import TypedDict
 
 from memql.client.messages import hash_values, read_messages
-from memql.client.tool_definitions import ToolOptions, select_tools
+from memql.client.tool_definitions import ToolOptions
 from memql.client.user_sync import DEFAULT_CONVERSATION
 from memql.client.variables import without_none
 
@@ -40,6 +40,7 @@ from .prompts import (
     UserSelector,
     check_placement,
     insert_part,
+    list_tools,
     select_user,
 )
 from .turns import record_turn
@@ -173,7 +174,7 @@ def create_tools(user: UserSelector[Runtime[Any]], **options: Unpack[ToolOptions
 
     return [
         _MemoryTool(name=tool.name, description=tool.description, args_schema=tool.parameters, call=call)
-        for tool in select_tools(options)
+        for tool in list_tools(user, options)
     ]
 
 

@@ -21,7 +21,7 @@ from agents.tool_context import ToolContext
 
 from memql.client import Item, User
 from memql.client.messages import Message, read_messages
-from memql.client.tool_definitions import Tool, ToolOptions, select_tools
+from memql.client.tool_definitions import Tool, ToolOptions
 
 from .compacted_history import is_compaction, read_history, to_compaction
 from .private_names import check_private_names
@@ -32,6 +32,7 @@ from .prompts import (
     TurnRecalls,
     UserSelector,
     check_placement,
+    list_tools,
     select_user,
     split_at_question,
 )
@@ -193,7 +194,7 @@ def create_tools(user: UserSelector[Any], **options: Unpack[ToolOptions]) -> lis
         # The strict mode allows no optional arguments, and no parameters of a query.
         return FunctionTool(tool.name, tool.description, tool.parameters, call, strict_json_schema=False)
 
-    return list(map(create, select_tools(options)))
+    return list(map(create, list_tools(user, options)))
 
 
 def _read_version_id(event: Item) -> str:

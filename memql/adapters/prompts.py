@@ -16,6 +16,7 @@ from memql.client import ConflictError, Context, NotFoundError, ResponseTimeoutE
 from memql.client.core.forks import ProcessLock
 from memql.client.deadlines import OVERLOADED, limit_time
 from memql.client.messages import RECENT_TURNS, hash_values, replace_surrogates
+from memql.client.tool_definitions import Tool, ToolOptions, select_tools
 from memql.client.variables import Where
 from memql.text.cleaning import clean_message, clean_text
 
@@ -148,6 +149,11 @@ def select_user(selector: UserSelector[_Run], run: _Run) -> User:
     if not isinstance(user, User):
         raise TypeError(f"expected db.user(…) of memql.open or memql.connect, not {type(user).__name__}")
     return user
+
+
+def list_tools(selector: UserSelector[_Run], options: ToolOptions) -> list[Tool]:
+    """Return the tools to offer. Those with `@tool` depend on the user, whom a function names only during a run."""
+    return list(selector.tools(**options)) if isinstance(selector, User) else select_tools(options)
 
 
 def recall_context(

@@ -31,7 +31,7 @@ from pydantic_ai.models import ModelRequestContext
 
 from memql.client import tool_definitions
 from memql.client.messages import read_messages
-from memql.client.tool_definitions import ToolOptions, select_tools
+from memql.client.tool_definitions import ToolOptions
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
 from .private_names import check_private_names
@@ -42,6 +42,7 @@ from .prompts import (
     UserSelector,
     check_placement,
     insert_part,
+    list_tools,
     recall_context,
     select_user,
     split_at_question,
@@ -201,7 +202,7 @@ def create_tools(user: UserSelector[RunContext[Any]], **options: Unpack[ToolOpti
 
         return Tool.from_schema(call, tool.name, tool.description, tool.parameters, takes_ctx=True)
 
-    return list(map(create, select_tools(options)))
+    return list(map(create, list_tools(user, options)))
 
 
 def _prepend_context(request: ModelRequestContext, context: str, prompt: _Prompt) -> ModelRequestContext:

@@ -159,6 +159,13 @@ QUERY_PAGE = _query(
     "memql(query: $query, params: $params, asOf: $asOf, validAt: $validAt) "
     f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}",
 )
+OWN_TOOLS = Document("Tools", "query Tools { result: tools { name description parameters writes } }")
+TOOL_OUTPUT = _query(
+    "ToolOutput",
+    f"$name: String!, $arguments: JSON, {_WAIT}",
+    "toolOutput(name: $name, arguments: $arguments, waitForMemories: $waitForMemories)",
+)
+CALL_TOOL = _mutation("callTool", "... on CallToolPayload { output }")
 QUERY_FOR_MODEL = _query("QueryForModel", _QUERY_VARIABLES, _QUERY_FIELD, " @forModel")
 CONTEXT_FOR_MODEL = _query(
     "ContextForModel",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import math
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from .core.errors import (
@@ -36,10 +36,13 @@ class BadCallError(Exception):
     """A mistake of the model. The message tells it what to do."""
 
 
-def read_arguments(definition: ToolDefinition, arguments: object) -> dict[str, Any]:
-    """Return the arguments with their defaults, from a map or its JSON. Null is the same as no value."""
-    properties = definition.properties
-    hint = f"call it again with a JSON object of {', '.join(properties)}"
+def _advise(names: Iterable[str]) -> str:
+    return f"call it again with a JSON object of {', '.join(names) or 'nothing'}"
+
+
+def parse_arguments(arguments: object, names: Iterable[str]) -> dict[str, Any]:
+    """Return the arguments of a call, from a map or its JSON. Null is the same as no value."""
+    hint = _advise(names)
     try:
         text = arguments if isinstance(arguments, str) else json.dumps(arguments, default=dict)
         # Python reads more than can be sent: NaN, and halves of characters.
@@ -49,8 +52,13 @@ def read_arguments(definition: ToolDefinition, arguments: object) -> dict[str, A
         raise BadCallError(f"the arguments are no JSON; {hint}") from None
     if not isinstance(fields, dict | None):
         raise BadCallError(f"the arguments are no object; {hint}")
-    values = {name: value for name, value in (fields or {}).items() if value is not None}
-    values = replace_synonyms(values, definition.synonyms)
+    return {name: value for name, value in (fields or {}).items() if value is not None}
+
+
+def read_arguments(definition: ToolDefinition, arguments: object) -> dict[str, Any]:
+    """Return the checked arguments of a built-in tool, with their defaults."""
+    properties = definition.properties
+    values = replace_synonyms(parse_arguments(arguments, properties), definition.synonyms)
     problems = [f"there is no argument `{name[:80]}`" for name in values if name not in properties]
     problems += [f"`{name}` is missing" for name in definition.required if name not in values]
     problems += [
@@ -59,7 +67,7 @@ def read_arguments(definition: ToolDefinition, arguments: object) -> dict[str, A
         if name in values and not _is_valid(values[name], schema)
     ]
     if problems:
-        raise BadCallError(f"{', '.join(problems)}; {hint}")
+        raise BadCallError(f"{', '.join(problems)}; {_advise(properties)}")
     return {name: schema.get("default") for name, schema in properties.items()} | values
 
 
@@ -98,6 +106,11 @@ def describe_refusal(error: OperationError) -> str:
         hint = "a search returns the IDs of items" if problem.code == "NOT_FOUND" else reword(problem.hint)
         lines.append((field and f"`{_ARGUMENTS.get(field, field)}`: ") + problem.message + (hint and f"; {hint}"))
     return "\n".join(lines)
+
+
+def describe_own_refusal(error: OperationError) -> str:
+    """Return the server's problems with a field that has `@tool`, whose messages name its arguments."""
+    return "\n".join(problem.message + (problem.hint and f"; {problem.hint}") for problem in error.problems)
 
 
 def describe_context(context: Mapping[str, Any]) -> str:

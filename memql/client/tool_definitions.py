@@ -175,16 +175,27 @@ SHARED_NOTE = (
 )
 
 
-def select_tools(options: ToolOptions) -> list[Tool]:
-    """Raise `TypeError` or `ValueError` if an option or a name is unknown."""
+def read_names(options: ToolOptions) -> list[str]:
+    names = options.get("names", DEFAULT_NAMES)
+    return [names] if isinstance(names, str) else list(dict.fromkeys(names))
+
+
+def select_tools(options: ToolOptions, own_tools: Sequence[Mapping[str, Any]] = ()) -> list[Tool]:
+    """Choose among the built-in tools, and those that the server lists for the tenant's types. Raise `TypeError` or
+    `ValueError` if an option or a name is unknown."""
     if unknown := sorted(options.keys() - ToolOptions.__annotations__.keys()):
         raise TypeError(f"tools have no option `{unknown[0]}`, but {', '.join(ToolOptions.__annotations__)}")
-    names = options.get("names", DEFAULT_NAMES)
-    names = [names] if isinstance(names, str) else names
-    if unknown := [name for name in names if name not in TOOLS]:
-        raise ValueError(f"there is no tool {unknown[0]!r}; `names` are among {', '.join(TOOLS)}")
+    definitions = {name: (tool.description, tool.schema) for name, tool in TOOLS.items()}
+    definitions |= {tool["name"]: (tool["description"], tool["parameters"]) for tool in own_tools}
+
+    names = read_names(options)
+    if "names" not in options:
+        names += (tool["name"] for tool in own_tools)
+    if unknown := [name for name in names if name not in definitions]:
+        hint = "a field with `@tool` needs a user who may call it, and in asynchronous code `await tools.load()`"
+        raise ValueError(f"there is no tool {unknown[0]!r}; `names` are among {', '.join(definitions)}; {hint}")
     prefix = options.get("prefix", "")
-    return [Tool(prefix + name, TOOLS[name].description, TOOLS[name].schema, name) for name in dict.fromkeys(names)]
+    return [Tool(prefix + name, *definitions[name], name) for name in names]
 
 
 def reword(text: str, rewordings: Mapping[str, str] = REWORDINGS) -> str:

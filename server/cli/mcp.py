@@ -64,7 +64,8 @@ async def _serve(connection: ConnectionOptions, result_form: str | None) -> "Ref
             return refusal
         from server.mcp.tools import create_mcp_server
 
-        serving = asyncio.create_task(create_mcp_server(session.execute, result_form).run_stdio_async())
+        server = create_mcp_server(session.execute, result_form, has_own_tools=True)
+        serving = asyncio.create_task(server.run_stdio_async())
         stop = asyncio.Event()
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
             asyncio.get_running_loop().add_signal_handler(number, stop.set)

@@ -97,7 +97,7 @@ def _create_server() -> "MCPServer[Any]":
 
     # Below this level the SDK logs the arguments of tools, which are the content of users.
     logging.getLogger("mcp").setLevel(logging.WARNING)
-    return create_mcp_server(_execute)
+    return create_mcp_server(_execute, has_own_tools=True)
 
 
 async def _execute(document: str, **variables: Any) -> dict[str, Any] | Refusal:

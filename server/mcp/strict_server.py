@@ -13,6 +13,7 @@ from pydantic import BaseModel, ConfigDict, model_validator
 
 from memql.client.tool_definitions import replace_synonyms
 from memql.errors import suggest_name
+from server.mcp.own_tools import OwnTools
 
 
 class StrictServer(MCPServer[Any]):
@@ -20,8 +21,14 @@ class StrictServer(MCPServer[Any]):
 
     synonyms: Mapping[str, Mapping[str, str]] = {}
     """By tool: other names of its arguments."""
+    own_tools: OwnTools | None = None
+    """Those of the caller's tenant, which follow the built-in ones."""
 
     async def list_tools(self) -> list[Tool]:
+        own_tools = await self.own_tools.list_tools() if self.own_tools else []
+        return [*await self._list_built_in_tools(), *own_tools]
+
+    async def _list_built_in_tools(self) -> list[Tool]:
         tools = await super().list_tools()
         return [
             tool.model_copy(
@@ -34,7 +41,9 @@ class StrictServer(MCPServer[Any]):
         self, name: str, arguments: dict[str, Any], context: Context[Any, Any] | None = None
     ) -> CallToolResult | InputRequiredResult:
         arguments = replace_synonyms(arguments, self.synonyms.get(name, {}))
-        tool = next((tool for tool in await self.list_tools() if tool.name == name), None)
+        tool = next((tool for tool in await self._list_built_in_tools() if tool.name == name), None)
+        if tool is None and self.own_tools and (result := await self.own_tools.call(name, arguments)):
+            return result
         if tool and (message := _describe_unknown_names(arguments, tool.input_schema["properties"], f"`{name}`")):
             raise ToolError(message)
         return await super().call_tool(name, arguments, context)

@@ -1,8 +1,8 @@
 """The tools and resources that a language model can use. Each is a GraphQL request, so it may see and change exactly
 what the API key in use may."""
 
-from collections.abc import Awaitable, Callable, Mapping
-from typing import Annotated, Any, ClassVar, Literal, TypeAlias
+from collections.abc import Mapping
+from typing import Annotated, Any, ClassVar, Literal
 
 from mcp.server.mcpserver import MCPServer
 from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError, ToolError
@@ -21,6 +21,7 @@ from server.auth.identity import Scope
 from server.graphql_calls import ERROR_FIELDS, build_mutation, parse_refusal
 from server.mcp import analytics
 from server.mcp.hints import describe_refusal, reword
+from server.mcp.own_tools import Executor, OwnTools
 from server.mcp.result_forms import ResultForms
 from server.mcp.results import (
     AnswerResult,
@@ -39,9 +40,6 @@ from server.mcp.results import (
     to_search_result,
 )
 from server.mcp.strict_server import StrictArguments, StrictServer
-
-Executor: TypeAlias = Callable[..., Awaitable[dict[str, Any] | Refusal]]
-"""Runs a GraphQL operation with the given variables."""
 
 INSTRUCTIONS = """\
 MemQL is a long-term memory that you share with people. Search it before you answer questions about earlier
@@ -158,10 +156,14 @@ def _describe(tool: str, argument: str) -> Any:
     return Field(description=schema["description"], ge=schema.get("minimum"), le=schema.get("maximum"))
 
 
-def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPServer[Any]:
-    """Return a server whose tools send their requests to `execute`. `result_form` is that of `ResultForms`."""
+def create_mcp_server(
+    execute: Executor, result_form: str | None = None, *, has_own_tools: bool = False
+) -> MCPServer[Any]:
+    """Return a server whose tools send their requests to `execute`. `result_form` is that of `ResultForms`. With
+    `has_own_tools`, it also offers the fields with `@tool`, so that listing its tools is a request too."""
     server = StrictServer("memql", title="MemQL", instructions=INSTRUCTIONS, version=__version__, log_level="WARNING")
     server.synonyms = SYNONYMS
+    server.own_tools = OwnTools(execute) if has_own_tools else None
     server.middleware.append(ResultForms(result_form))
     reads = ToolAnnotations(read_only_hint=True, open_world_hint=False)
     adds = ToolAnnotations(read_only_hint=False, destructive_hint=False, open_world_hint=False)

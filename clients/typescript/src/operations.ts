@@ -146,6 +146,17 @@ export const operations = {
     `$query: String!, $params: JSON, ${WAIT}`,
     `result: memql(query: $query, params: $params, waitForMemories: $waitForMemories) { ${TABLE} }`,
   ),
+  ownTools: {
+    name: "Tools",
+    text: "query Tools { result: tools { name description parameters writes } }",
+    isRepeatable: true,
+  },
+  toolOutput: query(
+    "ToolOutput",
+    `$name: String!, $arguments: JSON, ${WAIT}`,
+    "result: toolOutput(name: $name, arguments: $arguments, waitForMemories: $waitForMemories)",
+  ),
+  callTool: mutation("callTool", "... on CallToolPayload { output }"),
   queryForModel: query(
     "QueryForModel",
     `$query: String!, $params: JSON, ${WAIT}`,

@@ -57,12 +57,12 @@ export class BadCallError extends Error {}
 
 /** Returns the arguments with their defaults, from an object or its JSON. Null is the same as no value. */
 export function readArguments(
-  { properties, required }: ToolSchema,
+  parameters: ToolSchema,
   synonyms: Readonly<Record<string, string>>,
   input: unknown,
 ): Record<string, unknown> {
-  const hint = `call it again with a JSON object of ${Object.keys(properties).join(", ")}`;
-  const entries = Object.entries(parseObject(input, hint)).filter(([, value]) => value !== null);
+  const { properties, required } = parameters;
+  const entries = Object.entries(parseArguments(parameters, input)).filter(([, value]) => value !== null);
   const values = new Map(entries.filter(([name]) => !Object.hasOwn(synonyms, name)));
   for (const [name, value] of entries) {
     const meant = Object.hasOwn(synonyms, name) && synonyms[name];
@@ -79,11 +79,17 @@ export function readArguments(
       .filter(([name, schema]) => values.has(name) && !isValid(values.get(name), schema))
       .map(([name, schema]) => `\`${name}\` must be ${describeValues(schema)}`),
   ];
-  if (problems.length > 0) throw new BadCallError(`${problems.join(", ")}; ${hint}`);
+  if (problems.length > 0) throw new BadCallError(`${problems.join(", ")}; ${advise(parameters)}`);
   return Object.fromEntries(schemas.map(([name, schema]) => [name, values.get(name) ?? schema.default]));
 }
 
-function parseObject(input: unknown, hint: string): object {
+function advise({ properties }: ToolSchema): string {
+  return `call it again with a JSON object of ${Object.keys(properties).join(", ") || "nothing"}`;
+}
+
+/** Returns the arguments of a call, from an object or its JSON. */
+export function parseArguments(parameters: ToolSchema, input: unknown): object {
+  const hint = advise(parameters);
   let fields: unknown;
   try {
     const text = typeof input === "string" ? input : JSON.stringify(input ?? null);
@@ -140,6 +146,11 @@ export function describeRefusal({ problems }: OperationError): string {
     return (field && `\`${ARGUMENTS[field] ?? field}\`: `) + message + (advice && `; ${advice}`);
   });
   return lines.join("\n");
+}
+
+/** Returns the server's problems with a field that has `@tool`, whose messages name its arguments. */
+export function describeOwnRefusal({ problems }: OperationError): string {
+  return problems.map(({ message, hint }) => (hint ? `${message}; ${hint}` : message)).join("\n");
 }
 
 /** Returns the text of a context, with the ID for each of its labels. */

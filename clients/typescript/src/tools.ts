@@ -1,13 +1,16 @@
 /** Tools with which a language model uses the memory of one user. */
 
 import type { Connection } from "./connection.js";
+import { OperationError } from "./core/errors.js";
 import { operations } from "./operations.js";
 import {
   BadCallError,
   describeContext,
+  describeOwnRefusal,
   describeRefusal,
   describeRows,
   isMistake,
+  parseArguments,
   readArguments,
 } from "./tool_calls.js";
 import type { ContextForModel, TableForModel, ToolSchema } from "./tool_calls.js";
@@ -19,7 +22,7 @@ export type ToolName = keyof typeof TOOLS;
 
 export interface ToolOptions {
   /** The tools to offer. Default: all but `pin`. */
-  readonly names?: readonly ToolName[];
+  readonly names?: readonly (ToolName | (string & {}))[];
   /** What their names begin with, such as "memory_". Default: nothing. */
   readonly prefix?: string;
   /** Is recorded with what the model remembers. */
@@ -36,27 +39,59 @@ export interface Tool {
   readonly parameters: ToolSchema;
 }
 
+/** A field with `@tool` in the tenant's types. */
+type OwnTool = Tool & { readonly writes: boolean };
+
 /** The tools of one user, who is no argument of any. Iterate to get each `Tool`. */
 export class Tools {
-  private readonly actions: ReadonlyMap<string, ToolName>;
+  private ownTools: readonly OwnTool[] | undefined;
 
   constructor(
     private readonly connection: Connection,
     private readonly options: ToolOptions,
-  ) {
-    const all = Object.keys(TOOLS) as ToolName[];
-    const { names = all.filter((name) => name !== "pin"), prefix = "" } = options;
-    const actions = [names].flat();
-    const unknown = actions.find((name) => !all.includes(name));
-    if (unknown !== undefined) {
-      throw new TypeError(`there is no tool "${unknown}"; \`names\` are among ${all.join(", ")}`);
+  ) {}
+
+  /** Adds the fields with `@tool` of the tenant's types that the user may call now, and returns these tools. */
+  async load(): Promise<this> {
+    try {
+      this.ownTools = await this.connection.execute<OwnTool[]>(operations.ownTools, {});
+    } catch (error) {
+      if (!(error instanceof OperationError && error.message.includes("Cannot query field"))) throw error;
+      this.ownTools = []; // The server is older than 0.7.0.
     }
-    this.actions = new Map(actions.map((name) => [prefix + name, name]));
+    this.select();
+    return this;
+  }
+
+  /** Returns the tools by their names with the prefix. Throws if `names` has an unknown one. */
+  private select(): Map<string, ToolName | OwnTool> {
+    const all = new Map<string, ToolName | OwnTool>();
+    for (const name of Object.keys(TOOLS)) all.set(name, name as ToolName);
+    for (const tool of this.ownTools ?? []) all.set(tool.name, tool);
+
+    const known = [...all.keys()];
+    const { names = known.filter((name) => name !== "pin"), prefix = "" } = this.options;
+    const selected = new Map<string, ToolName | OwnTool>();
+    for (const name of [names].flat()) {
+      const action = all.get(name);
+      if (!action) {
+        const hint = "a field with `@tool` needs a user who may call it, and `await tools.load()`";
+        throw new TypeError(`there is no tool "${name}"; \`names\` are among ${known.join(", ")}; ${hint}`);
+      }
+      selected.set(prefix + name, action);
+    }
+    return selected;
+  }
+
+  private needsLoad(calledName: string): boolean {
+    if (this.ownTools) return false;
+    const { names } = this.options;
+    return names ? [names].flat().some((name) => !Object.hasOwn(TOOLS, name)) : !this.select().has(calledName);
   }
 
   *[Symbol.iterator](): Iterator<Tool> {
-    for (const [name, action] of this.actions) {
-      const { description, parameters } = TOOLS[action];
+    for (const [name, action] of this.select()) {
+      const { description, parameters } = typeof action === "string" ? TOOLS[action] : action;
       yield { name, description, parameters: structuredClone(parameters) as ToolSchema };
     }
   }
@@ -80,12 +115,15 @@ export class Tools {
    * the credentials are thrown.
    */
   async call(name: string, input?: unknown): Promise<string> {
+    if (this.needsLoad(name)) await this.load();
+    const actions = this.select();
     try {
-      const action = this.actions.get(name);
+      const action = actions.get(name);
       if (!action) {
-        const names = [...this.actions.keys()].join(", ");
+        const names = [...actions.keys()].join(", ");
         throw new BadCallError(`there is no tool \`${name.slice(0, 80)}\`; use one of ${names}`);
       }
+      if (typeof action !== "string") return JSON.stringify(await this.runOwn(action, input));
       const { parameters, synonyms } = TOOLS[action];
       const result = await this[action](readArguments(parameters as ToolSchema, synonyms, input));
       return typeof result === "string" ? result : JSON.stringify(result);
@@ -93,6 +131,17 @@ export class Tools {
       if (error instanceof BadCallError) return `Error, nothing was done: ${error.message}`;
       if (!isMistake(error)) throw error;
       return `Error, nothing was done: ${describeRefusal(error)}`;
+    }
+  }
+
+  private async runOwn({ name, parameters, writes }: OwnTool, input: unknown): Promise<object> {
+    const fields = { name, arguments: parseArguments(parameters, input) };
+    try {
+      if (!writes) return await this.connection.read<object>(operations.toolOutput, fields);
+      const payload = await this.connection.execute<{ output: object }>(operations.callTool, { input: fields });
+      return payload.output;
+    } catch (error) {
+      throw isMistake(error) ? new BadCallError(describeOwnRefusal(error)) : error;
     }
   }
 

@@ -7,7 +7,7 @@ import type { AddOptions } from "./conversation.js";
 import { ConflictError, NotFoundError } from "./core/errors.js";
 import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
 import type { Context } from "./results.js";
-import type { ToolOptions } from "./tools.js";
+import type { ToolOptions, Tools } from "./tools.js";
 import type { ContextOptions, User } from "./user.js";
 
 export interface MemoryOptions extends AddOptions, ContextOptions {
@@ -162,14 +162,15 @@ export function memoryMiddleware(
 }
 
 /**
- * Returns the tools of `user` for `generateText` and `streamText`.
+ * Returns the tools of `user` for `generateText` and `streamText`. To include the fields with `@tool`, pass
+ * `await user.tools(options).load()` instead.
  *
  * ```ts
  * await generateText({ model, prompt, tools: memoryTools(ann), stopWhen: stepCountIs(5) });
  * ```
  */
-export function memoryTools(user: User, options: ToolOptions = {}): ToolSet {
-  const tools = user.tools(options);
+export function memoryTools(user: User | Tools, options: ToolOptions = {}): ToolSet {
+  const tools = "tools" in user ? user.tools(options) : user;
   return Object.fromEntries(
     [...tools].map(({ name, description, parameters }) => [
       name,

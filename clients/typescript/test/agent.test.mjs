@@ -153,7 +153,9 @@ test("a bad call of a tool changes nothing, and says what to do", async () => {
   );
   const tools = user.tools({ names: ["search"], prefix: "memory_", where: { conversation: "none" } });
   assert.match(await tools.call("memory_search", '{"text": "roof"}'), /Nothing was found/);
-  assert.throws(() => user.tools({ names: ["erase"] }), /there is no tool "erase"/);
+  const unknown = user.tools({ names: ["erase"] });
+  assert.throws(() => unknown.definitions(), /there is no tool "erase"/);
+  await assert.rejects(unknown.load(), /there is no tool "erase"/);
 });
 
 test("a user has a time zone, and the offset of the present time counts", async () => {
