@@ -101,6 +101,8 @@ class QueryRequest:
     key: str | None = None
     budget: WriteBudget | None = None
     """What it may write, if it shares that with other writes."""
+    check_rows: Callable[[Sequence[Sequence[Any]]], object] | None = None
+    """Gets the rows of RETURN after updating clauses, and raises `RefusedError` to prevent their write."""
 
 
 def run(
@@ -238,7 +240,7 @@ def _write_result(
     principal, key = replace(request.principal, receives_grants=False), request.key
     parameters = unwrap(bind_parameters(compiled.parameters, request.params))
     identity = build_request(compiled, parameters)
-    statement = WriteStatement(tenant, compiled, parameters, principal, identity)
+    statement = WriteStatement(tenant, compiled, parameters, principal, identity, check_rows=request.check_rows)
     options = ReadOptions(
         stores=compiled.required_stores, at_least=request.options.at_least,
         session_position=request.options.session_position, wait_for_memories=request.options.wait_for_memories,

@@ -72,6 +72,7 @@ class WriteStatement:
     """The calls of stores that each operator made; filled for EXPLAIN too, which also reads the rows."""
     batch: RowBatch | None = None
     """With IN TRANSACTIONS, the rows of the current one."""
+    check_rows: Callable[[Sequence[Sequence[Any]]], object] | None = None
 
     @property
     def write_operator(self) -> operators.WriteOperator:
@@ -210,6 +211,8 @@ def write_with_retries(
             # After a failover the clock may be behind the last record, whose nodes MERGE must find all the same.
             now = max(view.scope.valid_at or 0, tenant.journal.last_recorded_at if has_updates else 0)
             draft = draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now)))
+        if statement.check_rows and has_updates and statement.compiled.plan is not statement.write_operator:
+            statement.check_rows(draft.result_rows)
         if not minimum:  # Other statements wait for one that is retried.
             _give_way(tenant, draft)
         return draft, _write_draft(statement, draft, key, budget)
