@@ -162,9 +162,10 @@ QUERY_PAGE = _query(
 OWN_TOOLS = Document("Tools", "query Tools { result: tools { name description parameters writes } }")
 TOOL_OUTPUT = _query(
     "ToolOutput",
-    f"$name: String!, $arguments: JSON, {_WAIT}",
-    "toolOutput(name: $name, arguments: $arguments, waitForMemories: $waitForMemories)",
+    f"$name: String!, $arguments: JSON, $atLeast: Position, {_WAIT}",
+    "toolOutput(name: $name, arguments: $arguments, atLeast: $atLeast, waitForMemories: $waitForMemories)",
 )
+TOOL_OUTPUT = replace(TOOL_OUTPUT, may_skip_wait=True)
 CALL_TOOL = _mutation("callTool", "... on CallToolPayload { output }")
 QUERY_FOR_MODEL = _query("QueryForModel", _QUERY_VARIABLES, _QUERY_FIELD, " @forModel")
 CONTEXT_FOR_MODEL = _query(

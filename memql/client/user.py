@@ -317,8 +317,8 @@ class AsyncUser(AsyncQueries):
 
     def tools(self, **options: Unpack[ToolOptions]) -> AsyncTools:
         """Return tools with which a language model uses this user's memory, and nobody else's: `search`, `remember`,
-        `forget`, `tasks`, and a `query` that only reads. `pin` is offered only if `names` has it. The fields with `@tool`
-        in the tenant's types follow, as far as the user may call them; asynchronous code gets these by `Tools.load`.
+        `forget`, `tasks`, and a `query` that only reads. `pin` is offered only if `names` has it. The tenant's fields
+        with `@tool` follow, as far as the user may call them; asynchronous code gets these by `Tools.load`.
 
         >>> ann.tools(names=["search", "tasks"]).call("search", '{"text": "allergy"}')
 

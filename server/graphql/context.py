@@ -224,9 +224,11 @@ class Context:
         needs: Iterable[Store] = (),
         *,
         ticket: Ticket | None = None,
+        principal: Principal | None = None,
     ) -> T:
         """Return what `build` makes of one read of the tenant. Raise `RefusalError` if the read is refused. With a
-        `ticket`, it waits for its turn among the contexts."""
+        `ticket`, it waits for its turn among the contexts. `principal` is the caller with other options."""
+        reader = principal or self.principal
         tenant = await self.get_tenant()
         if isinstance(tenant, Refusal):
             raise RefusalError(tenant)
@@ -241,7 +243,7 @@ class Context:
         def read() -> T | Refusal:
             if cancellation.is_cancelled:  # It may have waited for a thread.
                 return cancellation.refusal
-            return tenant.read_sync(lambda view: build(self.response_builder(view)), self.principal, options)
+            return tenant.read_sync(lambda view: build(self.response_builder(view)), reader, options)
 
         if ticket:
             await self._wait_for_stores(options)

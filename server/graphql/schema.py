@@ -12,6 +12,7 @@ from memql.errors import Problem, Refusal
 from server.config.request_limits import RequestLimits
 from server.graphql.app.administration import TypedefsQuery
 from server.graphql.app.schemas import read_trusted_documents
+from server.graphql.app.tools import ToolsQuery
 from server.graphql.executable_schema import Schema
 from server.graphql.execution.documents import DocumentRegistry, read_manifests
 from server.graphql.mutations.root import Mutation
@@ -37,7 +38,7 @@ def make_schema(limits: RequestLimits) -> Schema:
 def _create_types() -> Schema:
     """Create the types of the schema, which takes half a second. They don't depend on the settings, so all schemas of a
     process share them."""
-    query: Any = merge_types("Query", (Query, TypedefsQuery))
+    query: Any = merge_types("Query", (Query, TypedefsQuery, ToolsQuery))
     get_object_definition(query, strict=True).description = get_object_definition(Query, strict=True).description
     for root in (query, Subscription):
         declare_scopes(root)

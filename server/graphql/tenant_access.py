@@ -68,6 +68,8 @@ class TenantAccess:
         """Returns the number of running subscriptions of a tenant by principal and name."""
         self.list_app_documents: Callable[[Tenant], Awaitable[list[DocumentNode]]] = _list_no_documents
         """Returns the documents of the known clients of a tenant's typed API."""
+        self.find_app_schema: Callable[[Tenant], Awaitable[Any]]
+        """Returns the typed API of a tenant, or a refusal. The endpoint sets it."""
         self.contexts = ContextQueue(registry.priorities, registry.clock, RequestLimits(), LOCAL_CONCURRENCY)
         self.peers = Peers(registry)
         self.copier = HomeCopier(self.peers)

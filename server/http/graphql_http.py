@@ -127,6 +127,7 @@ class Endpoint(GraphQL[Context, None]):
         )
         self._app_schemas = AppSchemas(limits, self.schema.rates)
         tenants.list_app_documents = self._app_schemas.list_documents
+        tenants.find_app_schema = self._app_schemas.find
         tenants.prepare_dispatch = prepare_dispatch
         tenants.peers.handlers |= {
             "field": partial(answer_call, self._create_part_context, self._execute_part),

@@ -16,9 +16,11 @@ from memql.catalog.catalog import Catalog, Kind
 from memql.errors import Problem, Reason, Refusal, over_limit
 from memql.types.plain_nodes import PlainNames
 from server.config.request_limits import RequestLimits
-from server.typedefs.computed import ComputedFieldChecker, compute_values, to_property_type
+from server.typedefs.computed import compute_values
 from server.typedefs.definitions import NodeType, TypeDefinitions
-from server.typedefs.parser import INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE, find_span, parse_typedefs
+from server.typedefs.parser import parse_typedefs
+from server.typedefs.source_reader import INVALID_TYPEDEFS, UNSUPPORTED_DIRECTIVE, find_span
+from server.typedefs.statement_checks import ComputedFieldChecker, to_property_type
 
 _SAMPLE_NODES = 100
 """Nodes for which each computed field is tried: the types of some values are known only when a query runs."""
@@ -34,8 +36,11 @@ def read_typedefs(text: str, limits: Limits, requests: RequestLimits) -> TypeDef
     if isinstance(types, Refusal):
         return types
     on_relations = list(types.relation_properties.values())
+    maps = [*types.results.values(), *types.inputs.values()]
     lists = [
-        ("kinds", [*types.nodes.values(), *on_relations, *types.enums.values()]),
+        ("kinds", [*types.nodes.values(), *on_relations, *types.enums.values(), *maps]),
+        ("properties_per_kind", types.own_fields),
+        *(("properties_per_kind", type_.fields) for type_ in maps),
         *(("properties_per_kind", each.fields) for each in types.nodes.values()),
         *(("properties_per_kind", each.properties) for each in on_relations),
     ]
@@ -95,6 +100,9 @@ def _check_kind(catalog: Catalog, node: NodeType) -> Iterator[Problem]:
 
 def _check_computed(view: ReadView, types: TypeDefinitions) -> Iterator[Problem]:
     checker = ComputedFieldChecker(types, view.catalog)
+    for own_field in types.own_fields:
+        view.check_deadline()
+        yield from checker.check_own(own_field)
     for node in (each for each in types.nodes.values() if each.computed):
         sample = view.items(
             np.flatnonzero(TypedNodes(LazyGraph(view, view.now), node.label).find_all())[:_SAMPLE_NODES]

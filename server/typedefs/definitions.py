@@ -6,7 +6,7 @@ from typing import Literal
 
 import orjson
 
-from memql.catalog.access_rules import NO_RULE, AccessRule
+from memql.catalog.access_rules import NO_RULE, AccessRule, Audience
 from memql.catalog.type_constraints import (
     NO_RANGE,
     NameProperty,
@@ -28,6 +28,8 @@ SCALARS: Mapping[str, ScalarName] = {
 }  # fmt: skip
 NUMBERS = ("Int", "BigInt", "Float")
 TIMES = ("Date", "DateTime", "LocalDateTime", "Time", "LocalTime", "Duration")
+OPERATIONS = frozenset({"read", "aggregate", "create", "update", "delete", "subscribe"})
+"""What the API generates for a type of nodes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +83,8 @@ class PropertyField(Field):
     is_unique_in_tenant: bool = False
     range: Range = NO_RANGE
     access: AccessRule = NO_RULE
+    timestamps: tuple[Literal["create", "update"], ...] = ()
+    """The operations of the API that set it to the present time."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -100,6 +104,29 @@ class ComputedField(Field):
     statement: str
     column: str
     arguments: tuple[PropertyField, ...]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class OwnField(ComputedField):
+    """A field of `Query` or `Mutation`. Without `callers`, anybody with the scope of its root type may call it. A
+    mutation that returns nothing has an empty `column`."""
+
+    is_mutation: bool
+    callers: tuple[Audience, ...]
+    team: str
+    writes_as_staff: bool
+    is_tool: bool
+
+    @property
+    def full_name(self) -> str:
+        return f"{'Mutation' if self.is_mutation else 'Query'}.{self.name}"
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class MapType(Definition):
+    """The entries of a map that a statement returns, or that it gets as a parameter."""
+
+    fields: tuple[PropertyField, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,6 +161,7 @@ class NodeType(PropertiesType):
     """The name that 0.6.0 gave to the list, if that was another."""
     team: str | None = None
     access: AccessRule = NO_RULE
+    operations: frozenset[str] = OPERATIONS
 
     @property
     def is_private(self) -> bool:
@@ -166,6 +194,16 @@ class TypeDefinitions:
     nodes: Mapping[str, NodeType]
     relation_properties: Mapping[str, PropertiesType]
     enums: Mapping[str, EnumType]
+    results: Mapping[str, MapType]
+    inputs: Mapping[str, MapType]
+    own_fields: tuple[OwnField, ...] = ()
+
+    def list_types(self) -> list[Definition]:
+        groups = (self.enums, self.relation_properties, self.nodes, self.results, self.inputs)
+        return [type_ for group in groups for type_ in group.values()]
+
+    def is_object(self, type_name: str) -> bool:
+        return type_name in self.nodes or type_name in self.results
 
     def constrain_value(self, type_: FieldType) -> ValueConstraint:
         """Return the constraint on the values of a scalar or an enum."""
@@ -213,6 +251,7 @@ class TypeDefinitions:
             is_unique=field.is_unique,
             is_unique_in_tenant=field.is_unique_in_tenant,
             range=field.range,
+            is_automatic="update" in field.timestamps,
             access=type_.complete_rule(field.access) if isinstance(type_, NodeType) else NO_RULE,
             default=orjson.dumps(to_plain_json(field.default) if field.access.create else None).decode(),
         )

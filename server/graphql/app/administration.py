@@ -84,8 +84,9 @@ def compare_typedefs(
 ) -> ApiChange:
     """Compare the APIs of two files; None stands for no types. Blocks the calling thread."""
     old_names = set(_list_names(old))
+    old_types = old_names | {"Query", "Mutation"}
     additions = [name for name in _list_names(new) if name not in old_names]
-    additions = [name for name in additions if "." not in name or name.partition(".")[0] in old_names]
+    additions = [name for name in additions if "." not in name or name.partition(".")[0] in old_types]
     old_schema, new_schema = (unwrap(find_types(each.text))._schema if each else None for each in (old, new))
     if old_schema is None:
         return ApiChange(additions, [], [])
@@ -101,7 +102,10 @@ def compare_typedefs(
 
 def _list_names(types: TypeDefinitions | None) -> Iterator[str]:
     if types:
-        yield from (*types.nodes, *types.relation_properties, *types.enums)
+        yield from (*types.nodes, *types.relation_properties, *types.enums, *types.results, *types.inputs)
+        yield from (field.full_name for field in types.own_fields)
+        for type_ in (*types.results.values(), *types.inputs.values()):
+            yield from (f"{type_.name}.{field.name}" for field in type_.fields)
         yield from (f"{it.name}.{field.name}" for it in types.nodes.values() for field in it.fields)
         yield from (f"{it.name}.{field.name}" for it in types.relation_properties.values() for field in it.properties)
         yield from (f"{it.name}.{value.name}" for it in types.enums.values() for value in it.values)

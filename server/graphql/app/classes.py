@@ -68,7 +68,7 @@ def define_object(class_: Any, description: str | None, members: Mapping[str, An
     return strawberry.type(class_, description=description)
 
 
-def define_input(class_: Any, description: str, members: Mapping[str, Any], *, is_one_of: bool = False) -> Any:
+def define_input(class_: Any, description: str | None, members: Mapping[str, Any], *, is_one_of: bool = False) -> Any:
     _add_members(class_, members)
     return strawberry.input(class_, description=description, one_of=is_one_of)
 

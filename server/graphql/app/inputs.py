@@ -26,6 +26,7 @@ from server.graphql.types.filter_inputs import IdFilter, StringFilter
 from server.typedefs.definitions import (
     ComputedField,
     FieldType,
+    MapType,
     NodeType,
     PropertiesType,
     PropertyField,
@@ -45,7 +46,7 @@ def generated(suffix: str) -> Callable[[Callable[..., object]], Callable[..., An
 
     def decorate(define: Callable[..., object]) -> Callable[..., Any]:
         @wraps(define)
-        def find_class(self: "InputClasses", *types: PropertiesType | None) -> Any:
+        def find_class(self: "InputClasses", *types: PropertiesType | MapType | None) -> Any:
             if (key := (suffix, *filter(None, types))) not in self.classes:
                 self.classes[key] = declare_class("".join(each.name for each in types if each) + suffix)
                 self.pending.append(lambda: define(self, self.classes[key], *types))
@@ -69,7 +70,7 @@ class InputClasses:
 
     def __init__(self, types: TypeDefinitions) -> None:
         self.types = types
-        self.names = TypeNames([*types.nodes, *types.relation_properties, *types.enums])
+        self.names = TypeNames(type_.name for type_ in types.list_types())
         self.classes: dict[Hashable, Any] = {}
         self.pending: list[Callable[[], object]] = []
         self._value_types = dict(PYTHON_TYPES)
@@ -77,6 +78,13 @@ class InputClasses:
             values = ((each.name, each.description, each.deprecation) for each in enum.values)
             self._value_types[enum.name] = define_enum(enum.name, enum.description, values)
             self.names.reserve(self._value_types[enum.name])
+        for type_ in types.inputs.values():
+            self._value_types[type_.name] = self._own_input(type_)
+            self.names.reserve(self._value_types[type_.name])
+
+    @generated("")
+    def _own_input(self, class_: Any, type_: MapType) -> None:
+        define_input(class_, type_.description, number_members(map(self._new_value, type_.fields)))
 
     def value_type(self, type_: FieldType, member: Any = None) -> Any:
         """Return the annotation of a field that isn't null. `member` is the class of a type of nodes."""
@@ -102,7 +110,7 @@ class InputClasses:
             fields: list[PropertyField | ComputedField] = [
                 each for each in type_.properties if each.type.name != "JSON"
             ]
-            fields += (field for field in computed if field.type.name not in self.types.nodes)
+            fields += (field for field in computed if not self.types.is_object(field.type.name))
             members = [optional_input(it.name, self._value_filter(it.type), it.description) for it in fields]
         if isinstance(type_, NodeType) and not properties:
             members += [optional_input(it.name, self._relation_filter(it), it.description) for it in type_.relations]
@@ -157,7 +165,7 @@ class InputClasses:
 
     @generated("CreateInput")
     def creation(self, class_: Any, type_: PropertiesType) -> None:
-        members = [self._new_value(each) for each in type_.properties if not each.is_generated]
+        members = [self._new_value(field) for field in type_.properties if is_settable(field)]
         members += self._relation_inputs(type_, self._link)
         define_input(class_, f"The values of a new `{type_.name}`.", _require_member(members))
 
@@ -166,7 +174,7 @@ class InputClasses:
         members = [
             optional_input(each.name, self.value_type(each.type), each.description, each.deprecation)
             for each in type_.properties
-            if not each.is_generated
+            if is_settable(each)
         ]
         members += self._relation_inputs(type_, self._link_change)
         description = "The changes. An omitted field stays, and null removes a property or a single relation."
@@ -187,7 +195,8 @@ class InputClasses:
     def _link(self, class_: Any, node: NodeType, properties: PropertiesType | None) -> None:
         members = self._link_targets(node)
         if properties:
-            is_required, description = any(map(is_needed, properties.properties)), "The properties of the relation."
+            is_required = any(map(is_needed, filter(is_settable, properties.properties)))
+            description = "The properties of the relation."
             members["properties"] = (
                 strawberry.field(name="properties", graphql_type=self.creation(properties), description=description)
                 if is_required
@@ -219,6 +228,10 @@ def read_key_arguments(node: NodeType, arguments: dict[str, Any]) -> dict[str, A
     """Return the keys among the arguments of a field, by the names of their fields."""
     keys = {each.name: arguments.get(f"key{n}") for n, each in enumerate(node.keys)} | {ID: arguments.get("id_")}
     return {name: value for name, value in keys.items() if value is not None}
+
+
+def is_settable(field: PropertyField) -> bool:
+    return not (field.is_generated or field.timestamps)
 
 
 def is_needed(field: PropertyField) -> bool:

@@ -22,7 +22,8 @@ from server.graphql.connections.pages import PageRows
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.execution.selection import RequestedField, nested_fields
 from server.graphql.types.scalars import Position
-from server.typedefs.definitions import ComputedField, NodeType, RelationField
+from server.typedefs.computed import list_members
+from server.typedefs.definitions import ComputedField, FieldType, MapType, NodeType, RelationField
 
 
 class NodeLoader(RowReader):
@@ -54,7 +55,8 @@ class NodeLoader(RowReader):
                 case RelationField() as relation:
                     values = self._load_relation(relation, np.array([each.dense for each in states]), field)
                 case ComputedField() as computed:
-                    values = self._load_computed(node, computed, states, field)
+                    results = self.compute(node, computed, states, field.arguments)
+                    values = self.load_values(computed.type, results, field.inner)
                 case _ if field.name == name_own_field(node, "history"):
                     values = self._load_history(node, states, field)
                 case _ if field.name == name_own_field(node, MEMORIES):
@@ -179,17 +181,37 @@ class NodeLoader(RowReader):
 
     # Computed fields and history
 
-    def _load_computed(
-        self, node: NodeType, computed: ComputedField, states: Sequence[ItemState], field: RequestedField
-    ) -> list[Any]:
-        values, is_list = self.compute(node, computed, states, field.arguments), computed.type.is_list
-        members = [member for value in values for member in (value if is_list else [value])]
-        if (target := self.api.types.nodes.get(computed.type.name)) is None:
-            self._builder.consume_rows(len(members) * is_list)
-            return [to_output(computed.type, value) for value in values]
+    def load_values(self, type_: FieldType, values: Sequence[Any], fields: Sequence[RequestedField]) -> list[Any]:
+        """Return what the API shows for each of these checked values of a statement."""
+        types = self.api.types
+        members = list_members(type_, values)
+        if not types.is_object(type_.name):
+            self._builder.consume_rows(len(members) * type_.is_list)
+            return [None if value is None else to_output(type_, value) for value in values]
+
         self._builder.consume_rows(len(members))
-        nodes = self._load_versions(target, (each.dense for each in members if each), field.inner)
-        return [[each and nodes[each.dense] for each in it] if is_list else it and nodes[it.dense] for it in values]
+        if node := types.nodes.get(type_.name):
+            nodes = self._load_versions(node, (state.dense for state in members), fields)
+            objects = iter([nodes[state.dense] for state in members])
+        else:
+            objects = iter(self._load_maps(types.results[type_.name], members, fields))
+
+        def take(value: Any) -> Any:
+            if isinstance(value, list):
+                return list(map(take, value))
+            return None if value is None else next(objects)
+
+        return list(map(take, values))
+
+    def _load_maps(self, type_: MapType, maps: Sequence[Any], fields: Sequence[RequestedField]) -> list[Any]:
+        objects = [self.api.result(type_)(loaded_fields={}) for _ in maps]
+        definitions = {definition.name: definition for definition in type_.fields}
+        for field in fields:
+            definition = definitions[field.name]
+            entries = [map_.get(definition.property) for map_ in maps]
+            for object_, value in zip(objects, self.load_values(definition.type, entries, field.inner), strict=True):
+                object_.loaded_fields[field.path] = value
+        return objects
 
     def _load_history(self, node: NodeType, states: Sequence[ItemState], field: RequestedField) -> list[Any]:
         scope, checksum = self.view.scope, pages.query_checksum("history")

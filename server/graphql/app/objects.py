@@ -42,6 +42,8 @@ from server.typedefs.definitions import (
     TIMES,
     ComputedField,
     Field,
+    FieldType,
+    MapType,
     NodeType,
     PropertiesType,
     PropertyField,
@@ -153,6 +155,32 @@ class ApiClasses(InputClasses):
         self.find_paths = cache(self._find_paths)
         for type_ in (*types.nodes.values(), *types.relation_properties.values()):
             self.names.reserve(self.object(type_))
+        for result in types.results.values():
+            self.names.reserve(self.result(result))
+
+    # Values of statements
+
+    def output_type(self, type_: FieldType) -> Any:
+        member = None
+        if node := self.types.nodes.get(type_.name):
+            member = self.object(node)
+        elif result := self.types.results.get(type_.name):
+            member = self.result(result)
+        annotation = self.value_type(type_, member)
+        return annotation if type_.is_required else annotation | None
+
+    @generated("")
+    def result(self, class_: Any, type_: MapType) -> None:
+        members = []
+        for field in type_.fields:
+            cost = Cost(weight=0, assumed_size=ASSUMED_LIST_SIZE if field.type.is_list else None)
+            output = self.output_type(field.type)
+            members.append(loaded_field(field.name, output, field.description, cost, deprecation=field.deprecation))
+        define_object(class_, type_.description, number_members(members), "loaded_fields")
+
+    def statement_arguments(self, field: ComputedField) -> list[inspect.Parameter]:
+        """Return the arguments of a field with `@cypher`. `name_arguments` reads them."""
+        return [self._argument(number, definition) for number, definition in enumerate(field.arguments)]
 
     # Nodes
 
@@ -184,11 +212,9 @@ class ApiClasses(InputClasses):
             return self._property(node, field)
         arguments: list[inspect.Parameter] = []
         if isinstance(field, ComputedField):
-            target = self.types.nodes.get(field.type.name)
-            type_ = self.value_type(field.type, target and self.object(target))
-            type_ = type_ if field.type.is_required else type_ | None
+            type_ = self.output_type(field.type)
             cost = Cost(weight=_COMPUTED_WEIGHT, assumed_size=ASSUMED_LIST_SIZE if field.type.is_list else None)
-            arguments = [self._argument(number, each) for number, each in enumerate(field.arguments)]
+            arguments = self.statement_arguments(field)
         else:
             assert isinstance(field, RelationField)
             target, properties = self.find_ends(field)
@@ -245,8 +271,9 @@ class ApiClasses(InputClasses):
             "edges": attribute("edges", list_of(self.edge(node, properties)), "The nodes with their cursors.", FREE),
             **_page_fields(),
             "position": attribute("position", Position, "Journal position at which this and further pages are read."),
-            "aggregate": loaded_field("aggregate", self.aggregate(node, properties), aggregate, FREE),
         }
+        if "aggregate" in node.operations:
+            members["aggregate"] = loaded_field("aggregate", self.aggregate(node, properties), aggregate, FREE)
         define_object(class_, f"A page of `{node.name}`.", members, "loaded_fields")
 
     @generated("Edge")
@@ -279,7 +306,7 @@ class ApiClasses(InputClasses):
         """Return the values of an enum of fields."""
         paths: dict[str, FieldPath] = {}
         for name, path in list_paths(self.types, node, properties):
-            if path.scalar not in self.types.nodes:
+            if not self.types.is_object(path.scalar):
                 paths[find_free_name(name, paths)] = path
         return paths
 

@@ -1,14 +1,11 @@
 """The fields of Query, Mutation and Subscription for each type, and the schema that has them."""
 
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Mapping, Sequence, Set
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import fields as dataclass_fields
-from dataclasses import replace
-from enum import Enum
 from functools import partial
 from typing import Any
 
 import strawberry
-from strawberry import UNSET
 from strawberry.schema.config import StrawberryConfig
 from strawberry.utils.str_converters import to_camel_case
 
@@ -34,18 +31,18 @@ from server.graphql.app.classes import (
 from server.graphql.app.dependencies import Dependencies, list_field_names
 from server.graphql.app.inputs import read_key_arguments
 from server.graphql.app.loader import NodeLoader
-from server.graphql.app.memories import MEMORIES
-from server.graphql.app.objects import PAGE_COST, ApiClasses, name_own_field
+from server.graphql.app.objects import PAGE_COST, ApiClasses
+from server.graphql.app.own_fields import OwnFields
+from server.graphql.app.root_basics import IDEMPOTENCY_KEY, READ, READ_ARGUMENTS, WRITE, FieldFactory
 from server.graphql.app.scalars import SCALARS
 from server.graphql.app.writes import WriteDraft, write_draft
 from server.graphql.connections.cursors import PageCursor
 from server.graphql.connections.response_builder import ResponseBuilder
-from server.graphql.context import Context, ResolverInfo
+from server.graphql.context import ResolverInfo
 from server.graphql.executable_schema import Schema
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
 from server.graphql.policy.cost import Cost
-from server.graphql.policy.permissions import RequiredScope, Requires
-from server.graphql.queries.arguments import AsOfArgument, AtLeast, ValidAt, parse_paging, read_options
+from server.graphql.queries.arguments import parse_paging
 from server.graphql.subscriptions.feeds import RecordSubscription
 from server.graphql.subscriptions.messages import ChangeMessage, ResumeAfter, SubscriptionStarted
 from server.graphql.subscriptions.root import SUBSCRIPTION_COST, After, StreamInfo, select_messages
@@ -57,11 +54,9 @@ from server.typedefs.definitions import NodeType, TypeDefinitions
 from server.typedefs.naming import find_free_name, lower_first, upper_first
 
 DESCRIPTION = "The typed API of a MemQL tenant, at `/graphql/app`."
-_READ, _WRITE = Requires(scope=RequiredScope.READ), Requires(scope=RequiredScope.WRITE)
-_READ_ARGUMENTS = [parameter("as_of", AsOfArgument), parameter("valid_at", ValidAt), parameter("at_least", AtLeast)]
 _WRITE_ARGUMENTS = [
     argument("reason", "reason", str, "Why you make this change. `history` returns it."),
-    argument("idempotency_key", "idempotencyKey", str, "Your key for this request: repeating it writes nothing more."),
+    IDEMPOTENCY_KEY,
 ]
 _IF_VERSION = argument("if_version", "ifVersion", int, "Refuses the change unless the node has this `_version`.")
 _SEARCH_ARGUMENTS = [
@@ -78,17 +73,15 @@ def build_types(types: TypeDefinitions) -> Schema:
         for field in node.computed:
             stores.setdefault(field.name, set()).update(find_required_stores(node, field))
     roots = [_RootFields(api, node, stores) for node in types.nodes.values()]
-    query, mutation, subscription = (
-        define_object(declare_class(name), description, number_members(members))
-        for name, description, members in (
-            ("Query", DESCRIPTION, [field for each in roots for field in each.queries()]),
-            (
-                "Mutation",
-                "Each takes effect as a whole or not at all.",
-                [it for each in roots for it in each.mutations()],
-            ),
-            ("Subscription", "Changes that you may not see send no message.", [each.subscription() for each in roots]),
-        )
+    own = OwnFields(api, stores)
+    query = _define_root("Query", DESCRIPTION, [*(root.queries() for root in roots), own.queries()])
+    mutation = _define_root(
+        "Mutation",
+        "Each takes effect as a whole or not at all.",
+        [*(root.mutations() for root in roots), own.mutations()],
+    )
+    subscription = _define_root(
+        "Subscription", "Changes that you may not see send no message.", [root.subscriptions() for root in roots]
     )
     while api.pending:
         api.pending.pop()()
@@ -96,20 +89,10 @@ def build_types(types: TypeDefinitions) -> Schema:
     return Schema(query, mutation, subscription, config=config)
 
 
-def _list_filter_names(where: Any) -> Iterator[str]:
-    """Yield the names of the fields that a filter has, at any depth."""
-    pending = [where]
-    while pending:
-        if isinstance(value := pending.pop(), list):
-            pending += value
-        elif hasattr(value, "__strawberry_definition__") and not isinstance(value, Enum):
-            given = {each: getattr(value, each.name) for each in dataclass_fields(value)}
-            yield from (getattr(it, "graphql_name", None) or it.name for it in given if given[it] is not UNSET)
-            pending += given.values()
-
-
-def _selects(fields: Sequence[RequestedField], names: Set[str]) -> bool:
-    return bool(names) and any(each.name in names or _selects(each.inner, names) for each in fields)
+def _define_root(name: str, description: str, groups: Iterable[Iterable[Any]]) -> Any:
+    """Return a root type; None if it has no fields. A later field replaces an earlier one with its name."""
+    members = {field.graphql_name: field for group in groups for field in group}
+    return define_object(declare_class(name), description, number_members(members.values())) if members else None
 
 
 def _check_min_relevance(info: ResolverInfo, minimum: float | None) -> None:
@@ -123,32 +106,12 @@ def _check_min_relevance(info: ResolverInfo, minimum: float | None) -> None:
         raise RefusalError(invalid("INVALID_VALUE", "only a search has a relevance", "minRelevance", hint))
 
 
-async def _wait_for_mentions(context: Context, options: ReadOptions) -> tuple[ReadOptions, list[str]]:
-    """Wait for a moment for the memories that the caller may see, and for their links. Return the options for reading
-    them, and a notice if some are missing."""
-    tenant = await context.get_tenant()
-    if isinstance(tenant, Refusal):
-        return options, []
-    waiting = replace(options, wait_for_memories=True, wait_ms=tenant.limits.recent_memory_wait_ms)
-    result = await context.wait_for_memories(waiting)
-    return (options, [result.problems[0].message]) if isinstance(result, Refusal) else (result, [])
-
-
-class _RootFields:
-    """The root fields of one type. `stores` are those that computed fields need, by their names."""
+class _RootFields(FieldFactory):
+    """The generated root fields of one type."""
 
     def __init__(self, api: ApiClasses, node: NodeType, stores: dict[str, set[Store]]) -> None:
-        self._api, self._node, self._stores = api, node, stores
-        self._memory_fields = {name_own_field(each, MEMORIES) for each in api.types.nodes.values() if each.names}
-
-    def _find_stores(self, fields: Sequence[RequestedField], arguments: Mapping[str, Any]) -> set[Store]:
-        """Return the stores that a selection may need. Any computed field may be among the keys of an order."""
-        is_ordered = arguments.get("order_by") or arguments.get("by")
-        names = self._stores if is_ordered else _list_filter_names(arguments.get("where"))
-        stores: set[Store] = set().union(*(self._stores.get(name, ()) for name in names))
-        for field in fields:
-            stores |= self._stores.get(field.name, set()) | self._find_stores(field.inner, field.arguments)
-        return stores
+        super().__init__(api, stores)
+        self._node = node
 
     def _name_node_field(self, base: type, name: str) -> str:
         """Return the name of the field with the node, in a type that has the fields of `base` too."""
@@ -163,6 +126,8 @@ class _RootFields:
 
     def queries(self) -> Iterator[Any]:
         api, node = self._api, self._node
+        if "read" not in node.operations:
+            return
 
         async def read_page(info: ResolverInfo, **arguments: Any) -> Any:
             _check_min_relevance(info, arguments.get("min_relevance"))
@@ -176,7 +141,7 @@ class _RootFields:
 
             return await self._read(info, arguments, None, load)
 
-        arguments = [*api.list_arguments(node), *_SEARCH_ARGUMENTS, *_READ_ARGUMENTS]
+        arguments = [*api.list_arguments(node), *_SEARCH_ARGUMENTS, *READ_ARGUMENTS]
         resolver = with_arguments(read_page, arguments)
         for plural in filter(None, (node.plural, node.former_plural)):
             yield strawberry.field(
@@ -184,13 +149,13 @@ class _RootFields:
                 name=plural,
                 graphql_type=api.connection(node),
                 description=f"A page of the `{node.name}` nodes that you may see.",
-                directives=[_READ, PAGE_COST],
+                directives=[READ, PAGE_COST],
                 deprecation_reason=None if plural == node.plural else f"Use `{node.plural}`.",
                 metadata=self._describe("page"),
             )
         yield strawberry.field(
-            resolver=with_arguments(read_node, [*api.key_arguments(node), *_READ_ARGUMENTS]),
-            name=lower_first(node.name), graphql_type=api.object(node) | None, directives=[_READ, Cost(weight=1)],
+            resolver=with_arguments(read_node, [*api.key_arguments(node), *READ_ARGUMENTS]),
+            name=lower_first(node.name), graphql_type=api.object(node) | None, directives=[READ, Cost(weight=1)],
             description=f"The `{node.name}` with one key; null if there is none that you may see.",
             metadata=self._describe("node"),
         )  # fmt: skip
@@ -202,14 +167,10 @@ class _RootFields:
         context, fields = info.context, requested_fields(info._raw_info)
         stores = self._find_stores(fields, arguments)
         stores |= {"texts", "vectors"} if arguments.get("search") is not None else set()
-        as_of, valid_at, at_least = (arguments.get(name) for name in ("as_of", "valid_at", "at_least"))
-        options = read_options(context, as_of, valid_at, at_least, False, cursor)
-        notices: list[str] = []
-        if as_of is None and cursor is None and _selects(fields, self._memory_fields):
-            options, notices = await _wait_for_mentions(context, options)
+        options, create_loader = await self._prepare_read(info, arguments, cursor)
 
         def read(builder: ResponseBuilder) -> Any:
-            loader = NodeLoader(self._api, builder, notices=notices, is_past=as_of is not None or valid_at is not None)
+            loader = create_loader(builder)
             return unwrap(run_or_refuse(lambda: load(loader, fields)))
 
         return await context.read(read, options, stores)
@@ -253,12 +214,14 @@ class _RootFields:
             (f"update{name}", "Changes a node and its relations.", changes, update, one),
             (f"delete{name}", "Deletes a node with its relations.", [*keys, _IF_VERSION], delete, one),
         ):  # fmt: skip
+            if not field_name.startswith(tuple(node.operations)):
+                continue
             resolver = with_arguments(self._create_resolver(field_name, fill, payload), [*arguments, *_WRITE_ARGUMENTS])
             is_deprecated = fill is create_many and field_name != plural_name
             yield strawberry.field(
                 deprecation_reason=f"Use `{plural_name}`." if is_deprecated else None,
                 resolver=resolver, name=field_name, description=description, graphql_type=result | None,
-                directives=[_WRITE, Cost(weight=10, multipliers=["input"] if fill is create_many else None)],
+                directives=[WRITE, Cost(weight=10, multipliers=["input"] if fill is create_many else None)],
                 metadata=self._describe("write"),
             )  # fmt: skip
 
@@ -318,8 +281,10 @@ class _RootFields:
 
     # Subscriptions
 
-    def subscription(self) -> Any:
+    def subscriptions(self) -> Iterator[Any]:
         api, node = self._api, self._node
+        if "subscribe" not in node.operations:
+            return
         name = self._name_node_field(ChangeMessage, lower_first(node.name))
         members = {
             "node": attribute(name, api.object(node) | None, "The node after the change; null if it is gone."),
@@ -343,9 +308,9 @@ class _RootFields:
 
         where = argument("where", "where", api.filter(node), "Only nodes that match before or after the change.")
         events = "A change, the start or the early end of the subscription, or an error."
-        return strawberry.subscription(
+        yield strawberry.subscription(
             resolver=with_arguments(subscribe, [where, parameter("after", After)]),
-            name=f"{lower_first(node.name)}Changed", directives=[_READ, SUBSCRIPTION_COST],
+            name=f"{lower_first(node.name)}Changed", directives=[READ, SUBSCRIPTION_COST],
             graphql_type=define_result(f"{node.name}Event", events, message, SubscriptionStarted, ResumeAfter),
             description=f"Reports each change of a `{node.name}`, of its relations, or of what you read through it.",
             metadata=self._describe("changes"),

@@ -24,6 +24,7 @@ from server.config.request_limits import RequestLimits
 from server.graphql.app.filters import TypedFilterCompiler
 from server.graphql.app.inputs import ID
 from server.graphql.app.objects import ApiClasses, FieldPath
+from server.graphql.app.parameters import build_parameters, name_arguments
 from server.graphql.app.scalars import to_stored
 from server.graphql.connections.filter_compiler import request_limit_refusal
 from server.graphql.types.order_inputs import Nulls, SortDirection
@@ -207,12 +208,6 @@ class RowReader:
         self, node: NodeType, field: ComputedField, states: Sequence[ItemState], arguments: Mapping[str, Any]
     ) -> list[Any]:
         """Return the value of a computed field for each node, with the `arguments` of the operation."""
-        parameters = {}
-        for number, argument in enumerate(field.arguments):
-            name = f"argument{number}"
-            value = to_stored(argument.type, arguments.get(name))
-            # The schema lets a required argument with a default be null, which stands for that default.
-            is_omitted = name not in arguments or (value is None and argument.type.is_required)
-            parameters[argument.name] = argument.default if is_omitted else value
+        parameters = build_parameters(self.api.types, field, name_arguments(field, arguments))
         values = compute_values(self.view, self.api.types, node, field, states, parameters)
         return [values[state.id] for state in states]

@@ -23,14 +23,14 @@ from server.typedefs.definitions import SCALARS as SCALAR_NAMES
 from server.typedefs.definitions import TIMES, FieldType
 
 BigInt = NewType("BigInt", int)
-_TIME_EXAMPLES = {
+TIME_EXAMPLES = {
     "Date": "2026-03-14", "LocalDateTime": "2026-03-14T09:26:53", "Time": "09:26:53+01:00", "LocalTime": "09:26:53",
     "Duration": "P1DT2H",
 }  # fmt: skip
 _create_type: Any = NewType
 PYTHON_TYPES: Mapping[str, Any] = {
     "String": str, "ID": strawberry.ID, "Boolean": bool, "Int": int, "BigInt": BigInt, "Float": float, "JSON": JSON,
-    "DateTime": Timestamp, **{name: _create_type(name, object) for name in _TIME_EXAMPLES},
+    "DateTime": Timestamp, **{name: _create_type(name, object) for name in TIME_EXAMPLES},
 }  # fmt: skip
 
 
@@ -43,7 +43,7 @@ def _parse_big_int(value: object) -> int:
 
 
 def _parse_time(name: str, value: object) -> object:
-    hint = f"a {name} is text like {_TIME_EXAMPLES[name]}"
+    hint = f"a {name} is text like {TIME_EXAMPLES[name]}"
     if not isinstance(value, str):
         raise GraphQLError(hint)
     try:
@@ -65,7 +65,7 @@ SCALARS: dict[object, ScalarDefinition] = {
             name=name, description=f"In ISO 8601, such as `{example}`.", serialize=to_plain_json,
             parse_value=partial(_parse_time, name),
         )
-        for name, example in _TIME_EXAMPLES.items()
+        for name, example in TIME_EXAMPLES.items()
     },
 }  # fmt: skip
 

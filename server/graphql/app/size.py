@@ -34,6 +34,10 @@ def _list_sizes(types: TypeDefinitions) -> Iterator[tuple[Definition, float]]:
         yield enum, len(enum.values) * _ENUM_VALUE
     for type_ in types.relation_properties.values():
         yield type_, len(type_.properties) * _USES_PER_FIELD
+    for map_type in (*types.results.values(), *types.inputs.values()):
+        yield map_type, len(map_type.fields)
+    for own_field in types.own_fields:
+        yield own_field, _USES_PER_FIELD + len(own_field.arguments)
 
     lists: list[tuple[NodeType, PropertiesType | None]] = []
     for node in types.nodes.values():

@@ -32,7 +32,7 @@ from memql.types.comparison import group_key
 from memql.types.field_values import to_comparable
 from memql.types.graph_values import entity_property
 from memql.types.plain_nodes import PLAIN_KIND
-from memql.types.values import Value, to_plain_json
+from memql.types.values import Value, instant, to_plain_json
 from server.graphql.app.classes import read_input
 from server.graphql.app.objects import ApiClasses
 from server.graphql.app.required_relations import RequiredRelations
@@ -81,7 +81,7 @@ class WriteDraft:
     def update(self, node: NodeType, keys: Mapping[str, Any], input_: Any, if_version: int | None) -> None:
         state = self._require(node, keys, "")
         values = read_input(input_)
-        changes = _read_changes(node, values, state)
+        changes = _read_changes(node, values, state) | self._stamp(node, "update")
         command = ReviseItem(
             id=state.id, set=changes, if_version=if_version, keep_derived=state.kind == PLAIN_KIND, reason=self._reason
         )
@@ -138,10 +138,16 @@ class WriteDraft:
             if (value := properties.get(field.property)) is not None:
                 self._written_keys[node, field.name, to_comparable(field.type.name, value)] = end
 
+    def _stamp(self, type_: PropertiesType, operation: str) -> dict[str, Value]:
+        """Return the properties with `@timestamp` that an operation sets. One mutation has one time."""
+        now = instant(self._view.scope.valid_at or self._clock.now())
+        fields = (field for field in type_.properties if operation in field.timestamps)
+        return {field.property: now if field.type.name == "DateTime" else now.timetz() for field in fields}
+
     # Nodes
 
     def _add_node(self, node: NodeType, input_: Any, place: str) -> None:
-        properties = _read_new_properties(node, read_input(input_))
+        properties = _read_new_properties(node, read_input(input_)) | self._stamp(node, "create")
         is_kind = node.label in self._view.catalog.kinds
         for field in node.properties:
             if field.is_generated and not (is_kind and field.property == "id"):  # Such an item has its own.
@@ -255,7 +261,10 @@ class WriteDraft:
 
         source_id, _, target_id = triple
         given = read_input(link["properties"]) if link.get("properties") else {}
-        values = _read_new_properties(properties, given) if properties else {}
+        values: dict[str, Value] = {}
+        if properties:
+            values = _read_new_properties(properties, given) | self._stamp(properties, "create")
+            values |= {own.property: create_uuid(self._clock) for own in properties.properties if own.is_generated}
         weight, values = self._split_weight(values, (node, target))
         self._add(
             Relate(
@@ -277,7 +286,7 @@ class WriteDraft:
         assert properties, "only such a field has the action `update`"
         given = read_input(link["properties"]) if link.get("properties") else {}
         for relation in relations:
-            changes = _read_changes(properties, given, relation)
+            changes = _read_changes(properties, given, relation) | self._stamp(properties, "update")
             weight, values = self._split_weight(changes, (node, target))
             if "weight" in relation.properties:  # It has a plain node, which a kind may have adopted.
                 values = changes

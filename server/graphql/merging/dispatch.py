@@ -78,6 +78,8 @@ def _list_names(selections: SelectionSetNode, fragments: dict[str, FragmentDefin
 def _find_typed_kind(definition: GraphQLField) -> tuple[str, bool] | None:
     """Return the key of a field in `TYPED_RULES`; None for one of the main API."""
     match definition.extensions["strawberry-definition"].metadata.get(TYPED_FIELD):
+        case ("own", _, field):
+            return "own", field.is_mutation
         case (kind, _, node):
             return kind, node.domain == "organization"
     return None

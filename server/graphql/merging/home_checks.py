@@ -28,6 +28,7 @@ from memql.compiler import CompiledQuery
 from memql.errors import Refusal, invalid
 from memql.ir.updates import Delete
 from memql.ir.visitor import walk_ir
+from memql.types.values import from_json, to_json
 from server.graphql.journal_calls.calls import decode_principal, encode_principal, gather
 from server.graphql.merging.places import has_request
 from server.graphql.merging.root_field import RootField
@@ -35,10 +36,14 @@ from server.graphql.merging.root_field import RootField
 
 async def check_statement(field: RootField) -> None:
     """Raise `RefusedError` if private items that the caller sees may change what a statement does at home."""
-    context = field.context
-    principal = replace(context.principal, receives_grants=False)
-    text = field.read("input.statement")
     params = field.read("input.params") or {}
+    await check_text(field, field.context.principal, field.read("input.statement"), params, "input.idempotencyKey")
+
+
+async def check_text(field: RootField, writer: Principal, text: str, params: Any, key_path: str) -> None:
+    """Do the same for the statement of any field, whose idempotency key is at `key_path`."""
+    context = field.context
+    principal = replace(writer, receives_grants=False)
     is_named = context.route.is_fixed
 
     def needs_check(tenant: Tenant) -> bool:
@@ -47,23 +52,29 @@ async def check_statement(field: RootField) -> None:
             return False
         return _deletes_without_detach(compiled) or bool(_list_entries(compiled, is_named=is_named))
 
-    if not unwrap(await context.run_on_tenant(needs_check)) or await has_request(field, HOME, "input.idempotencyKey"):
+    if not unwrap(await context.run_on_tenant(needs_check)) or await has_request(field, HOME, key_path):
         return
-    call = {"principal": encode_principal(principal), "statement": text, "params": params, "is_named": is_named}
+    call = {
+        "principal": encode_principal(principal),
+        "statement": text,
+        "params": to_json(params),
+        "is_named": is_named,
+    }
     await gather(lambda partition: field.call(partition, "check_statement", call), field.journals[1:])
 
 
 async def check_statement_here(partition: Tenant, call: Mapping[str, Any]) -> None:
     principal = decode_principal(call["principal"])
+    params: Any = from_json(call["params"])
 
     def check() -> None:
         compiled = unwrap(_compile(partition, call["statement"], principal))
-        parameters = unwrap(bind_parameters(compiled.parameters, call["params"]))
+        parameters = unwrap(bind_parameters(compiled.parameters, params))
         options = ReadOptions(at_least=partition.position, stores=compiled.required_stores)
         with partition.read_view(principal, options) as view:
             searched_view = view_of_all_times(view) if compiled.query.times else view
             for entry in _list_entries(compiled, is_named=call["is_named"]):
-                if has_private_match(searched_view, compiled.query, entry, call["params"]):
+                if has_private_match(searched_view, compiled.query, entry, params):
                     raise _refuse_statement(partition)
             if _deletes_without_detach(compiled):
                 request = build_request(compiled, parameters)

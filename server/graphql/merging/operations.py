@@ -10,7 +10,7 @@ from graphql import FieldNode, Visitor, visit
 
 from engine.runtime.refusals import RefusedError
 from memql.catalog.partitions import HOME
-from server.graphql.merging import batches, erasure, feeds, merges, pages, report, statements, typed_fields
+from server.graphql.merging import batches, erasure, feeds, merges, own_fields, pages, report, statements, typed_fields
 from server.graphql.merging.home_checks import check_undo
 from server.graphql.merging.places import find_common_place, find_filtered_place, find_place, list_references
 from server.graphql.merging.root_field import RootField, require_partition
@@ -103,10 +103,15 @@ _NAMED = (
     "Runs in one journal: that of the ID, that of the `owner`, the home for the domain ORGANIZATION, or else the "
     "caller's partition."
 )
+_OWN_QUERY = Rule(
+    own_fields.run_field,
+    "A field with `@cypher` runs in the caller's partition, and is refused if it may match private items of another.",
+)
+_OWN_MUTATION = replace(_OWN_QUERY, is_for_all=True, check_home=own_fields.check_home)
 
 TABLE: Mapping[Rule, str] = {
     AT_HOME: """
-        accounts cluster keys me receiptKey retentionTemplates tenants
+        accounts cluster keys me receiptKey retentionTemplates tenants tools
         memqlCheck memqlComplete memqlDescribe memqlExplain memqlFormat memqlWord
         configureTenant declareKind declareLabel declarePredicate declareProperty declareRelationKind setCatalog
         createAccount deleteAccount inviteAccount resetAccount updateAccount createKey revokeKey rotateKey
@@ -159,6 +164,8 @@ TABLE: Mapping[Rule, str] = {
         "Is refused if it reads items. Else it runs where its items belong; a constraint is checked everywhere.", True,
         check_home=statements.check_home_statement,
     ): "memqlWrite",
+    _OWN_QUERY: "toolOutput",
+    _OWN_MUTATION: "callTool",
     Rule(
         _run_where_filtered,
         "Is refused, unless it is filtered by an owner, a private stream or the domain ORGANIZATION.",
@@ -194,5 +201,8 @@ TYPED_RULES: Mapping[tuple[str, bool], Rule] = {
     ("write", False): _BY_KEYS,
     ("changes", True): _CHANGES,
     ("changes", False): _CHANGES,
+    ("own", True): _OWN_MUTATION,
+    ("own", False): _OWN_QUERY,
 }
-"""The rules at `/graphql/app`, by the kind of the root field and whether its type has the domain ORGANIZATION."""
+"""The rules at `/graphql/app`, by the kind of the root field and whether its type has the domain ORGANIZATION. For
+one of the file's own, the second part says whether it is a mutation."""

@@ -46,14 +46,14 @@ async def run_field(field: RootField) -> Answer:
     reads = TypedReads(field.info)
 
     async def check(journal: Partition) -> None:
-        await _check_queries(field, journal, reads.queries, reads.memories_field, reads_past=reads.reads_past)
+        await check_queries(field, journal, reads.queries, reads.memories_field, reads_past=reads.reads_past)
         if journal == HOME and reads.is_deletion:
             await check_deletion(field)
 
     return await field.run_alone(await _find_journal(field, reads), check)
 
 
-async def _check_queries(
+async def check_queries(
     field: RootField, journal: Partition, queries: Mapping[str, str], memories_field: str | None, *, reads_past: bool
 ) -> None:
     call = {
@@ -82,7 +82,7 @@ async def check_deletion(field: RootField) -> None:
         pattern = f"(:{quote_member(node.label)}){format_arrow(relation)}({THIS})"
         query = f"MATCH {pattern} WHERE id({THIS}) = '{id_}' RETURN 1"
         try:
-            await _check_queries(field, HOME, {relation.name: query}, None, reads_past=False)
+            await check_queries(field, HOME, {f"{node.name}.{relation.name}": query}, None, reads_past=False)
         except RefusedError as error:
             if error.refusal.problems[0].code != PARTITION_REQUIRED:
                 raise
@@ -180,21 +180,27 @@ async def check_reads_here(partition: Tenant, call: Mapping[str, Any]) -> None:
                 query = unwrap(compile_cached(text, view.catalog)).query
                 if call["reads_past"] or query.times:
                     view = view_of_all_times(view)
-                if any(has_private_match(view, query, entry, {}) for entry in _list_entries(query)):
+                if any(has_private_match(view, query, entry, {}) for entry in _list_entries(name, query)):
                     raise _refuse_read(name, place)
 
     await asyncio.to_thread(check)
 
 
-def _list_entries(query: ir.Query) -> list[Entry]:
+def _list_entries(name: str, query: ir.Query) -> list[Entry]:
+    if _is_root_field(name):
+        return list_entries(query)
     first_clause = query.parts[0].clauses[0]
     assert isinstance(first_clause, ir.Match)
     return list_entries(query, {node for node in first_clause.pattern.nodes if node.name == THIS})
 
 
+def _is_root_field(name: str) -> bool:
+    return name.isidentifier()
+
+
 def _refuse_read(name: str, place: str) -> RefusedError:
     message = f"this request runs in one journal of the tenant, and `{name}` may miss private items in {place}"
-    return require_partition(message, "leave that field out")
+    return require_partition(message, "act for a user" if _is_root_field(name) else "leave that field out")
 
 
 async def follow_changes(info: GraphQLResolveInfo[Any], source: Any, after: str | None) -> AsyncGenerator[Any, None]:
@@ -205,7 +211,7 @@ async def follow_changes(info: GraphQLResolveInfo[Any], source: Any, after: str 
     def check(tenant: Tenant) -> None:
         catalog = replace(tenant.catalog, plain_names=tenant.catalog.types.names)
         for name, text in reads.queries.items():
-            entries = _list_entries(unwrap(compile_cached(text, catalog)).query)
+            entries = _list_entries(name, unwrap(compile_cached(text, catalog)).query)
             if any(allows_private_match(catalog.types, entry) for entry in entries):
                 raise _refuse_read(name, "the partitions")
 

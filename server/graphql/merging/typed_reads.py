@@ -12,7 +12,7 @@ from server.graphql.app.classes import read_input
 from server.graphql.app.inputs import read_key_arguments
 from server.graphql.app.memories import MEMORIES
 from server.graphql.app.objects import ApiClasses, find_measures, name_own_field
-from server.graphql.execution.selection import RequestedField, convert_field_arguments, requested_fields
+from server.graphql.execution.selection import RequestedField, convert_field_arguments, nested_fields, requested_fields
 from server.routing.routes import TYPED_FIELD
 from server.typedefs.definitions import ComputedField, Field, NodeType, RelationField
 
@@ -38,6 +38,9 @@ class TypedReads:
         self._origins: dict[type, Any] = {class_: origin for origin, class_ in api.classes.items()}
         """The suffix and the types from which each class was generated."""
 
+        if kind == "own":  # Such a field has no type of nodes, and no keys.
+            self._add_result(node.type.name, requested_fields(info))
+            return
         if kind == "page":
             self.queries[node.plural] = f"MATCH (:{quote_member(node.label)}) RETURN 1"
         self._add_value(list(self.arguments.values()))
@@ -49,6 +52,13 @@ class TypedReads:
         if self.own_key:
             self.keys.insert(0, (node, self.own_key))
         self.is_deletion = kind == "write" and "input_" not in self.arguments
+
+    def _add_result(self, type_name: str, fields: Sequence[RequestedField]) -> None:
+        if node := self.api.types.nodes.get(type_name):
+            self._add_selection(node, fields)
+        elif result := self.api.types.results.get(type_name):
+            for entry in result.fields:
+                self._add_result(entry.type.name, nested_fields(fields, entry.name))
 
     def _add_selection(self, node: NodeType, fields: Sequence[RequestedField], *, is_aggregate: bool = False) -> None:
         for field in fields:

@@ -2,6 +2,7 @@
 
 from strawberry.tools import create_type
 
+from server.graphql.app.tools import CALL_TOOL
 from server.graphql.mutations.accounts import ACCOUNT_MUTATIONS
 from server.graphql.mutations.ask import ASK
 from server.graphql.mutations.batch import WRITE_BATCH
@@ -32,6 +33,7 @@ Mutation = create_type(
         ERASE,
         WRITE_BATCH,
         MEMQL_WRITE,
+        CALL_TOOL,
         *KEY_MUTATIONS,
         *ACCOUNT_MUTATIONS,
         *WEBHOOK_MUTATIONS,

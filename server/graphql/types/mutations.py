@@ -312,6 +312,7 @@ MUTATIONS: Sequence[MutationEntry] = (
         "Runs a MemQL statement that writes. All of its changes take effect, or none, unless it has IN TRANSACTIONS.",
         cost=Cost(weight=100),
     ),
+    MutationEntry("callTool", None, "Runs one of the `tools` that writes, for a model.", cost=Cost(weight=100)),
     MutationEntry(
         "declareKind", DeclareKind, "Declares a kind of item.",
         input_fields={

@@ -399,6 +399,8 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "position": ["{ position }"],
     "timeZone": ["{ timeZone }"],
     "agenda": ["{ agenda { totalCount entries { id title status due speaker } } }"],
+    "tools": ["{ tools { name description parameters writes } }"],
+    "toolOutput": ['{ toolOutput(name: "missing") }'],
     "pinnedItems": ["{ pinnedItems { limit nodes { id properties } } }"],
     "turnChanges": [
         """{ turnChanges(events: ["%said", "%private-said"], waitForMemories: false) {

@@ -11,6 +11,8 @@ LIBRARY = ROOT / "examples" / "tool-library"
 TYPES = (LIBRARY / "types.graphql").read_text("utf-8")
 GRAPHS = ROOT / "tests" / "harness" / "typed_graphs"
 FERRY_TYPES = (GRAPHS / "ferries.graphql").read_text("utf-8")
+BAKERY_TYPES = (GRAPHS / "bakery.graphql").read_text("utf-8")
+LOAVES = "CREATE (:Loaf {name: 'Rye', price: 4.0, stock: 2}), (:Loaf {name: 'Bun', price: 1.0, stock: 2})"
 PROBLEMS = "... on Error { __typename problems { code message place hint line } }"
 _APPLY = f"""mutation ($input: ApplyTypedefsInput!) {{ applyTypedefs(input: $input) {{ {PROBLEMS}
     ... on ApplyTypedefsPayload {{ position isChanged additions breakingChanges brokenOperations }} }} }}"""

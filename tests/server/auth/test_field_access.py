@@ -182,6 +182,7 @@ MUTATIONS: Mapping[str, Inputs] = {
     "recoverTenant": [{"name": PUBLIC_TENANT}],
     "rebuildStores": [{"stores": ["texts"]}],
     "setTimeZone": [{"timeZone": "Asia/Tokyo"}, {}],
+    "callTool": [{"name": "missing"}],
     "updateInsights": [{}],
     "applyRetentionRules": [{"dryRun": True}, {}],
     "consolidate": [{"dryRun": True}, {}],
@@ -221,6 +222,7 @@ PAYLOADS = {
             "moveTenant",
             "rebuildStores",
             "setTimeZone",
+            "callTool",
             "pinItem",
             "undoChange",
             "updateInsights",
@@ -305,7 +307,8 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
                 "errors" in response or (data.get("memql") or {}).get("__typename", "MemqlResult") != "MemqlResult"
             )
             may_be_refused = any(
-                each in document for each in ("stream:", "key:", "REMEMBER", "undoPreview", "cluster", *MISTAKES)
+                each in document
+                for each in ("stream:", "key:", "REMEMBER", "undoPreview", "cluster", "toolOutput", *MISTAKES)
             )
             assert not is_refused or may_be_refused, response
         if clients[0].normalize(responses[0]) == clients[1].normalize(responses[1]):
@@ -319,6 +322,8 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
         "memqlComplete",
         "memqlWord",
         "memqlFormat",
+        "tools",  # These tenants have none: see tests/client/test_own_tools.py.
+        "toolOutput",
         "catalog",
         "retentionTemplates",
         "position",

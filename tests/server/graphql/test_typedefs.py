@@ -125,7 +125,7 @@ async def test_computed_fields_are_checked_when_applied(api, type_, statement, e
         ("type A { a: Int }\n" + "# comment\n" * 20_000, "LIMIT_EXCEEDED", 10_000),
         ("".join(f"type T{n} {{ a: Int }}\n" for n in range(300)), "LIMIT_EXCEEDED", 201),
         ("type A {\n" + "".join(f"a{n}: Int\n" for n in range(300)) + "}", "LIMIT_EXCEEDED", 202),
-        ("\ntype Task { title: String }", "INVALID_TYPEDEFS", 2),
+        ('\ntype Task @node(labels: ["Task"]) { title: String }', "INVALID_TYPEDEFS", 2),
     ],
     ids=["characters", "types", "fields", "built-in kind"],
 )

@@ -13,6 +13,8 @@ from mcp.types import Implementation
 
 import memql
 from server.mcp.tools import SYNONYMS
+from server.typedefs.field_reader import BUILT_IN_TOOLS
+from tests.harness.clients.typed_api import BAKERY_TYPES, LOAVES
 from tests.harness.servers.serve_command import run_server
 
 pytestmark = pytest.mark.slow
@@ -215,3 +217,26 @@ async def test_errors_name_only_what_a_model_can_call(admin):
         assert "one of Stream, Event, Memory" in warning
         assert not re.search(r"\b[a-z]+[A-Z]|memql ", warning), warning
         assert all(tool.output_schema for tool in tools)
+
+
+async def test_own_tools_follow_the_tenant_and_the_caller(admin):
+    async def list_own(model):
+        return [tool.name for tool in (await model.client.list_tools()).tools if tool.name not in BUILT_IN_TOOLS]
+
+    admin.graphql('mutation { createTenant(input: {name: "bakery"}) { __typename } }')
+    with memql.open(admin.path, tenant="bakery") as db:
+        db.apply_typedefs(BAKERY_TYPES)
+        db.execute(LOAVES)
+
+    async with connect(admin, create_key(admin, "ann", "USER", "bakery")) as model:
+        assert await list_own(model) == ["cheapLoaves", "sales", "orderLoaf"]
+        assert (await model.call("orderLoaf", name="Rye"))["result"]["total"] == 4
+        assert (await model.call("sales"))["result"][0]["total"] == 4
+        assert "at most 9" in await model.fail("orderLoaf", name="Rye", count=10)
+        assert "Unknown tool" in await model.fail("restock", name="Rye", count=1)
+    async with connect(admin, create_key(admin, "baker", "MEMBER", "bakery")) as model:
+        assert (await model.call("restock", name="Rye", count=1))["result"] == 3
+    async with connect(admin, create_key(admin, "guest", "READER", "bakery")) as model:
+        assert await list_own(model) == ["cheapLoaves", "sales"]
+    async with connect(admin, create_key(admin, "ann", "USER")) as model:
+        assert await list_own(model) == []

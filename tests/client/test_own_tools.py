@@ -1,0 +1,103 @@
+"""The fields with `@tool` of a tenant's types, as a language model calls them through the client."""
+
+import asyncio
+import json
+
+import pytest
+
+from memql.client import AsyncDatabase
+from memql.client.tool_definitions import DEFAULT_NAMES
+from server.mcp.tools import create_mcp_server
+from server.typedefs.field_reader import BUILT_IN_TOOLS
+from tests.harness.clients.typed_api import BAKERY_TYPES, LOAVES
+from tests.harness.partitions import open_tenant
+
+pytestmark = pytest.mark.slow
+
+TYPES = f"""{BAKERY_TYPES}
+extend type Query {{
+    transcript: [String!]! @tool @cypher(statement: "MATCH (e:Event) RETURN e.content")
+    numbers: [Int!]! @tool @cypher(statement: "RETURN range(1000000000, 1000005000)")
+}}
+extend type Mutation {{
+    quote: [String!]! @tool @cypher(statement: "MATCH (e:Event) CREATE (:Quote) RETURN e.content")
+}}"""
+
+
+@pytest.fixture(scope="module", params=[None, 2], ids=["whole", "partitions"])
+def bakery(memql_server, request):
+    with open_tenant(memql_server, request.param) as db:
+        db.apply_typedefs(TYPES)
+        db.execute(LOAVES)
+        yield db
+
+
+def call(user, name, /, **arguments):
+    return json.loads(user.tools().call(name, arguments))
+
+
+def test_user_is_offered_what_they_may_call(bakery):
+    ann = bakery.user("ann")
+    own_names = ["cheapLoaves", "sales", "transcript", "numbers", "orderLoaf", "quote"]
+    assert [tool.name for tool in ann.tools()] == [*DEFAULT_NAMES, *own_names]
+    (tool,) = ann.tools(names=["cheapLoaves"], prefix="shop_")
+    assert (tool.name, tool.description) == ("shop_cheapLoaves", "The loaves below a price, cheapest first.")
+    assert tool.parameters == {
+        "type": "object",
+        "properties": {"below": {"type": "number", "minimum": 0, "description": "In euros."}},
+        "required": ["below"],
+        "additionalProperties": False,
+    }
+    assert "there is no tool" in ann.tools().call("restock", {"name": "Rye", "count": 1})
+    assert "there is no tool" in ann.tools(names=["search"]).call("orderLoaf", {"name": "Rye"})
+
+
+def test_model_reads_and_writes_for_its_user(bakery):
+    ann = bakery.user("ann")
+    bun = {"name": "Bun", "price": 1.0, "stock": 2}
+    assert call(ann, "cheapLoaves", below=2) == {"result": [bun], "notes": []}
+    order = call(ann, "orderLoaf", name="Bun", count=3.0, wishes={"slicing": "THICK", "pickup": "2027-03-01"})["result"]
+    assert order == {"id": order["id"], "total": 3.0, "pickup": "2027-03-01", "slicing": "THICK"}
+    assert call(ann, "sales")["result"] == [{"loaf": bun, "total": 3.0}]
+    assert call(bakery.user("bob"), "sales")["result"] == []
+    assert call(ann, "orderLoaf", name="Cake", count=None)["notes"][0].startswith("Nothing was changed")
+    assert call(ann, "numbers")["notes"] == ["Only 2000 of 5001 results fit into 20,000 characters."]
+
+
+def test_bad_call_changes_nothing_and_says_what_to_do(bakery):
+    user = bakery.user("cem")
+    for arguments, expected in (
+        ("{", "no JSON"),
+        ({}, "required field 'name'"),
+        ({"name": "Rye", "cont": 2}, "cont"),
+        ({"name": "Rye", "count": "two"}, "`count`"),
+        ({"name": "Rye", "count": 10}, "at most 9"),
+        ({"name": "Rye", "wishes": {"pickup": "soon"}}, "`wishes.pickup`"),
+    ):
+        text = user.tools().call("orderLoaf", arguments)
+        assert text.startswith("Error, nothing was done: ")
+        assert expected in text
+    assert call(user, "sales")["result"] == []
+
+
+def test_statements_have_the_view_for_models(bakery):
+    user = bakery.user("dora")
+    user.add(["I keep bees on the roof.", "My sister lives in Tartu."])
+    user.forget(next(memory.id for memory in user.memories() if "Tartu" in memory.text))
+    for name in ("transcript", "quote"):
+        assert call(user, name)["result"] == ["I keep bees on the roof."]
+
+
+def test_asynchronous_client_loads_them(bakery):
+    async def list_names():
+        async with AsyncDatabase.open(bakery.path, tenant=bakery.tenant_name) as db:
+            tools = db.user("ann").tools(names=["search", "sales"])
+            with pytest.raises(ValueError, match=r"await tools\.load"):
+                tools.definitions()
+            return [tool.name for tool in await tools.load()]
+
+    assert asyncio.run(list_names()) == ["search", "sales"]
+
+
+async def test_names_of_built_in_tools_are_reserved():
+    assert {tool.name for tool in await create_mcp_server(execute=None).list_tools()} == BUILT_IN_TOOLS
