@@ -4,12 +4,13 @@
 A directive or an argument that has no effect here is refused: its author may rely on it.
 """
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from graphql import (
     EnumTypeDefinitionNode,
+    FieldDefinitionNode,
     InputObjectTypeDefinitionNode,
     Node,
     ObjectTypeDefinitionNode,
@@ -166,7 +167,7 @@ class _Parser(FieldReader):
             plural = pluralize(lower_first(name))
         self._check_stored_name(labels[0], node)
         self._check_name(plural, node)
-        fields = self._index(map(self._read_field, node.fields or ())).values()
+        fields = self._index(map(self._read_field, self._refuse_subscriptions(node))).values()
         domain = options.get("domain", "USER").lower()
         is_screened = options.get("screened", True)
         if not is_screened and domain != "organization":
@@ -189,6 +190,17 @@ class _Parser(FieldReader):
             access=self._read_rule(node, directives, access_rules.TYPE_ARGUMENTS),
             operations=self._read_operations(node, directives),
         )
+
+    def _refuse_subscriptions(self, node: ObjectTypeDefinitionNode) -> Iterator[FieldDefinitionNode]:
+        """Yield the fields that aren't meant as those of the root type. A shop's nodes may have its name too."""
+        may_be_root = node.name.value == "Subscription" and not has_directive(node, "node")
+        for field in node.fields or ():
+            target = name_type(field.type)
+            if may_be_root and target in self._node_names and not field.directives:
+                hint = f"the server runs no JavaScript: remove it, and subscribe to `{lower_first(target)}Changed`"
+                self._add_problem("subscriptions are generated", self._span(field), hint)
+            else:
+                yield field
 
     def _read_operations(self, node: Node, directives: Directives) -> frozenset[str]:
         """Return the operations that a type or the schema leaves on."""

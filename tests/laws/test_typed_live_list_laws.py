@@ -27,6 +27,7 @@ LISTS = (
     ("{not: {home: {}}}", ""),
     ("{home: {routes: {some: {node: {size: {lt: 2}}, properties: {size: {gt: 0}}}}}}", ""),
     ("{home: {boats: {every: {size: {gt: 0}}}}}", ""),
+    ("{home: {boats: {count: {gt: 1}}}}", ""),
     ("{reach: {gt: 1}}", ""),
     ("{larger: {gt: 1}}", ""),
     ("{}", "home { size boats { totalCount } }"),

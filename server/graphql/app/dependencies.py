@@ -54,7 +54,8 @@ class Dependencies:
             field = fields.get(name)
             self._add_value(field)
             if isinstance(field, RelationField) and condition:
-                for step in read_input(condition).values() if field.type.is_list else [condition]:
+                self.follow(field)
+                for step in (condition.some, condition.every, condition.none) if field.type.is_list else [condition]:
                     self._add_step_filter(field, step)
 
     def _add_step_filter(self, field: RelationField, where: Any) -> None:

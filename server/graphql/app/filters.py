@@ -5,6 +5,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+import numpy as np
 from strawberry import UNSET
 
 from engine.database.projections.columns.visibility import Numbers
@@ -66,6 +67,15 @@ def _read_property(type_: PropertiesType, name: str, view: ReadView, versions: N
     if isinstance(type_, NodeType):
         return TypedNodes(graph, type_.label).read_property(name, versions).datums(graph)
     return read_relation_property(graph, name, versions).datums(graph)
+
+
+def _count_relations(field: RelationField, target: NodeType, view: ReadView, versions: Numbers) -> list[int]:
+    roots, places = np.unique(view.scope.columns.column("root")[versions], return_inverse=True)
+    steps = view.expand(roots, field.direction, [field.relation_type])
+    targets = TypedNodes(LazyGraph(view, view.scope.valid_at or 0), target.label)
+    origins = steps.origins[targets.contains(view.scope.visible_versions(steps.ends))]
+    counts: list[int] = np.bincount(np.searchsorted(roots, origins), minlength=len(roots))[places].tolist()
+    return counts
 
 
 class TypedFilterCompiler(FilterCompiler):
@@ -155,9 +165,15 @@ class TypedFilterCompiler(FilterCompiler):
     def _compile_relation(self, field: RelationField, value: Any, path: str, depth: int) -> Iterator[Filter]:
         conditions = self._given_fields(value, path) if field.type.is_list else [("some", value, path)]
         if field.type.is_list and not read_input(value):
-            self._add_problem("MISSING", "the filter of relations is empty", path, "give `some`, `every` or `none`")
+            self._add_problem(
+                "MISSING", "the filter of relations is empty", path, "give `some`, `every`, `none` or `count`"
+            )
         is_of_type = self._other_end(field, self._is_of_type(field))
         for quantifier, where, place in conditions:
+            if quantifier == "count":
+                count = partial(_count_relations, field, self._types.nodes[field.type.name])
+                yield self._compile_comparisons(FieldType("Int"), where, place, count)
+                continue
             step = self._compile_step(field, where, place, depth + 1)
             # The test of the type comes first, so that no condition is evaluated for a node of another one.
             step = Or((Not(is_of_type), step)) if quantifier == "every" else And((is_of_type, step))

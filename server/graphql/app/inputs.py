@@ -10,6 +10,8 @@ from typing import Any
 
 import strawberry
 
+from engine.runtime.refusals import RefusedError
+from memql.errors import invalid
 from memql.types.values import to_plain_json
 from server.graphql.app.classes import (
     TypeNames,
@@ -20,6 +22,7 @@ from server.graphql.app.classes import (
     list_of,
     number_members,
     optional_input,
+    read_input,
 )
 from server.graphql.app.scalars import BUILT_IN_FILTERS, PYTHON_TYPES, define_list_filter, define_value_filter
 from server.graphql.types.filter_inputs import IdFilter, StringFilter
@@ -33,7 +36,7 @@ from server.typedefs.definitions import (
     RelationField,
     TypeDefinitions,
 )
-from server.typedefs.naming import find_free_name
+from server.typedefs.naming import find_free_name, to_constant
 
 ID = "_id"
 """The field and the key with the built-in ID. No name of the user begins with an underscore."""
@@ -135,6 +138,7 @@ class InputClasses:
             "none": "None matches.",
         }
         members = {name: optional_input(name, self.filter(node, properties), it) for name, it in descriptions.items()}
+        members["count"] = optional_input("count", self._value_filter(FieldType("Int")), "Their `totalCount`.")
         define_input(class_, "Conditions on the related nodes that you may see. `{}` matches any.", members)
 
     def _value_filter(self, type_: FieldType) -> Any:
@@ -160,6 +164,12 @@ class InputClasses:
             for n, it in enumerate(node.keys)
         ]
         return [*arguments, argument("id_", ID, strawberry.ID, "The built-in ID, in place of a key.")]
+
+    def upsert_argument(self, node: NodeType) -> inspect.Parameter:
+        """Return the argument that chooses the key of an upsert. `read_upsert_key` reads it."""
+        names = list_upsert_keys(node)
+        enum = define_enum(f"{node.name}UpsertKey", f"A key of `{node.name}`.", ((name, None, None) for name in names))
+        return argument("upsert_key", "by", enum, f"The key that finds the node. Default: `{next(iter(names))}`.")
 
     # Writes
 
@@ -228,6 +238,26 @@ def read_key_arguments(node: NodeType, arguments: dict[str, Any]) -> dict[str, A
     """Return the keys among the arguments of a field, by the names of their fields."""
     keys = {each.name: arguments.get(f"key{n}") for n, each in enumerate(node.keys)} | {ID: arguments.get("id_")}
     return {name: value for name, value in keys.items() if value is not None}
+
+
+def list_upsert_keys(node: NodeType) -> dict[str, PropertyField]:
+    """Return the keys that an input has, by the names of their enum values."""
+    keys: dict[str, PropertyField] = {}
+    for field in filter(is_settable, node.keys):
+        keys[find_free_name(to_constant(field.name), keys)] = field
+    return keys
+
+
+def read_upsert_key(node: NodeType, arguments: dict[str, Any]) -> dict[str, Any]:
+    """Return the key among the arguments of an upsert, by the name of its field. Raise `RefusedError` without one."""
+    keys = list_upsert_keys(node)
+    choice = arguments.get("upsert_key")
+    name = keys[choice.value if choice else next(iter(keys))].name
+    value = read_input(arguments["input_"]).get(name)
+    if value is None:
+        hint = "give it, or choose another key with `by`"
+        raise RefusedError(invalid("MISSING", f"this upsert finds its node by `{name}`", f"input.{name}", hint))
+    return {name: value}
 
 
 def is_settable(field: PropertyField) -> bool:

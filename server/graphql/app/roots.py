@@ -29,7 +29,7 @@ from server.graphql.app.classes import (
     with_arguments,
 )
 from server.graphql.app.dependencies import Dependencies, list_field_names
-from server.graphql.app.inputs import read_key_arguments
+from server.graphql.app.inputs import list_upsert_keys, read_key_arguments, read_upsert_key
 from server.graphql.app.loader import NodeLoader
 from server.graphql.app.objects import PAGE_COST, ApiClasses
 from server.graphql.app.own_fields import OwnFields
@@ -224,6 +224,26 @@ class _RootFields(FieldFactory):
                 directives=[WRITE, Cost(weight=10, multipliers=["input"] if fill is create_many else None)],
                 metadata=self._describe("write"),
             )  # fmt: skip
+
+        if list_upsert_keys(node) and node.operations >= {"create", "update"}:
+            yield self._define_upsert(input_of(new), *one)
+
+    def _define_upsert(self, input_argument: Any, payload: Any, result: Any) -> Any:
+        node = self._node
+        name = f"upsert{upper_first(node.name)}"
+
+        def upsert(draft: WriteDraft, arguments: dict[str, Any]) -> None:
+            draft.upsert(node, read_upsert_key(node, arguments), arguments["input_"])
+
+        arguments = [input_argument, self._api.upsert_argument(node), *_WRITE_ARGUMENTS]
+        return strawberry.field(
+            resolver=with_arguments(self._create_resolver(name, upsert, payload), arguments),
+            name=name,
+            description="Changes the node that has the key in the input, or else creates it.",
+            graphql_type=result | None,
+            directives=[WRITE, Cost(weight=10)],
+            metadata=self._describe("upsert"),
+        )
 
     def _define_payload(self, prefix: str, name: str, type_: Any, description: str) -> tuple[Any, Any]:
         """Return the type of a payload, and its union with the errors."""

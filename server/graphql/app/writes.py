@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
+from engine.database.projections.columns.key_index import create_key
 from engine.database.query.plan_runner import run_or_refuse
 from engine.database.query.writes.statement import retry_conflicts
 from engine.database.read.read_options import ReadOptions
@@ -67,6 +68,7 @@ class WriteDraft:
         self._written_keys: dict[tuple[NodeType, str, object], _End] = {}
         """The nodes to which this mutation gives a key, by their type, the name of the field, and its value."""
         self._required = RequiredRelations(reader)
+        self._is_upsert = False
 
     def create(self, node: NodeType, inputs: Mapping[str, Any]) -> None:
         """Create a node for each input, by its place. All nodes come first, so that any `connect` finds them."""
@@ -93,6 +95,17 @@ class WriteDraft:
             if field.name in values:
                 self._change_relations(node, field, state, values[field.name], f"input.{field.name}")
         self._required.check()
+
+    def upsert(self, node: NodeType, key: Mapping[str, Any], input_: Any) -> None:
+        """Change the node with a key, or else create it. Either is drafted again if another writer comes first."""
+        self._is_upsert = True
+        if state := self._reader.find_by_key(node, key, "input"):
+            self.read_ids.add(state.id)
+            self.update(node, key, input_, None)
+            return
+        for property_, value in _read_properties(node, key).items():
+            self.absences.nodes[(node.label,), (property_,)] = {create_key([value])}
+        self.create(node, {"input": input_})
 
     def delete(self, node: NodeType, keys: Mapping[str, Any], if_version: int | None) -> None:
         """Its relations stay in the journal, where no read finds them, and return with it if this is undone."""
@@ -175,6 +188,8 @@ class WriteDraft:
 
     def _change_relations(self, node: NodeType, field: RelationField, state: ItemState, value: Any, place: str) -> None:
         if value is None and field.type.is_list:
+            if self._is_upsert:  # Its input is that of a new node, where null adds no relations.
+                return
             hint = "leave the field out to keep its relations, or `disconnect` each node"
             raise RefusedError(invalid("INVALID_VALUE", "null is no change of a list of relations", place, hint))
 
@@ -249,7 +264,11 @@ class WriteDraft:
         else:
             other = self._find_end(target, link["connect"], f"{place}.connect")
 
-        kept = [] if properties else [relation for relation in existing if _other_end(field, relation) == other.root]
+        kept = [relation for relation in existing if _other_end(field, relation) == other.root]
+        if properties and self._is_upsert:
+            self._revise(node, field, kept, link, place)
+        elif properties:
+            kept = []
         self.read_ids.update(relation.id for relation in kept)
         if not field.type.is_list:
             self._retire([relation for relation in existing if relation not in kept], place)

@@ -199,6 +199,8 @@ TYPED_RULES: Mapping[tuple[str, bool], Rule] = {
     ("node", False): _BY_KEYS,
     ("write", True): replace(_BY_KEYS, is_for_all=True, check_home=typed_fields.check_deletion),
     ("write", False): _BY_KEYS,
+    ("upsert", True): replace(_BY_KEYS, is_for_all=True),
+    ("upsert", False): _BY_KEYS,
     ("changes", True): _CHANGES,
     ("changes", False): _CHANGES,
     ("own", True): _OWN_MUTATION,

@@ -5,15 +5,20 @@ from typing import Any
 
 from graphql import OperationType
 
+from engine.database.query.queries import compile_cached
+from engine.runtime.refusals import unwrap
+from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
 from server.graphql.app.own_calls import OwnCall
 from server.graphql.app.parameters import build_parameters
 from server.graphql.app.tools import prepare_call
 from server.graphql.merging.home_checks import check_text
+from server.graphql.merging.places import has_request
 from server.graphql.merging.root_field import Answer, RootField
 from server.graphql.merging.typed_fields import check_queries
 from server.graphql.merging.typed_reads import TypedReads
 from server.routing.routes import TYPED_FIELD
+from server.typedefs.statements import list_written_labels
 
 
 async def run_field(field: RootField) -> Answer:
@@ -23,8 +28,31 @@ async def run_field(field: RootField) -> Answer:
         if journal == HOME:
             await check_home(field)
 
+    # After a first request that was written at home, its statement may match nothing, and so wouldn't get there.
+    if await _may_write_at_home(field) and await has_request(field, HOME, _find_key_path(field)):
+        return await field.run_alone(HOME)
     # The caller's partition has copies of all that is at home, and passes on a write that belongs there.
     return await field.run_alone(field.own_partition, check)
+
+
+async def _may_write_at_home(field: RootField) -> bool:
+    """A mutation of private nodes must work while the home is unavailable, and so doesn't ask it."""
+    if field.read(_find_key_path(field)) is None:
+        return False
+    call = await _describe_call(field)
+
+    def writes_no_private_type(tenant: Tenant) -> bool:
+        compiled = unwrap(compile_cached(call.field.statement, tenant.catalog_for(call.reader)))
+        labels = list_written_labels(compiled.query)
+        return compiled.writes and not any(
+            node.is_private for node in call.types.nodes.values() if node.label in labels
+        )
+
+    return unwrap(await field.context.run_on_tenant(writes_no_private_type))
+
+
+def _find_key_path(field: RootField) -> str:
+    return "idempotencyKey" if TYPED_FIELD in _read_metadata(field) else "input.idempotencyKey"
 
 
 async def _check_reads(field: RootField, journal: Partition) -> None:
@@ -39,8 +67,7 @@ async def _check_reads(field: RootField, journal: Partition) -> None:
 
 async def check_home(field: RootField) -> None:
     call = await _describe_call(field)
-    key_path = "idempotencyKey" if TYPED_FIELD in _read_metadata(field) else "input.idempotencyKey"
-    await check_text(field, call.writer, call.field.statement, call.parameters, key_path)
+    await check_text(field, call.writer, call.field.statement, call.parameters, _find_key_path(field))
 
 
 async def _describe_call(field: RootField) -> OwnCall:

@@ -9,7 +9,7 @@ from graphql import GraphQLResolveInfo
 
 from memql.syntax.quoting import quote_member
 from server.graphql.app.classes import read_input
-from server.graphql.app.inputs import read_key_arguments
+from server.graphql.app.inputs import read_key_arguments, read_upsert_key
 from server.graphql.app.memories import MEMORIES
 from server.graphql.app.objects import ApiClasses, find_measures, name_own_field
 from server.graphql.execution.selection import RequestedField, convert_field_arguments, nested_fields, requested_fields
@@ -51,6 +51,9 @@ class TypedReads:
         self.own_key = read_key_arguments(node, self.arguments)
         if self.own_key:
             self.keys.insert(0, (node, self.own_key))
+        if kind == "upsert":
+            self.keys.insert(0, (node, read_upsert_key(node, self.arguments)))
+            self._add_replaced_relations(node, self.arguments["input_"])
         self.is_deletion = kind == "write" and "input_" not in self.arguments
 
     def _add_result(self, type_name: str, fields: Sequence[RequestedField]) -> None:
@@ -98,12 +101,15 @@ class TypedReads:
                 values = read_input(value)
                 self._new_keys.update((node, repr({key.name: values.get(key.name)})) for key in node.keys)
             case ("UpdateInput", NodeType() as node):
-                # A single relation replaces the one that there is.
-                for relation in node.relations:
-                    if not relation.type.is_list and relation.name in read_input(value):
-                        self._add_field(node, relation)
+                self._add_replaced_relations(node, value)
         if is_dataclass(value) and type(value) in self._origins:
             self._add_value(list(vars(value).values()))
+
+    def _add_replaced_relations(self, node: NodeType, value: Any) -> None:
+        # A single relation replaces the one that there is.
+        for relation in node.relations:
+            if not relation.type.is_list and relation.name in read_input(value):
+                self._add_field(node, relation)
 
     def _add_field(self, node: NodeType, field: Field | None) -> None:
         if isinstance(field, ComputedField):

@@ -179,3 +179,35 @@ async def test_erasure_takes_a_number_for_its_text_only_in_an_id(caller, is_id, 
     (ids,) = await api.run("CREATE (b:Buoy {no: '7'}) RETURN id(b)")
     await caller.do("erase", selection={"ids": ids})
     assert await api.run(f"AS OF datetime'{time}' MATCH (b:Buoy) RETURN b.no") == remaining
+
+
+async def test_upserts_at_once_give_one_node_and_one_relation(api):
+    def upsert(season):
+        route = f'{{connect: {ISLE}, properties: {{season: "{season}"}}}}'
+        return api.mutate(f'upsertPort(input: {{name: "Cape", routes: [{route}]}})')
+
+    before = await list_routes(api)
+    results = await asyncio.gather(*(upsert("spring") for _ in range(6)))
+    assert not any(map(codes, [*results, await upsert("autumn")]))
+    assert await list_routes(api) == ["Cape Isle autumn", *before]
+
+
+async def test_upsert_keeps_what_its_input_omits(api):
+    await api.apply(FERRY_TYPES + "type Buoy { no: Int @unique code: ID @unique depth: Int @default(value: 5) }")
+    assert codes(await api.mutate('upsertBuoy(input: {no: 1, code: "a", depth: 9})')) == []
+    assert codes(await api.mutate('upsertBuoy(input: {no: 2, code: "a"}, by: CODE)')) == []
+    assert codes(await api.mutate('upsertBuoy(input: {no: 3, code: "a"})')) == ["NOT_UNIQUE"]
+    assert codes(await api.mutate('upsertBuoy(input: {code: "a"})')) == ["MISSING"]
+    assert codes(await api.acting_for("ann", is_end_user=True).mutate("upsertBuoy(input: {no: 2})")) == []
+    assert await api.run("MATCH (b:Buoy) RETURN b.no, b.depth ORDER BY b.depth") == [[2, 5], [2, 9]]
+
+
+async def test_filter_counts_relations(api):
+    for where, names in {
+        "routes: {count: {eq: 2}}": ["Quay"],
+        "routes: {count: {lt: 1}}": ["Isle"],
+        "not: {routes: {count: {in: [0, 1]}}}": ["Quay"],
+        "routes: {count: {gt: 2}, some: {}}": [],
+        "routes: {some: {node: {routes: {count: {eq: 0}}}}}": ["Quay"],
+    }.items():
+        assert pluck(await api.ask(f"{{ ports(where: {{{where}}}) {{ nodes {{ name }} }} }}"), "name") == names

@@ -16,6 +16,7 @@ from memql.client.messages import read_messages
 from server import __version__
 from tests.harness.clients.chats import CHAT, FORMS
 from tests.harness.clients.node import find_node
+from tests.harness.clients.typed_api import BAKERY_TYPES, LOAVES
 from tests.harness.manual.pages import read_examples
 from tests.harness.minilm_model import needs_model
 from tests.harness.parser_model import needs_parser
@@ -60,6 +61,14 @@ def test_client_and_middleware(application):
             application, "node", "--test-reporter=tap", "client.test.mjs", DATA=str(db.path), CHAT=json.dumps(chat)
         )
     assert "# pass 19\n" in output
+
+
+def test_own_tools(application):
+    shutil.copy(PACKAGE / "test" / "own_tools.test.mjs", application)
+    with open_with_defaults() as db:
+        db.apply_typedefs(BAKERY_TYPES)
+        db.execute(LOAVES)
+        run(application, "node", "--test", "own_tools.test.mjs", DATA=str(db.path))
 
 
 @needs_model

@@ -1,4 +1,4 @@
-"""The guide to type definitions, followed from top to bottom against a server.
+"""The guides to type definitions, followed from top to bottom against a server.
 
 A fence with a file name creates that file, and a `diff` changes `types.graphql`. Indented commands must succeed. A
 `graphql` block is sent to the typed API, and must return the `json` block after it.
@@ -7,6 +7,7 @@ A fence with a file name creates that file, and a `diff` changes `types.graphql`
 import json
 import shlex
 import subprocess
+import sys
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -53,12 +54,11 @@ def start_list(commands, stack):
     return process.stdout
 
 
-@pytest.mark.slow
-def test_guide_leads_to_a_live_list_and_through_changes_of_the_types(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
+def follow_guide(page, tmp_path):
+    """Return the lines that the live list has printed, if the page has one."""
     with run_server(tmp_path / "data", crash=True) as url, ExitStack() as stack:
         server, response, output, lists = url.removesuffix("/graphql"), None, None, []
-        for block in MarkdownIt().parse(PAGE.read_text("utf-8").replace("http://127.0.0.1:8484", server)):
+        for block in MarkdownIt().parse(page.read_text("utf-8").replace("http://127.0.0.1:8484", server)):
             if file := block.info.partition(" file=")[2]:
                 Path(file).write_text(block.content, "utf-8")
             elif block.type == "code_block":
@@ -70,9 +70,26 @@ def test_guide_leads_to_a_live_list_and_through_changes_of_the_types(tmp_path, m
                 response = httpx.post(f"{url}/app", json={"query": block.content}, timeout=MAX_SECONDS).json()
             elif block.info == "json":
                 assert response == {"data": json.loads(block.content)}
+            elif block.info == "python":
+                program = run_command([sys.executable, "-c", block.content], ROOT)
+            elif block.info == "text":
+                assert program.stdout == block.content, program.stderr
             elif block.info == "diff":
                 apply_diff(block.content)
             elif block.info == "sh":
                 output = start_list(block.content, stack)
                 lists.append(output.readline())
+    return lists
+
+
+@pytest.mark.slow
+def test_guide_adds_own_operations(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    follow_guide(ROOT / "docs" / "guides/own-operations.md", tmp_path)
+
+
+@pytest.mark.slow
+def test_guide_leads_to_a_live_list_and_through_changes_of_the_types(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    lists = follow_guide(PAGE, tmp_path)
     assert lists == ["Large mug: 12, Teapot: 3\n", "Large mug: 12, Teapot: 3, Green tea: 6\n"]
