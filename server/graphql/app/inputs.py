@@ -10,6 +10,8 @@ from typing import Any
 
 import strawberry
 
+from engine.runtime.refusals import RefusedError
+from memql.errors import invalid
 from memql.types.values import to_plain_json
 from server.graphql.app.classes import (
     TypeNames,
@@ -20,19 +22,21 @@ from server.graphql.app.classes import (
     list_of,
     number_members,
     optional_input,
+    read_input,
 )
 from server.graphql.app.scalars import BUILT_IN_FILTERS, PYTHON_TYPES, define_list_filter, define_value_filter
 from server.graphql.types.filter_inputs import IdFilter, StringFilter
 from server.typedefs.definitions import (
     ComputedField,
     FieldType,
+    MapType,
     NodeType,
     PropertiesType,
     PropertyField,
     RelationField,
     TypeDefinitions,
 )
-from server.typedefs.naming import find_free_name
+from server.typedefs.naming import find_free_name, to_constant
 
 ID = "_id"
 """The field and the key with the built-in ID. No name of the user begins with an underscore."""
@@ -45,7 +49,7 @@ def generated(suffix: str) -> Callable[[Callable[..., object]], Callable[..., An
 
     def decorate(define: Callable[..., object]) -> Callable[..., Any]:
         @wraps(define)
-        def find_class(self: "InputClasses", *types: PropertiesType | None) -> Any:
+        def find_class(self: "InputClasses", *types: PropertiesType | MapType | None) -> Any:
             if (key := (suffix, *filter(None, types))) not in self.classes:
                 self.classes[key] = declare_class("".join(each.name for each in types if each) + suffix)
                 self.pending.append(lambda: define(self, self.classes[key], *types))
@@ -69,7 +73,7 @@ class InputClasses:
 
     def __init__(self, types: TypeDefinitions) -> None:
         self.types = types
-        self.names = TypeNames([*types.nodes, *types.relation_properties, *types.enums])
+        self.names = TypeNames(type_.name for type_ in types.list_types())
         self.classes: dict[Hashable, Any] = {}
         self.pending: list[Callable[[], object]] = []
         self._value_types = dict(PYTHON_TYPES)
@@ -77,6 +81,13 @@ class InputClasses:
             values = ((each.name, each.description, each.deprecation) for each in enum.values)
             self._value_types[enum.name] = define_enum(enum.name, enum.description, values)
             self.names.reserve(self._value_types[enum.name])
+        for type_ in types.inputs.values():
+            self._value_types[type_.name] = self._own_input(type_)
+            self.names.reserve(self._value_types[type_.name])
+
+    @generated("")
+    def _own_input(self, class_: Any, type_: MapType) -> None:
+        define_input(class_, type_.description, number_members(map(self._new_value, type_.fields)))
 
     def value_type(self, type_: FieldType, member: Any = None) -> Any:
         """Return the annotation of a field that isn't null. `member` is the class of a type of nodes."""
@@ -102,7 +113,7 @@ class InputClasses:
             fields: list[PropertyField | ComputedField] = [
                 each for each in type_.properties if each.type.name != "JSON"
             ]
-            fields += (field for field in computed if field.type.name not in self.types.nodes)
+            fields += (field for field in computed if not self.types.is_object(field.type.name))
             members = [optional_input(it.name, self._value_filter(it.type), it.description) for it in fields]
         if isinstance(type_, NodeType) and not properties:
             members += [optional_input(it.name, self._relation_filter(it), it.description) for it in type_.relations]
@@ -127,6 +138,7 @@ class InputClasses:
             "none": "None matches.",
         }
         members = {name: optional_input(name, self.filter(node, properties), it) for name, it in descriptions.items()}
+        members["count"] = optional_input("count", self._value_filter(FieldType("Int")), "Their `totalCount`.")
         define_input(class_, "Conditions on the related nodes that you may see. `{}` matches any.", members)
 
     def _value_filter(self, type_: FieldType) -> Any:
@@ -153,11 +165,17 @@ class InputClasses:
         ]
         return [*arguments, argument("id_", ID, strawberry.ID, "The built-in ID, in place of a key.")]
 
+    def upsert_argument(self, node: NodeType) -> inspect.Parameter:
+        """Return the argument that chooses the key of an upsert. `read_upsert_key` reads it."""
+        names = list_upsert_keys(node)
+        enum = define_enum(f"{node.name}UpsertKey", f"A key of `{node.name}`.", ((name, None, None) for name in names))
+        return argument("upsert_key", "by", enum, f"The key that finds the node. Default: `{next(iter(names))}`.")
+
     # Writes
 
     @generated("CreateInput")
     def creation(self, class_: Any, type_: PropertiesType) -> None:
-        members = [self._new_value(each) for each in type_.properties if not each.is_generated]
+        members = [self._new_value(field) for field in type_.properties if is_settable(field)]
         members += self._relation_inputs(type_, self._link)
         define_input(class_, f"The values of a new `{type_.name}`.", _require_member(members))
 
@@ -166,7 +184,7 @@ class InputClasses:
         members = [
             optional_input(each.name, self.value_type(each.type), each.description, each.deprecation)
             for each in type_.properties
-            if not each.is_generated
+            if is_settable(each)
         ]
         members += self._relation_inputs(type_, self._link_change)
         description = "The changes. An omitted field stays, and null removes a property or a single relation."
@@ -187,7 +205,8 @@ class InputClasses:
     def _link(self, class_: Any, node: NodeType, properties: PropertiesType | None) -> None:
         members = self._link_targets(node)
         if properties:
-            is_required, description = any(map(is_needed, properties.properties)), "The properties of the relation."
+            is_required = any(map(is_needed, filter(is_settable, properties.properties)))
+            description = "The properties of the relation."
             members["properties"] = (
                 strawberry.field(name="properties", graphql_type=self.creation(properties), description=description)
                 if is_required
@@ -219,6 +238,30 @@ def read_key_arguments(node: NodeType, arguments: dict[str, Any]) -> dict[str, A
     """Return the keys among the arguments of a field, by the names of their fields."""
     keys = {each.name: arguments.get(f"key{n}") for n, each in enumerate(node.keys)} | {ID: arguments.get("id_")}
     return {name: value for name, value in keys.items() if value is not None}
+
+
+def list_upsert_keys(node: NodeType) -> dict[str, PropertyField]:
+    """Return the keys that an input has, by the names of their enum values."""
+    keys: dict[str, PropertyField] = {}
+    for field in filter(is_settable, node.keys):
+        keys[find_free_name(to_constant(field.name), keys)] = field
+    return keys
+
+
+def read_upsert_key(node: NodeType, arguments: dict[str, Any]) -> dict[str, Any]:
+    """Return the key among the arguments of an upsert, by the name of its field. Raise `RefusedError` without one."""
+    keys = list_upsert_keys(node)
+    choice = arguments.get("upsert_key")
+    name = keys[choice.value if choice else next(iter(keys))].name
+    value = read_input(arguments["input_"]).get(name)
+    if value is None:
+        hint = "give it, or choose another key with `by`"
+        raise RefusedError(invalid("MISSING", f"this upsert finds its node by `{name}`", f"input.{name}", hint))
+    return {name: value}
+
+
+def is_settable(field: PropertyField) -> bool:
+    return not (field.is_generated or field.timestamps)
 
 
 def is_needed(field: PropertyField) -> bool:

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
+from engine.database.projections.columns.key_index import create_key
 from engine.database.query.plan_runner import run_or_refuse
 from engine.database.query.writes.statement import retry_conflicts
 from engine.database.read.read_options import ReadOptions
@@ -32,7 +33,7 @@ from memql.types.comparison import group_key
 from memql.types.field_values import to_comparable
 from memql.types.graph_values import entity_property
 from memql.types.plain_nodes import PLAIN_KIND
-from memql.types.values import Value, to_plain_json
+from memql.types.values import Value, instant, to_plain_json
 from server.graphql.app.classes import read_input
 from server.graphql.app.objects import ApiClasses
 from server.graphql.app.required_relations import RequiredRelations
@@ -67,6 +68,7 @@ class WriteDraft:
         self._written_keys: dict[tuple[NodeType, str, object], _End] = {}
         """The nodes to which this mutation gives a key, by their type, the name of the field, and its value."""
         self._required = RequiredRelations(reader)
+        self._is_upsert = False
 
     def create(self, node: NodeType, inputs: Mapping[str, Any]) -> None:
         """Create a node for each input, by its place. All nodes come first, so that any `connect` finds them."""
@@ -81,7 +83,7 @@ class WriteDraft:
     def update(self, node: NodeType, keys: Mapping[str, Any], input_: Any, if_version: int | None) -> None:
         state = self._require(node, keys, "")
         values = read_input(input_)
-        changes = _read_changes(node, values, state)
+        changes = _read_changes(node, values, state) | self._stamp(node, "update")
         command = ReviseItem(
             id=state.id, set=changes, if_version=if_version, keep_derived=state.kind == PLAIN_KIND, reason=self._reason
         )
@@ -93,6 +95,17 @@ class WriteDraft:
             if field.name in values:
                 self._change_relations(node, field, state, values[field.name], f"input.{field.name}")
         self._required.check()
+
+    def upsert(self, node: NodeType, key: Mapping[str, Any], input_: Any) -> None:
+        """Change the node with a key, or else create it. Either is drafted again if another writer comes first."""
+        self._is_upsert = True
+        if state := self._reader.find_by_key(node, key, "input"):
+            self.read_ids.add(state.id)
+            self.update(node, key, input_, None)
+            return
+        for property_, value in _read_properties(node, key).items():
+            self.absences.nodes[(node.label,), (property_,)] = {create_key([value])}
+        self.create(node, {"input": input_})
 
     def delete(self, node: NodeType, keys: Mapping[str, Any], if_version: int | None) -> None:
         """Its relations stay in the journal, where no read finds them, and return with it if this is undone."""
@@ -138,10 +151,16 @@ class WriteDraft:
             if (value := properties.get(field.property)) is not None:
                 self._written_keys[node, field.name, to_comparable(field.type.name, value)] = end
 
+    def _stamp(self, type_: PropertiesType, operation: str) -> dict[str, Value]:
+        """Return the properties with `@timestamp` that an operation sets. One mutation has one time."""
+        now = instant(self._view.scope.valid_at or self._clock.now())
+        fields = (field for field in type_.properties if operation in field.timestamps)
+        return {field.property: now if field.type.name == "DateTime" else now.timetz() for field in fields}
+
     # Nodes
 
     def _add_node(self, node: NodeType, input_: Any, place: str) -> None:
-        properties = _read_new_properties(node, read_input(input_))
+        properties = _read_new_properties(node, read_input(input_)) | self._stamp(node, "create")
         is_kind = node.label in self._view.catalog.kinds
         for field in node.properties:
             if field.is_generated and not (is_kind and field.property == "id"):  # Such an item has its own.
@@ -169,6 +188,8 @@ class WriteDraft:
 
     def _change_relations(self, node: NodeType, field: RelationField, state: ItemState, value: Any, place: str) -> None:
         if value is None and field.type.is_list:
+            if self._is_upsert:  # Its input is that of a new node, where null adds no relations.
+                return
             hint = "leave the field out to keep its relations, or `disconnect` each node"
             raise RefusedError(invalid("INVALID_VALUE", "null is no change of a list of relations", place, hint))
 
@@ -243,7 +264,11 @@ class WriteDraft:
         else:
             other = self._find_end(target, link["connect"], f"{place}.connect")
 
-        kept = [] if properties else [relation for relation in existing if _other_end(field, relation) == other.root]
+        kept = [relation for relation in existing if _other_end(field, relation) == other.root]
+        if properties and self._is_upsert:
+            self._revise(node, field, kept, link, place)
+        elif properties:
+            kept = []
         self.read_ids.update(relation.id for relation in kept)
         if not field.type.is_list:
             self._retire([relation for relation in existing if relation not in kept], place)
@@ -255,7 +280,10 @@ class WriteDraft:
 
         source_id, _, target_id = triple
         given = read_input(link["properties"]) if link.get("properties") else {}
-        values = _read_new_properties(properties, given) if properties else {}
+        values: dict[str, Value] = {}
+        if properties:
+            values = _read_new_properties(properties, given) | self._stamp(properties, "create")
+            values |= {own.property: create_uuid(self._clock) for own in properties.properties if own.is_generated}
         weight, values = self._split_weight(values, (node, target))
         self._add(
             Relate(
@@ -277,7 +305,7 @@ class WriteDraft:
         assert properties, "only such a field has the action `update`"
         given = read_input(link["properties"]) if link.get("properties") else {}
         for relation in relations:
-            changes = _read_changes(properties, given, relation)
+            changes = _read_changes(properties, given, relation) | self._stamp(properties, "update")
             weight, values = self._split_weight(changes, (node, target))
             if "weight" in relation.properties:  # It has a plain node, which a kind may have adopted.
                 values = changes

@@ -400,6 +400,8 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "teams": ["{ teams { name owner members } }"],
     "timeZone": ["{ timeZone }"],
     "agenda": ["{ agenda { totalCount entries { id title status due speaker } } }"],
+    "tools": ["{ tools { name description parameters writes } }"],
+    "toolOutput": ['{ toolOutput(name: "missing") }'],
     "pinnedItems": ["{ pinnedItems { limit nodes { id properties } } }"],
     "turnChanges": [
         """{ turnChanges(events: ["%said", "%private-said"], waitForMemories: false) {
