@@ -27,7 +27,7 @@ from .tables.results import TableChange
 from .tables.rows import Rows
 from .tables.sources import read_cells
 from .tables.values import create_converter
-from .team_sync import AsyncTeam
+from .team_sync import Team
 from .typedefs import TypedefsChange
 from .user_sync import User
 
@@ -111,9 +111,9 @@ class Database(Queries):
         """
         return User(self._connection, to_user_id(id), name, None if time_zone is None else str(time_zone))
 
-    def team(self, name: str) -> AsyncTeam:
+    def team(self, name: str) -> Team:
         """Return the team with this `name`, which needs no registration. This sends no request."""
-        return AsyncTeam(self._connection, name)
+        return Team(self._connection, name)
 
     def erase_user(self, id: str | int | UUID, *, reason: str | None = None) -> Erased:
         """Erase everything of the user with this `id`, also the nodes that they may not delete themselves, and take

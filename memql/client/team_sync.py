@@ -10,7 +10,7 @@ from .connection_sync import Connection
 from .owners import to_team_owner, to_user_id
 
 
-class AsyncTeam:
+class Team:
     """A team, whose members read its documents, memories and nodes. Its calls need the key of a service or of an
     administrator. `owner` stands for it in queries and filters."""
 

@@ -23,7 +23,7 @@ MODULES = (
     "database",
 )
 REPLACEMENTS = (
-    (r"\bAsync(Connection|Context|Conversation|Queries|TableWriter|Tools|User|Database)\b", r"\1"),
+    (r"\bAsync(Connection|Context|Conversation|Queries|TableWriter|Team|Tools|User|Database)\b", r"\1"),
     (
         r"from \.(core\.transport|connection|context|conversation|queries|table_writer|team|tools|user) import",
         r"from .\1_sync import",

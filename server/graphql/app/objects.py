@@ -197,7 +197,7 @@ class ApiClasses(InputClasses):
             loaded_field(name_own_field(type_, "history"), self.history(type_), history, PAGE_COST, _PAGE_ARGUMENTS),
             _state_field(ID, strawberry.ID, "The built-in ID, which never changes.", "id"),
             _state_field("_version", int, "The number of this version, from 1.", "version"),
-            _state_field("_owner", str, "The principal to whom the node belongs.", "owner"),
+            _state_field("_owner", str, "The principal to whom the node belongs; empty for another author's.", "owner"),
             _state_field("_domain", Domain, "Who the node is for.", "domain"),
             loaded_field(CACHE_KEY, str, cache_key, FREE),
         ]

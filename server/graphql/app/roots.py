@@ -58,6 +58,12 @@ _WRITE_ARGUMENTS = [
     argument("reason", "reason", str, "Why you make this change. `history` returns it."),
     IDEMPOTENCY_KEY,
 ]
+_OWNER = argument(
+    "owner",
+    "owner",
+    str | None,
+    "The user to whom the new private nodes belong. Default: you. Naming another needs the right to read theirs.",
+)
 _IF_VERSION = argument("if_version", "ifVersion", int, "Refuses the change unless the node has this `_version`.")
 _SEARCH_ARGUMENTS = [
     argument("search", "search", str, "Only nodes that match this text by words or meaning, by default best first."),
@@ -187,7 +193,8 @@ class _RootFields(FieldFactory):
             return argument("input_", "input", type_, "The values.", is_required=True)
 
         def create_many(draft: WriteDraft, arguments: dict[str, Any]) -> None:
-            draft.create(node, {f"input[{index}]": each for index, each in enumerate(arguments["input_"])})
+            inputs = {f"input[{index}]": input_ for index, input_ in enumerate(arguments["input_"])}
+            draft.create(node, inputs, arguments.get("owner"))
 
         def update(draft: WriteDraft, arguments: dict[str, Any]) -> None:
             draft.update(node, read_key_arguments(node, arguments), arguments["input_"], arguments.get("if_version"))
@@ -196,20 +203,21 @@ class _RootFields(FieldFactory):
             draft.delete(node, read_key_arguments(node, arguments), arguments.get("if_version"))
 
         def create(draft: WriteDraft, arguments: dict[str, Any]) -> None:
-            draft.create(node, {"input": arguments["input_"]})
+            draft.create(node, {"input": arguments["input_"]}, arguments.get("owner"))
 
         new, changes = api.creation(node), [*keys, input_of(api.update(node)), _IF_VERSION]
         plural_name = f"create{upper_first(node.plural)}"
+        owner = [_OWNER] if node.is_private else []
         plural_fields = []
         for plural in filter(None, (node.plural, node.former_plural)):
             prefix = upper_first(plural)
             many = self._define_payload(prefix, plural, list_of(api.object(node)) | None, "The new nodes.")
             plural_fields.append(
-                (f"create{prefix}", "Creates several nodes.", [input_of(list_of(new))], create_many, many)
+                (f"create{prefix}", "Creates several nodes.", [input_of(list_of(new)), *owner], create_many, many)
             )
 
         for field_name, description, arguments, fill, (payload, result) in (
-            (f"create{name}", "Creates a node, with its relations.", [input_of(new)], create, one),
+            (f"create{name}", "Creates a node, with its relations.", [input_of(new), *owner], create, one),
             *plural_fields,
             (f"update{name}", "Changes a node and its relations.", changes, update, one),
             (f"delete{name}", "Deletes a node with its relations.", [*keys, _IF_VERSION], delete, one),

@@ -21,6 +21,7 @@ from engine.model.commands import (
     RetireRelation,
     ReviseItem,
     ReviseRelation,
+    is_principal_name,
 )
 from engine.model.record_format import Receipt, create_receipt
 from engine.model.state import ItemState, RelationState
@@ -69,9 +70,17 @@ class WriteDraft:
         """The nodes to which this mutation gives a key, by their type, the name of the field, and its value."""
         self._required = RequiredRelations(reader)
         self._is_upsert = False
+        self._owner: str | None = None
+        self._updated_owner: str | None = None
 
-    def create(self, node: NodeType, inputs: Mapping[str, Any]) -> None:
-        """Create a node for each input, by its place. All nodes come first, so that any `connect` finds them."""
+    def create(self, node: NodeType, inputs: Mapping[str, Any], owner: str | None = None) -> None:
+        """Create a node for each input, by its place. All nodes come first, so that any `connect` finds them. The
+        private ones belong to `owner`, or else to the caller."""
+        if owner is not None and not is_principal_name(owner):
+            raise RefusedError(
+                invalid("INVALID_VALUE", "this is not the ID of a user", "owner", "give one, or omit it")
+            )
+        self._owner = owner
         for place, input_ in inputs.items():
             self._add_node(node, input_, place)
         for place, input_ in inputs.items():
@@ -90,6 +99,7 @@ class WriteDraft:
         self._add(command, "input")
         self._remember_keys(node, changes, _End(state.id, state.root))
 
+        self._updated_owner = state.owner if node.is_private else None
         self._add_nested_nodes(node, input_, "input")
         for field in node.relations:
             if field.name in values:
@@ -167,12 +177,18 @@ class WriteDraft:
                 properties[field.property] = create_uuid(self._clock)
         command = AddItem(
             kind=node.label if is_kind else PLAIN_KIND, labels=() if is_kind else (node.label,), domain=node.domain,
-            properties=properties, reason=self._reason,
+            properties=properties, reason=self._reason, owner=self._choose_owner(node),
         )  # fmt: skip
         id_ = self._add(command, place)
         self._new_ids[place] = id_
         self._remember_keys(node, properties, _End(id_))
         self._required.add_node(node, id_, place)
+
+    def _choose_owner(self, node: NodeType) -> str | None:
+        """A reply that the staff or a team adds to a customer's ticket is the customer's, or she couldn't read it."""
+        if not node.is_private:
+            return None
+        return self._owner or (self._updated_owner if node.access.read else None)
 
     def _add_nested_nodes(self, node: NodeType, input_: Any, place: str) -> None:
         for field, path, link in _list_all_links(node, input_, place):

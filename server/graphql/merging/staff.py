@@ -17,7 +17,7 @@ from server.graphql.types.errors import error_of
 _NODE_FIELDS = """
     node nodes item items itemDiff graph shortestPaths audit memql memqlDiff memqlLive memqlWrite
     rememberItem correctItem forgetItem link correctRelation forgetRelation writeBatch erase erasurePreview
-    itemChanged relationChanged"""
+    toolOutput callTool itemChanged relationChanged"""
 NODE_FIELDS = frozenset(_NODE_FIELDS.split())
 """Such fields at `/graphql`. A search is one if it names kinds."""
 

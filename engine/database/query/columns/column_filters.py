@@ -86,7 +86,7 @@ def compile_condition(expression: Expression, sources: ColumnSources) -> Columna
             return None
         return _combine_conditions(expression.operator, [part or all_undecided for part in parts])
     if sources.graph.view.scope.hides_authors and any(
-        _property_name(part) == "owner" for part in visitor.walk(expression)
+        _property_name(part) == "owner" for part in visitor.subexpressions(expression)
     ):
         return None  # The column has the owners that the principal may not know.
     return (

@@ -228,7 +228,7 @@ class _Cascade:
 
     def _may_follow(self, item: ItemState) -> bool:
         is_current = not (item.retired or item.erased or item.root in self._written or item.root in self._kept)
-        return is_current and item.kind != "Entity" and may_delete(self._view.catalog, self._principal, item)
+        return is_current and item.kind != "Entity" and may_delete(self._before.catalog, self._principal, item)
 
     def _is_supported(self, item: ItemState, changed_source: ItemState) -> bool:
         """Return whether any source still supports the item. One that quotes the changed source needs that one."""

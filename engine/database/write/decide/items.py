@@ -40,7 +40,7 @@ from engine.model.commands import (
 )
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
 from engine.model.label_changes import is_label_change
-from engine.model.permissions import find_default_owner, may_name_owner
+from engine.model.permissions import find_default_owner, find_types, may_name_owner
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
@@ -184,6 +184,12 @@ def _choose_owner(view: DecisionView, command: NewItem, kind: str, principal: Pr
     has_key = command.external_key is not None or "external_key" in command.properties
     if owner and not has_key and (owner == default or may_name_owner(principal, owner, kind, command.labels)):
         return owner
+    types = find_types(view.catalog, kind, command.labels)
+    if types and view.catalog.types.has_rules and not may_name_owner(principal, owner, kind, command.labels):
+        hint = "omit `owner`; creating nodes for others needs `@access(read: …)` with STAFF or your team"
+        raise RefusedError(
+            forbidden("ACCESS_DENIED", f"you can't create a `{types[0].label}` for others", "owner", hint)
+        )
     return find_owner(owner, principal, "owner")
 
 
