@@ -124,7 +124,7 @@ def call_tool(caller, node):
 
 
 def forget_by_client_tool(caller, node):
-    with memql.connect(node.world.db.url, key=caller.key, http=caller.http) as db:
+    with memql.connect(node.world.db.url, key=caller.key, http=open_http(node.world.db)) as db:
         db.user("ann").tools().call("forget", {"item": node.id, "reason": "asked"})
 
 
@@ -172,7 +172,7 @@ DOORS = [
     Door("rememberItem", "create", create_item),
     send("correctItem", "update", resize),
     send("correctItem", "delete", lambda node: {"id": node.id, "validTo": "2099-01-01T00:00:00Z"}, is_exact=False),
-    send("writeBatch", "update", lambda node: {"writes": [{"correctItem": resize(node)}]}),
+    send("writeBatch", "update", lambda node: {"atomic": True, "writes": [{"correctItem": resize(node)}]}),
     send("forgetItem", "delete", lambda node: {"id": node.id}),
     send("supersedeItem", "delete", lambda node: {"id": node.id, "by": {"id": node.shelf}}, is_exact=False),
     send("link", "update", lambda node: {"source": {"id": node.id}, "kind": "ON", "target": {"id": node.shelf}}),
@@ -231,7 +231,8 @@ def create_nodes(world, label, keys):
 
 def read_states(world, label, keys):
     text = f"""MATCH (n:{label}) WHERE n.key IN $keys OPTIONAL MATCH (n)-[r:ON]->()
-        RETURN n.key AS key, n.size AS size, version(n) AS version, collect(version(r)) AS relations"""
+        RETURN n.key AS key, n.size AS size, provenance(n).version AS version,
+            collect([id(r), r.weight]) AS relations"""
     return {row["key"]: dict(row) for row in world.db.query(text, keys=keys)}
 
 

@@ -60,8 +60,8 @@ def test_customer_orders_and_the_staff_decides(shop):
     assert shop.service.ask('{ items(kinds: ["Plain node"]) { totalCount } }', "/graphql") == {"totalCount": 6}
     assert shop.service.ask("{ films { totalCount } }") == {"totalCount": 2}
 
-    records = shop.db.graphql('{ audit(actor: "annika") { nodes { statement } } }')["audit"]
-    assert "placeOrder" in pluck(records, "statement")
+    records = shop.db.graphql('{ audit(actor: "annika") { nodes { operation } } }')["audit"]
+    assert "placeOrder" in pluck(records, "operation")
 
 
 @with_partitions
@@ -84,7 +84,7 @@ def test_erasure_keeps_what_the_user_may_not_delete(shop):
 def test_others_read_a_review_without_its_author_and_history(shop):
     assert codes(shop.annika.mutate(REVIEW % (99, "Wow"))) == ["TYPE_VIOLATION"]
     id_ = shop.annika.mutate(REVIEW % (1, "Dreadful"))["ids"][0]
-    position = shop.bob.ask("{ position }", "/graphql")
+    then = shop.bob.query("RETURN toString(datetime())")[0][0]
     assert not codes(shop.annika.mutate(f'updateReview(_id: "{id_}", input: {{text: "Lovely"}})'))
     assert pluck(shop.bob.ask("{ film(id: 1) { reviews { nodes { text } } } }")["reviews"], "text") == ["Lovely"]
 
@@ -93,7 +93,7 @@ def test_others_read_a_review_without_its_author_and_history(shop):
         '{ reviews(where: {_owner: {eq: "annika"}}) { nodes { annika: stars } } }',
     ]
     main = [
-        "{ items { nodes { owner provenance { actor } history { nodes { properties retirement { actor } } } } } }",
+        "{ items { nodes { owner provenance { actor } history { properties retirement { actor } } } } }",
         f'{{ node(id: "{id_}") {{ ... on Item {{ relations {{ nodes {{ provenance {{ actor }} }} }} }} }} }}',
         '{ items(where: {owner: {in: ["annika"]}}) { nodes { annika: id } } }',
         '{ graph(owner: "annika") { nodes { annika: id } } }',
@@ -114,7 +114,7 @@ def test_others_read_a_review_without_its_author_and_history(shop):
 
     assert all(find_traces(shop.annika))
     assert not any(find_traces(shop.bob))
-    assert shop.bob.query(f"AS OF POSITION {position} MATCH (r:Review) RETURN r.text") == []
+    assert shop.bob.query(f"AS OF datetime('{then}') MATCH (r:Review) RETURN r.text") == []
     assert "Dreadful" in str(shop.service.ask(typed[0]))
 
 
@@ -173,12 +173,12 @@ def test_members_read_the_items_of_their_team_until_they_leave(shop):
     costing = "{ film(id: 1) { costing { cost } } }"
     db.put_document("salaries", HANDBOOK, team="buyers")
     db.remember("The buyers meet on Tuesdays", team="buyers")
-    db.wait()
+    db.graphql("{ position(waitForMemories: true) }")
     assert shop.hana.ask(costing) == {"costing": None}
     assert shop.service.ask(costing) == {"costing": {"cost": 1.25}}
 
     change = 'mutation { changeTeam(input: {team: "buyers", add: ["hana"]}) { __typename } }'
-    assert shop.hana.ask(change, "/graphql") == {"__typename": "Forbidden"}
+    assert shop.hana.post(change, "/graphql")["errors"][0]["extensions"]["code"] == "FORBIDDEN"
     assert shop.service.ask(change, "/graphql") == {"__typename": "ChangeTeamPayload"}
     assert db.team("buyers").add("hana") == []
     assert shop.hana.ask(costing) == {"costing": {"cost": 1.25}}
@@ -194,11 +194,11 @@ def test_members_read_the_items_of_their_team_until_they_leave(shop):
     with pytest.raises(InvalidInputError, match="all users would read"):
         db.put_document("bonuses", "None.", team="buyers", domain="organization")
 
-    context.record_answer("It is 41,000 euros [1].")
+    context.answered("It is 41,000 euros [1].")
     assert len(shop.hana.query("MATCH (a:AgentAnswer) RETURN a.id")) == 1
-    position = shop.hana.ask("{ position }", "/graphql")
+    then = shop.bob.query("RETURN toString(datetime())")[0][0]
     assert db.team("buyers").remove("hana", "bob") == ["hana"]
-    assert shop.hana.query(f"AS OF POSITION {position} MATCH (n) WHERE NOT n:Film RETURN n.kind") == []
+    assert shop.hana.query(f"AS OF datetime('{then}') MATCH (n) WHERE NOT n:Film RETURN n.kind") == []
     assert "41,000" not in hana.context(SALARY_QUESTION).text
 
 
@@ -243,4 +243,4 @@ def test_new_types_are_checked_against_owners_and_ranges(shop):
             shop.db.apply_typedefs(FILM_TYPES.replace(old, new))
 
     shop.db.apply_typedefs(FILM_TYPES.replace("cost: Float!", "cost: Float! id: Int @unique"))
-    assert [shop.db.sync_table("Costing", [{"id": 1, "cost": 2}]).created for _ in range(2)] == [1, 0]
+    assert [shop.db.sync_table("Costing", [{"id": 1, "cost": 2}]).created for _ in range(2)] == [(1,), ()]

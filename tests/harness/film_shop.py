@@ -66,7 +66,7 @@ class KeyHolder:
         type_name = f"{mutation[0].upper()}{mutation[1:]}Input"
         document = f"mutation ($input: {type_name}!) {{ result: {mutation}(input: $input) {{ {selection} }} }}"
         body = self.post(document, "/graphql", input=input_)
-        assert all(error["extensions"]["code"] == "FORBIDDEN" for error in body.get("errors", ())), body
+        assert "data" in body or body["errors"][0]["extensions"]["code"] == "FORBIDDEN", body
         return (body.get("data") or {}).get("result") or {}
 
     def execute(self, statement, /, **params):

@@ -173,7 +173,10 @@ def create_entry(view: ReadView, record: Record) -> AuditEntry:
     """Return the audit entry of a record, with the changes that the principal may see."""
     principal = view.scope.principal
     statements = (event.statement for event in record.events if isinstance(event, StatementExecuted))
-    statement = next(statements, "") if principal.admin or record.actor == principal.id else ""
+    statement = next(statements, "")
+    # A text may have private values, but the name of an operation has none.
+    if not (principal.admin or record.actor == principal.id or statement.isidentifier()):
+        statement = ""
     changes = tuple(change for event in record.events for change in _event_changes(event) if is_visible(view, event))
     # A grant shows no version from before it.
     changes = tuple(

@@ -104,6 +104,9 @@ class AuditEntry:
     statement: str | None = field(
         "Text of the MemQL statement; null for other commands, and unless you sent it or administer the tenant."
     )
+    operation: str | None = field(
+        "For a statement without a text, the name of what ran it, such as `placeOrder` of the typed API; else null."
+    )
     loaded_fields: Private[Mapping[Path, Any]]
     changes: list[AuditChange] = strawberry.field(
         resolver=_resolve_changes,
@@ -193,6 +196,7 @@ def _build_connection(
             position=Position(entry.position), recorded_at=Timestamp(entry.recorded_at),
             actor=entry.actor, command=public_command_name(entry.command), reason=entry.reason or None,
             statement=_statement_text(entry), loaded_fields={path: each[index] for path, each in values.items()},
+            operation=entry.statement if entry.statement.isidentifier() else None,
             undone_positions=[Position(position) for position in entry.undone_positions],
             **describe_journal(builder.view.catalog, entry),
         )

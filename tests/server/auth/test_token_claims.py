@@ -94,3 +94,18 @@ def test_invalid_names_prevent_the_start(name, value, text) -> None:
     assert (problem.code, problem.place) == ("SETTING_INVALID", f"auth.jwt.{name}")
     assert text in problem.message
     assert problem.hint
+
+
+@pytest.mark.parametrize(
+    ("claim", "value", "teams"),
+    [
+        ("groups", ["hr", "/sales"], {"hr", "/sales"}),
+        ("groups", "hr", {"hr"}),
+        ("groups", None, set()),
+        ("", ["hr"], set()),
+    ],
+)
+def test_teams_come_only_from_the_claim_that_the_operator_names(claim, value, teams) -> None:
+    mapping = ClaimMapping(Jwt(teams_claim=claim, default_role="user", default_tenant="shop"))
+    identity = mapping.create_identity({"sub": "ada", "exp": 2_000_000_000, "groups": value, "teams": ["board"]})
+    assert identity.principal.claimed_teams == teams
