@@ -45,9 +45,9 @@ def read_typedefs(text: str, limits: Limits, requests: RequestLimits) -> TypeDef
         *(("properties_per_kind", each.properties) for each in on_relations),
     ]
     for limit, definitions in lists:
-        if len(definitions) > (maximum := getattr(limits, limit)):  # type: ignore[arg-type]
-            refusal = over_limit(limit, maximum, len(definitions), "")  # type: ignore[arg-type]
-            problem = replace(refusal.problems[0], span=definitions[maximum].span)  # type: ignore[index]
+        if len(definitions) > (maximum := getattr(limits, limit)):
+            refusal = over_limit(limit, maximum, len(definitions), "")
+            problem = replace(refusal.problems[0], span=definitions[maximum].span)
             return replace(refusal, problems=(problem,))
     return types
 

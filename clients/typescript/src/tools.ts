@@ -86,7 +86,9 @@ export class Tools {
   private needsLoad(calledName: string): boolean {
     if (this.ownTools) return false;
     const { names } = this.options;
-    return names ? [names].flat().some((name) => !Object.hasOwn(TOOLS, name)) : !this.select().has(calledName);
+    return names
+      ? [names].flat().some((name) => !Object.hasOwn(TOOLS, name))
+      : !this.select().has(calledName);
   }
 
   *[Symbol.iterator](): Iterator<Tool> {
@@ -138,7 +140,9 @@ export class Tools {
     const fields = { name, arguments: parseArguments(parameters, input) };
     try {
       if (!writes) return await this.connection.read<object>(operations.toolOutput, fields);
-      const payload = await this.connection.execute<{ output: object }>(operations.callTool, { input: fields });
+      const payload = await this.connection.execute<{ output: object }>(operations.callTool, {
+        input: fields,
+      });
       return payload.output;
     } catch (error) {
       throw isMistake(error) ? new BadCallError(describeOwnRefusal(error)) : error;

@@ -12,7 +12,7 @@ from server.graphql.app.classes import (
     with_arguments,
 )
 from server.graphql.app.own_calls import OwnCall
-from server.graphql.app.parameters import build_parameters, name_arguments
+from server.graphql.app.parameters import read_root_parameters
 from server.graphql.app.root_basics import IDEMPOTENCY_KEY, READ, READ_ARGUMENTS, WRITE, FieldFactory
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -55,7 +55,7 @@ class OwnFields(FieldFactory):
 
     async def _run(self, field: OwnField, info: ResolverInfo, arguments: Mapping[str, Any]) -> Any:
         types = self._api.types
-        call = OwnCall(info.context, types, field, build_parameters(types, field, name_arguments(field, arguments)))
+        call = OwnCall(info.context, types, field, read_root_parameters(types, field, info._raw_info))
         fields = requested_fields(info._raw_info)
         stores = self._find_stores(fields, {})
         options, create_loader = await self._prepare_read(info, arguments, None)

@@ -9,27 +9,25 @@ from graphql.utilities import coerce_input_value, validate_input_value
 from strawberry.scalars import JSON
 
 from engine.runtime.refusals import RefusedError, unwrap
-from memql.errors import Refusal, invalid, not_found
+from memql.errors import invalid, not_found
 from server.auth.identity import Scope
-from server.graphql.app.own_calls import RESULT_UNAVAILABLE, OwnCall, may_call
+from server.graphql.app.own_calls import OwnCall, may_call
 from server.graphql.app.parameters import build_parameters
 from server.graphql.app.tool_formats import ToolOutput, describe_arguments
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context, ResolverInfo
-from server.graphql.mutations.field import create_mutation
 from server.graphql.policy.cost import Cost
 from server.graphql.queries.arguments import AtLeast, WaitForMemories, read_options
 from server.graphql.queries.memql import needs_memories
 from server.graphql.types.errors import RefusalError
-from server.graphql.types.fields import field, optional_field
+from server.graphql.types.fields import field
 from server.routing.routes import TYPED_FIELD
 from server.typedefs.definitions import OwnField, TypeDefinitions
 from server.typedefs.naming import split_words
 
-_NAME = "The name of a tool, from `tools`."
-_ARGUMENTS = "A JSON object that fits the tool's `parameters`. Null is the same as no value."
-_OUTPUT = "An object with the field's value as `result`, and with `notes` for the model. A node has its properties."
-_NOTHING_WRITTEN = "Nothing was changed: the arguments match nothing, or all was already so."
+NAME_TEXT = "The name of a tool, from `tools`."
+ARGUMENTS_TEXT = "A JSON object that fits the tool's `parameters`. Null is the same as no value."
+OUTPUT_TEXT = "An object with the field's value as `result`, and with `notes` for the model. A node has its properties."
 _MAX_MESSAGE_CHARACTERS = 300
 
 
@@ -39,18 +37,6 @@ class ToolDefinition:
     description: str = field("Its description, or else the words of its name.")
     parameters: JSON = field("The JSON Schema of its arguments.")
     writes: bool = field("Whether it is a mutation, for `callTool`. The others are for `toolOutput`.")
-
-
-@strawberry.input(description="A language model's call of a tool.")
-class CallToolInput:
-    name: str = field(_NAME)
-    arguments: JSON | None = optional_field(_ARGUMENTS)
-    idempotency_key: str | None = optional_field("Your key for this request: repeating it writes nothing more.")
-
-
-@strawberry.type(description="What a tool has returned.")
-class CallToolPayload:
-    output: JSON = field(_OUTPUT)
 
 
 class _Tool(NamedTuple):
@@ -127,8 +113,8 @@ async def _list_tools(info: ResolverInfo) -> list[ToolDefinition]:
 
 async def _read_output(
     info: ResolverInfo,
-    name: Annotated[str, strawberry.argument(_NAME)],
-    arguments: Annotated[JSON | None, strawberry.argument(_ARGUMENTS)] = None,
+    name: Annotated[str, strawberry.argument(NAME_TEXT)],
+    arguments: Annotated[JSON | None, strawberry.argument(ARGUMENTS_TEXT)] = None,
     at_least: AtLeast = None,
     wait_for_memories: WaitForMemories = False,
 ) -> JSON:
@@ -143,24 +129,6 @@ async def _read_output(
         raise RefusalError(error.refusal) from error
 
 
-async def _call_tool(info: ResolverInfo, input_: CallToolInput) -> CallToolPayload | Refusal:
-    def format_output(builder: ResponseBuilder, value: Any) -> JSON:
-        notes = [] if call.has_written else [_NOTHING_WRITTEN]
-        return JSON(ToolOutput(call.types, builder.view).format(call.field.type, value, notes))
-
-    try:
-        call = await prepare_call(info.context, input_.name, input_.arguments, writes=True)
-        return CallToolPayload(output=await call.write(format_output, input_.idempotency_key))
-    except (RefusedError, RefusalError) as error:
-        refusal = error.refusal
-    # A model would repeat a call that seems to have failed.
-    if refusal.problems[0].code == RESULT_UNAVAILABLE:
-        return CallToolPayload(
-            output=JSON({"result": None, "notes": ["This was done, but its result can't be shown."]})
-        )
-    return refusal
-
-
 @strawberry.type
 class ToolsQuery:
     tools: list[ToolDefinition] = strawberry.field(
@@ -168,9 +136,6 @@ class ToolsQuery:
     )
     tool_output: JSON = strawberry.field(
         resolver=_read_output,
-        description=f"Runs one of the `tools` that only reads, as with `@forModel`. {_OUTPUT}",
+        description=f"Runs one of the `tools` that only reads, as with `@forModel`. {OUTPUT_TEXT}",
         directives=[Cost(weight=100)],
     )
-
-
-CALL_TOOL = create_mutation("callTool", CallToolInput, CallToolPayload, _call_tool)

@@ -33,6 +33,7 @@ from memql.types.comparison import group_key
 from memql.types.field_values import to_comparable
 from memql.types.graph_values import entity_property
 from memql.types.plain_nodes import PLAIN_KIND
+from memql.types.temporal import parse_temporal
 from memql.types.values import Value, instant, to_plain_json
 from server.graphql.app.classes import read_input
 from server.graphql.app.objects import ApiClasses
@@ -155,7 +156,10 @@ class WriteDraft:
         """Return the properties with `@timestamp` that an operation sets. One mutation has one time."""
         now = instant(self._view.scope.valid_at or self._clock.now())
         fields = (field for field in type_.properties if operation in field.timestamps)
-        return {field.property: now if field.type.name == "DateTime" else now.timetz() for field in fields}
+        return {
+            field.property: now if field.type.name == "DateTime" else parse_temporal("time", now.timetz().isoformat())
+            for field in fields
+        }
 
     # Nodes
 

@@ -2,7 +2,6 @@
 
 from strawberry.tools import create_type
 
-from server.graphql.app.tools import CALL_TOOL
 from server.graphql.mutations.accounts import ACCOUNT_MUTATIONS
 from server.graphql.mutations.ask import ASK
 from server.graphql.mutations.batch import WRITE_BATCH
@@ -18,6 +17,7 @@ from server.graphql.mutations.statement import MEMQL_WRITE
 from server.graphql.mutations.steering import STEERING_MUTATIONS
 from server.graphql.mutations.tenants import TENANT_MUTATIONS
 from server.graphql.mutations.time_zone import SET_TIME_ZONE
+from server.graphql.mutations.tools import CALL_TOOL
 from server.graphql.mutations.typedefs import APPLY_TYPEDEFS
 from server.graphql.mutations.webhooks import WEBHOOK_MUTATIONS
 

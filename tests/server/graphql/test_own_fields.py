@@ -41,6 +41,12 @@ async def test_statements_see_what_their_caller_sees(api):
     assert await bob.ask('mutation { orderLoaf(name: "Cake") { id } }') is None
 
 
+async def test_only_an_omitted_argument_gets_its_default(api):
+    await api.apply(extend("Query", "echo(asOf: Int = 5): Int", "RETURN $asOf"))
+    query = "query ($value: Int) { echo(asOf: $value) }"
+    assert [await api.ask(query, **variables) for variables in ({}, {"value": None}, {"value": 1})] == [5, None, 1]
+
+
 async def test_caller_needs_the_right(api):
     ann = api.acting_for("ann", is_end_user=True)
     for operation, value in {

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from memql.errors import Refusal
 from server.graphql.app.roots import build_types
 from server.typedefs.parser import parse_typedefs
-from tests.harness.clients.typed_api import TYPES
+from tests.harness.clients.typed_api import BAKERY_TYPES, TYPES
 
 RELATED = "type A {{ a: Int }}\ntype B {{ a: [A!]! @relationship({}) }}"
 
@@ -103,7 +103,7 @@ def test_list_has_the_english_plural_unless_another_name_is_needed(head, plural,
     assert (node.plural, node.former_plural) == (plural, former_plural)
 
 
-WORDS = TYPES.replace("(", " ( ").replace(")", " ) ").replace(":", " : ").split(" ")
+WORDS = (TYPES + BAKERY_TYPES).replace("(", " ( ").replace(")", " ) ").replace(":", " : ").split(" ")
 
 
 @pytest.mark.slow
