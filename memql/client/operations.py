@@ -201,7 +201,7 @@ INFER_TYPEDEFS = Document("InferTypedefs", "query InferTypedefs { result: typede
 APPLY_TYPEDEFS = _mutation(
     "applyTypedefs",
     "... on ApplyTypedefsPayload { position isChanged additions breakingChanges brokenOperations "
-    "access { name domain publicNodeCount promptFields isScreened } }",
+    "access { name domain readers publicNodeCount promptFields isScreened } }",
     has_key=False,
 )
 CHANGE_TEAM = _mutation("changeTeam", "... on ChangeTeamPayload { position added removed }", has_key=False)

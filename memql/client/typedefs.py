@@ -13,7 +13,9 @@ class TypeAccess:
 
     name: str
     domain: str
-    """That of new nodes. Every user reads them with "organization", and else their owner and administrators do."""
+    """That of new nodes."""
+    readers: str
+    """Those who read a new node, in words."""
     public_node_count: int
     """The existing nodes that every user can read, whatever the domain is."""
     prompt_fields: tuple[str, ...]
@@ -24,7 +26,14 @@ class TypeAccess:
     @classmethod
     def parse(cls, result: Mapping[str, Any]) -> TypeAccess:
         fields = tuple(result["promptFields"])
-        return cls(result["name"], result["domain"].lower(), result["publicNodeCount"], fields, result["isScreened"])
+        return cls(
+            result["name"],
+            result["domain"].lower(),
+            result["readers"],
+            result["publicNodeCount"],
+            fields,
+            result["isScreened"],
+        )
 
 
 @dataclass(frozen=True, slots=True)

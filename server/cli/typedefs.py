@@ -19,7 +19,10 @@ APPLY_MUTATION = """
     mutation ($input: ApplyTypedefsInput!) { answer: applyTypedefs(input: $input) {
         ... on ApplyTypedefsPayload {
             position isChanged additions breakingChanges brokenOperations
-            access { name domain publicNodeCount promptFields isScreened }
+            access {
+                name domain readers publicNodeCount promptFields isScreened
+                rights { operation fieldName who isDeclared }
+            }
         }
         ... on Error { problems { code message hint line column length } }
     } }
@@ -142,14 +145,16 @@ def _print_access(types: Sequence[Mapping[str, Any]]) -> None:
     if types:
         typer.echo("Access (readers get all fields by a query, and so does their agent's tool `query`):")
     for access in types:
-        readers = "its owner and administrators"
-        if access["domain"] == "ORGANIZATION":
-            readers = "every user"
-        elif count := access["publicNodeCount"]:
+        readers = access["readers"]
+        if access["domain"] != "ORGANIZATION" and (count := access["publicNodeCount"]):
             readers += f", but EVERY USER for {count:,} of the present nodes"
         fields = ", ".join(access["promptFields"]) or "nothing"
         screening = "" if access["isScreened"] else "; withheld labels don't apply"
         typer.echo(f"  {access['name']}\n    read by: {readers}\n    a prompt can get: {fields}{screening}")
+        # Beside a rule, the defaults show what it has left open.
+        if any(right["isDeclared"] for right in access["rights"]):
+            for right in access["rights"]:
+                typer.echo(f"    {' '.join(filter(None, (right['operation'], right['fieldName'])))}: {right['who']}")
 
 
 def _to_problem(details: Mapping[str, Any]) -> "Problem":

@@ -9,6 +9,7 @@ from memql.client import ClientError, ConflictError, ForbiddenError, InvalidInpu
 from tests.harness.clients.typed_api import codes, pluck
 from tests.harness.film_shop import FILM_TYPES, FILMS, TICKET_TYPES, create_holder, open_http
 from tests.harness.partitions import open_tenant
+from tests.harness.repository import ROOT
 
 pytestmark = pytest.mark.slow
 
@@ -171,7 +172,9 @@ def test_rule_opens_nothing_beside_its_type(shop):
 def test_members_read_the_items_of_their_team_until_they_leave(shop):
     db, hana = shop.db, shop.db.user("hana")
     costing = "{ film(id: 1) { costing { cost } } }"
-    db.put_document("salaries", HANDBOOK, team="buyers")
+    shop.service.request(
+        "PUT", "/api/documents", {"key": "salaries", "text": HANDBOOK, "team": "buyers"}
+    ).raise_for_status()
     db.remember("The buyers meet on Tuesdays", team="buyers")
     db.graphql("{ position(waitForMemories: true) }")
     assert shop.hana.ask(costing) == {"costing": None}
@@ -244,3 +247,11 @@ def test_new_types_are_checked_against_owners_and_ranges(shop):
 
     shop.db.apply_typedefs(FILM_TYPES.replace("cost: Float!", "cost: Float! id: Int @unique"))
     assert [shop.db.sync_table("Costing", [{"id": 1, "cost": 2}]).created for _ in range(2)] == [(1,), ()]
+
+
+def test_guide_runs(memql_db):
+    """The program of docs/guides/access-rules.md, which has its own assertions."""
+    page = (ROOT / "docs/guides/access-rules.md").read_text("utf-8")
+    program = "".join(part.partition("```")[0] for part in page.split("```python\n")[1:])
+    exec(program.replace('memql.open("shop")', "database"), {"database": memql_db})  # noqa: S102 - the manual's code
+    assert len(memql_db.query("MATCH (n) WHERE n.owner = 'ann' RETURN n")) == 0

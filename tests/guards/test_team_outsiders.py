@@ -53,7 +53,7 @@ TYPED_REQUESTS = (
     f'mutation {{ deleteNote(key: "WORD") {{ {OUTCOME} }} }}',
 )
 MAIN_REQUESTS = (
-    '{ search(input: {text: "WORD on sale"}) { edges { node { text } } } }',
+    '{ search(input: {text: "WORD on sale"}) { edges { node { caption } } } }',
     '{ promptContext(input: {text: "What does WORD cost?"}) { text } }',
     "{ documents { nodes { key } } items { totalCount } users { totalCount } }",
     "{ teams { name } }",

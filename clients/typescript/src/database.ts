@@ -2,12 +2,15 @@
 
 import { Connection } from "./connection.js";
 import type { ConnectionOptions } from "./connection.js";
+import { eraseSelection } from "./erasure.js";
 import { operations } from "./operations.js";
 import { CONNECTION_OPTIONS } from "./options.js";
 import { Queries } from "./queries.js";
 import { parseItem } from "./results.js";
-import type { Item, ItemJson } from "./results.js";
+import type { Erased, Item, ItemJson } from "./results.js";
 import type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
+import { Team, toUserId } from "./team.js";
+import type { UserId } from "./team.js";
 import { User } from "./user.js";
 
 export interface ConnectOptions extends Omit<ConnectionOptions, "token"> {
@@ -52,13 +55,20 @@ export class Database extends Queries {
     options: { readonly name?: string; readonly timeZone?: string } = {},
   ): User {
     this.connection.checkOptions("user", options, ["name", "timeZone"]);
-    // A larger number may have been rounded to the ID of somebody else.
-    if (typeof id === "bigint" || Number.isSafeInteger(id)) id = String(id);
-    if (typeof id !== "string" || !id || /[\p{Cc}\p{Cs}]/u.test(id)) {
-      const hint = "use a string of printable characters, or a safe integer";
-      throw new TypeError(`${JSON.stringify(id)} can't be the ID of a user: ${hint}`);
-    }
-    return new User(this.connection, id, options.name, options.timeZone);
+    return new User(this.connection, toUserId(id), options.name, options.timeZone);
+  }
+
+  /** Returns the team with this `name`, which needs no registration. This sends no request. */
+  team(name: string): Team {
+    return new Team(this.connection, name);
+  }
+
+  /**
+   * Erases everything of the user with this `id`, also the nodes that they may not delete themselves, and takes them
+   * out of their teams. This needs an administrator's key, and can't be undone.
+   */
+  async eraseUser(id: UserId): Promise<Erased> {
+    return eraseSelection(this.connection, { owner: toUserId(id) });
   }
 
   /**

@@ -38,6 +38,8 @@ export type DocumentFile = { readonly name: string } & (
 export interface DocumentOptions {
   /** With "organization", all users read it. Default: it is private. */
   readonly domain?: Domain;
+  /** The team to which it belongs, and whose members read it. */
+  readonly team?: string;
   /** Default: the one in the text or the file. */
   readonly title?: string;
   /** The file or address that it comes from. Default: the name of the file. */

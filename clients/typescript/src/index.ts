@@ -16,6 +16,7 @@ export type { Messages } from "./messages.js";
 export type { LiveRows, Row, Rows } from "./queries.js";
 export type { Added, Change, Context, Erased, Hit, Item, LaterSentence, Profile } from "./results.js";
 export type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
+export { Team } from "./team.js";
 export { Tools } from "./tools.js";
 export type { Tool, ToolName, ToolOptions } from "./tools.js";
 export type {

@@ -198,6 +198,11 @@ export const operations = {
       query count: itemCount isCountExact derivedCount items { ${ITEM} }
     }`,
   ),
+  changeTeam: {
+    ...mutation("changeTeam", "... on ChangeTeamPayload { position added removed }"),
+    keyPaths: [],
+  },
+  teamMembers: query("TeamMembers", "$name: String!", "result: teams(name: $name) { members }"),
   recordEvents: mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }"),
   remember: mutation("remember", `... on RememberPayload { item: memory { ${VERSION} } }`),
   rememberItem: mutation("rememberItem", `... on RememberItemPayload { item { ${VERSION} } }`),

@@ -21,6 +21,7 @@ import type {
 import { operations } from "./operations.js";
 import { parseItem } from "./results.js";
 import type { Item, ItemJson, PageJson } from "./results.js";
+import { withOwner } from "./team.js";
 import { toExpiry, toParameters, toPayload } from "./variables.js";
 
 export type Row = Record<string, Json>;
@@ -63,6 +64,8 @@ export interface RememberOptions extends AddOptions {
   readonly embedding?: Embedding;
   /** With "organization", which a database may write and a user may not, all users read it. */
   readonly domain?: Domain;
+  /** The team to which it belongs, and whose members read it. */
+  readonly team?: string;
   /** Whether it is in each of its owner's contexts. Default: the server decides by its words. */
   readonly pinned?: boolean;
 }
@@ -75,7 +78,7 @@ export class Queries {
   async remember(text: string, options: RememberOptions = {}): Promise<Item> {
     const { key, expires, payload, sources = [], ...fields } = options;
     const note = await this.write(operations.remember, {
-      ...fields,
+      ...withOwner(fields),
       text,
       domain: options.domain?.toUpperCase(),
       externalKey: key,
@@ -107,7 +110,7 @@ export class Queries {
     options: DocumentOptions = {},
   ): Promise<DocumentChange> {
     const body = typeof content === "string" ? { text: content } : { file: await toFile(content) };
-    const input = { ...options, ...body, key, domain: options.domain?.toUpperCase() };
+    const input = { ...withOwner(options), ...body, key, domain: options.domain?.toUpperCase() };
     const change = await this.connection.execute<DocumentChange>(operations.putDocument, { input });
     this.connection.noteEvents(); // The next read waits for the facts, entities and links that follow from it.
     return change;
@@ -120,12 +123,12 @@ export class Queries {
     return (await this.readPages<DocumentJson>(operations.documents, variables)).map(parseDocument);
   }
 
-  /** Forgets the document with this `key` in this `domain`, with its facts. It stays in the history. */
+  /** Forgets the document with this `key` in this `domain` or `team`, with its facts. It stays in the history. */
   async removeDocument(
     key: string,
-    options: Pick<DocumentOptions, "domain"> = {},
+    options: Pick<DocumentOptions, "domain" | "team"> = {},
   ): Promise<Pick<DocumentChange, "removed" | "outdatedAnswers">> {
-    const input = { ...options, key, domain: options.domain?.toUpperCase() };
+    const input = { ...withOwner(options), key, domain: options.domain?.toUpperCase() };
     const change = await this.connection.execute<DocumentChange>(operations.removeDocument, { input });
     this.connection.noteEvents();
     return change;

@@ -12,6 +12,7 @@ import { parseGrant } from "./grants.js";
 import type { Grant, GrantJson, ShareOptions } from "./grants.js";
 import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
 import type { Messages } from "./messages.js";
+import { eraseSelection } from "./erasure.js";
 import { operations } from "./operations.js";
 import { ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS, findUnknownOptions } from "./options.js";
 import { Queries, withNotices } from "./queries.js";
@@ -135,18 +136,6 @@ const LATEST_DAY_FIRST = [
   { field: "VALID_FROM", direction: "DESC" },
 ];
 
-const SOURCES_NOTICE =
-  "the messages that said it remain; to erase them too, pass `remainingSources` to `erase`";
-const FRAGMENTS_NOTICE = "on this system, fragments may stay in the graph's file: see `memql doctor`";
-const RETAINED_NOTICE = "the items in `retained` stay, and may repeat it";
-
-type ErasureJson = {
-  ids: string[];
-  purged: boolean;
-  mayLeaveFragments: boolean;
-  remaining: { isEmpty: boolean; effects: { reason: string; node: { id: string } }[] };
-};
-
 /** The memory of one user or agent. It shows their own items and the organization's, and changes only their own. */
 export class User extends Queries {
   constructor(
@@ -230,30 +219,9 @@ export class User extends Queries {
   async erase(...items: [] | [ids: string | readonly string[]]): Promise<Erased> {
     // An ID that is undefined by mistake must not erase everything.
     const selection = items.length === 0 ? { owner: this.id } : { ids: items.flat() };
-    const erased = new Set<string>();
-    for (;;) {
-      // One request erases a limited number of items.
-      const receipt = await this.connection.execute<ErasureJson>(operations.erase, { input: { selection } });
-      const count = erased.size;
-      for (const id of receipt.ids) erased.add(id);
-      if (receipt.remaining.isEmpty || erased.size === count) {
-        this.connection.unsentTimeZone = this.timeZone; // It may be erased too.
-        const sources = receipt.remaining.effects.filter(({ reason }) => reason === "SOURCE");
-        const retained = receipt.remaining.effects.filter(({ reason }) => reason !== "SOURCE");
-        const notices = [
-          sources.length > 0 && SOURCES_NOTICE,
-          retained.length > 0 && RETAINED_NOTICE,
-          receipt.mayLeaveFragments && FRAGMENTS_NOTICE,
-        ];
-        return {
-          ids: [...erased],
-          isPurged: receipt.purged,
-          remainingSources: sources.map(({ node }) => node.id),
-          retained: retained.map(({ node }) => node.id),
-          notice: notices.filter(Boolean).join("; "),
-        };
-      }
-    }
+    const erased = await eraseSelection(this.connection, selection);
+    this.connection.unsentTimeZone = this.timeZone; // It may be erased too.
+    return erased;
   }
 
   /**

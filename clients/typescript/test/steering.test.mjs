@@ -36,6 +36,20 @@ test("a database names a partition, and its users don't", async () => {
   assert.deepEqual(names, ["user:42", "each", undefined]);
 });
 
+test("members read the documents of their team", async () => {
+  const team = db.team("hr");
+  await db.putDocument("leave", "Everybody has thirty days of leave.", { team: "hr" });
+  assert.deepEqual(await team.add("hana", 7), ["7", "hana"]);
+  assert.deepEqual(await team.remove(7), ["7"]);
+  assert.equal((await db.user("hana").documents()).length, 1);
+  assert.equal((await db.user(7).documents()).length, 0);
+
+  await db.user("hana").remember("Takes her leave in May");
+  await db.eraseUser("hana");
+  assert.deepEqual(await team.members(), []);
+  assert.equal((await db.removeDocument("leave", { team: "hr" })).removed, 1);
+});
+
 test("a change is listed and undone", async () => {
   const bob = db.user("bob", { name: "Bob" });
   await bob.changes(await bob.add("I live in Porto."));

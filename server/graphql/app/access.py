@@ -1,4 +1,4 @@
-"""The part of the result of `applyTypedefs` that says who can read each type, and what a prompt can get of it."""
+"""The part of the result of `applyTypedefs` that says who can use each type, and what a prompt can get of it."""
 
 from dataclasses import replace
 
@@ -14,15 +14,23 @@ from server.graphql.types.scalars import Domain
 from server.typedefs.checks import assume_types
 from server.typedefs.definitions import TypeDefinitions
 from server.typedefs.prompts import build_prompt_rules, list_prompt_fields
+from server.typedefs.rights import describe_readers, list_rights
 
 
-@strawberry.type(description="Who can read the nodes of a type, and what their prompts can get.")
+@strawberry.type(description="Who may write the nodes of a type, or one field.")
+class WriteRight:
+    operation: str = field("`create`, `update` or `delete`.")
+    field_name: str | None = field("The field that has this rule; null for the type.")
+    who: str = field("Those who may, in words.")
+    is_declared: bool = field("Whether `@access` says so; else this is the default.")
+
+
+@strawberry.type(description="Who can read and write the nodes of a type, and what their prompts can get.")
 class TypeAccess:
     name: str = field("The name of the type.")
-    domain: Domain = field(
-        "The domain of new nodes. Every user reads all fields with ORGANIZATION, and else a node's owner and "
-        "administrators do."
-    )
+    domain: Domain = field("The domain of new nodes.")
+    readers: str = field("Those who read all fields of a new node, in words.")
+    rights: list[WriteRight] = field("Who may create, update and delete, followed by the rules of single fields.")
     public_node_count: int = field("The existing nodes that every user can read, whatever `domain` is.")
     prompt_fields: list[str] = field(
         "The fields that a context can show to a reader. A relation has what it brings in parentheses."
@@ -44,6 +52,13 @@ def describe_access(view: ReadView, types: TypeDefinitions) -> list[TypeAccess]:
         TypeAccess(
             name=node.name,
             domain=Domain(node.domain),
+            readers=describe_readers(node),
+            rights=[
+                WriteRight(
+                    operation=right.operation, field_name=right.field, who=right.who, is_declared=right.is_declared
+                )
+                for right in list_rights(node)
+            ],
             public_node_count=int(TypedNodes(graph, node.label).contains(public).sum()),
             prompt_fields=list(list_prompt_fields(types, rules, node)),
             is_screened=node.is_screened,

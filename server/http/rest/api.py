@@ -1,5 +1,6 @@
 """The routes of the REST API. Each does what the method of the same name does in the Python client."""
 
+from memql.catalog.access_rules import to_team_owner
 from memql.client import operations
 from memql.client.answers import to_answer_input
 from memql.client.core.protocol import Document
@@ -197,10 +198,12 @@ async def erase_user(call: Call, request: types.EraseRequest) -> types.Erased:
 
 @routes.add("PUT /api/documents")
 async def put_document(call: Call, request: types.NewDocument) -> types.DocumentChange:
-    """Store a document, or the next version of one. One of the organization needs no user."""
-    is_shared = request.domain == "organization" and request.user is None
+    """Store a document, or the next version of one. One of the organization or of a team needs no user."""
+    is_shared = (request.domain == "organization" or request.team is not None) and request.user is None
     connection = call.connection if is_shared else call.connect(request.user, "user")
-    fields = request.model_dump(exclude={"user"}, exclude_none=True) | {"domain": request.domain.upper()}
+    fields = request.model_dump(exclude={"user", "team"}, exclude_none=True) | {"domain": request.domain.upper()}
+    if request.team is not None:
+        fields["owner"] = to_team_owner(request.team)
     payload = (await connection.execute(operations.PUT_DOCUMENT, {"input": fields}))["result"]
     return types.DocumentChange.model_validate(DocumentChange.parse(payload))
 

@@ -247,6 +247,7 @@ class NewDocument(ForUser):
     text: str | None = Field(None, description="In Markdown.")
     file: File | None = Field(None, description="Instead of `text`.")
     domain: Literal["user", "organization"] = Field("user", description="All users read the organization's.")
+    team: str | None = Field(None, description="The team to which it belongs, and whose members read it.")
     title: str | None = None
     source: str | None = Field(None, description="The address that it comes from.")
     metadata: Object | None = Field(None, description=_METADATA)

@@ -3,6 +3,8 @@
 import pytest
 
 from server.typedefs.parser import parse_typedefs
+from server.typedefs.rights import describe_readers, list_rights
+from tests.harness.film_shop import FILM_TYPES, TICKET_TYPES
 
 
 @pytest.mark.parametrize(
@@ -31,3 +33,15 @@ def test_mistake_is_refused(on_type, field, message):
     (problem,) = parse_typedefs(f"\ntype A {on_type} {{ {field} }}").problems
     assert message in f"{problem.message} {problem.hint}"
     assert problem.span.line == 2
+
+
+def test_rights_are_described_with_the_defaults_that_a_rule_leaves():
+    nodes = parse_typedefs(FILM_TYPES + TICKET_TYPES).nodes
+    assert [describe_readers(nodes[name]) for name in ("Film", "Costing", "Order", "Ticket")] == [
+        "every user",
+        "the team buyers, services and administrators",
+        "its owner and the staff",
+        "its owner, the team support, services and administrators",
+    ]
+    assert list(list_rights(nodes["Order"]))[-1] == ("update", "note", "its owner and the staff", True)
+    assert list(list_rights(nodes["Note"]))[-1] == ("delete", None, "services and administrators", False)
