@@ -21,7 +21,7 @@ CREATE (supplier)-[:SUPPLIES {leadDays: row[8]}]->
   -[:IN_CATEGORY]->(category)
 WITH count(*) AS products
 
-// Customers and their orders, which only administrators see.
+// Customers and their orders, which each of them and the staff see.
 UNWIND [
   [1041, 44, 'maya', 'Maya Okafor', 'Leeds', [['FT-01', 1], ['FS-02', 2]]],
   [1042, 40, 'tom', 'Tom Reyes', 'Bristol', [['FC-01', 1], ['FC-02', 1]]],
@@ -34,8 +34,8 @@ UNWIND [
   [1049, 8, 'elin', 'Elin Marsh', 'Sheffield', [['FS-02', 1]]],
   [1050, 3, 'tom', 'Tom Reyes', 'Bristol', [['FL-02', 2], ['FP-02', 1]]]
 ] AS row
-MERGE (customer:Customer {user: row[2], name: row[3], city: row[4]})
-CREATE (customer)-[:PLACED]->(order:Order {number: row[0], placedOn: date() - duration({days: row[1]})})
+MERGE (customer:Customer {user: row[2], name: row[3], city: row[4], owner: row[2]})
+CREATE (customer)-[:PLACED]->(order:Order {number: row[0], placedOn: date() - duration({days: row[1]}), owner: row[2]})
 WITH order, row[5] AS lines
 UNWIND lines AS line
 MATCH (product:Product {sku: line[0]})

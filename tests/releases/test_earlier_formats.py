@@ -58,3 +58,12 @@ async def test_types_of_record_version_7_hold_and_are_served(data, open_server):
             "shelf": {"name": "Workshop"},
         }
         assert codes(await api.try_statement("MATCH (t:Tool) SET t.condition = 'LOST'")) == ["TYPE_VIOLATION"]
+
+
+async def test_rules_and_teams_of_record_version_9_hold(data, open_server):
+    unpack(FOLDER / "earlier_formats" / "record-9-rules" / "tenant.tar.xz", data / "tenants", lambda name: True)
+    async with open_server() as caller:
+        ann, hana = (TypedApi(caller.http).acting_for(user, is_end_user=True) for user in ("ann", "hana"))
+        assert [await user.run("MATCH (c:Costing) RETURN c.cost") for user in (ann, hana)] == [[], [[1.25]]]
+        assert codes(await ann.try_statement("MATCH (o:Order) SET o.total = 0")) == ["ACCESS_DENIED"]
+        assert codes(await ann.try_statement("MATCH (r:Review) SET r.stars = 6")) == ["TYPE_VIOLATION"]

@@ -25,6 +25,8 @@ from server.cli.demo_shop import find_outdated_answer, load_shop
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.importers.lines import EventLine, Location
+from tests.harness.clients.typed_api import codes, pluck
+from tests.harness.film_shop import create_holder, open_http
 from tests.harness.repository import ROOT
 from tests.harness.servers.forked_process import shared_fork_server
 from tests.harness.servers.serve_command import run_server
@@ -160,6 +162,11 @@ def test_changes_of_the_shop_stay_at_the_next_start(tmp_path: Path) -> None:
     shop = ROOT / "examples" / "shop"
     with run_server(tmp_path / "data") as url, memql.connect(url) as db:
         load_shop(db, shop, datetime.now(UTC))
+        with open_http(db) as http:
+            elin = create_holder(db, http, "elin")
+            assert pluck(elin.ask("{ orders { nodes { number } } }"), "number") == [1045, 1049]
+            assert not codes(elin.mutate('updateOrder(number: 1049, input: {note: "Ring twice"})'))
+            assert codes(elin.mutate("deleteOrder(number: 1049)")) == ["ACCESS_DENIED"]
         db.user("elin").erase()
         db.remove_document("care", domain="organization")
         assert find_outdated_answer(db) is None

@@ -94,7 +94,11 @@ def test_example_keeps_its_list_current_and_has_exact_types(server, tmp_path):
     node = find_node(LIBRARY, "the example application is not tested")
     folder = shutil.copytree(LIBRARY, tmp_path / "app", ignore=shutil.ignore_patterns("node_modules"))
     (folder / "node_modules").symlink_to(LIBRARY / "node_modules")
-    environment = {**os.environ, "MEMQL_URL": server}
+    environment = {**os.environ, "MEMQL_URL": server, "LIBRARY_PASSWORD": "seven clamps and a ladder"}
+    (tmp_path / "password").write_text(environment["LIBRARY_PASSWORD"], "utf-8")
+    options = ["--role", "user", "--password-file", str(tmp_path / "password"), "--url", server]
+    account = CliRunner().invoke(app, ["accounts", "create", "ruta", *options])
+    assert account.exit_code == 0, account.output
     result = subprocess.run(
         ["npm", "start", "--silent"],
         cwd=folder,
@@ -106,7 +110,8 @@ def test_example_keeps_its_list_current_and_has_exact_types(server, tmp_path):
     )
     assert result.stdout.splitlines() == [
         "Bar clamp (Workshop), Belt sander (Workshop), Cordless drill (Workshop), Hedge trimmer (Garden)",
-        "Deposits: 83 EUR",
+        "Deposits: 20 EUR",
+        "Not ended: only the staff may delete `Loan`",
         "Not lent: no `Tool` has the `code` 'T9'",
         "Bar clamp (Workshop), Cordless drill (Workshop), Hedge trimmer (Garden)",
     ], result.stderr
