@@ -19,7 +19,7 @@ _MIN_CACHED_FREQUENCY = 100
 
 @dataclass(frozen=True, slots=True)
 class GrantedTexts:
-    """`filter` passes the documents of these versions, and may pass others of their owners: `filtered_count` in all."""
+    """`filter` passes the documents of these versions, and may pass others: `filtered_count` in all."""
 
     dense_ids: DenseIds
     size: CorpusSize
@@ -49,10 +49,14 @@ def find_granted_texts(
     dense_ids = shared.granted[passage_counts > 0]
     if earlier and np.array_equal(earlier.dense_ids, dense_ids):
         return earlier
+    size = CorpusSize(int(passage_counts.sum()), int(traits.word_counts(dense_ids).sum()))
+    # A rule may open the nodes of all users, and a filter of their names costs more than it saves.
+    if len(dense_ids) and _DOCUMENTS_PER_VALUE * len(shared.node_owners) > snapshot.searcher.num_docs:
+        return GrantedTexts(dense_ids, size, Query.all_query(), snapshot.searcher.num_docs)
+
     audiences = [audience for audience in map(audience_of, shared.all_owners) if audience in snapshot.sizes]
     if not audiences or not len(dense_ids):
         return None
-    size = CorpusSize(int(passage_counts.sum()), int(traits.word_counts(dense_ids).sum()))
     owners_count = add_sizes(map(snapshot.sizes.__getitem__, audiences)).documents
     if owners_count <= _DOCUMENTS_PER_VALUE * (len(dense_ids) - len(audiences)):
         return GrantedTexts(dense_ids, size, select_values("audience", audiences), owners_count)
