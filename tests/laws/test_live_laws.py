@@ -3,6 +3,7 @@
 import asyncio
 import random
 import tempfile
+import time
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
@@ -33,6 +34,7 @@ from memql.invalidation.matching import Change, Footprint, is_affected, resolve_
 from memql.types.graph_values import EmptyGraph
 from memql.types.values import instant, micros
 from tests.harness.example_counts import count_examples
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.live_tenant import DAY, Client, ManualClock, open_tenant, run_at_cursor
 from tests.harness.worlds.queries import Question, QuestionGenerator
 from tests.harness.worlds.tenants import PRINCIPALS, _declarations, _random_change, _random_item
@@ -248,6 +250,8 @@ class CheckingClient(Client):
         if self.reads_unversioned or self.tenant.journal.has_erasure_since(self.cursor.position):
             return
         expected = run_at_cursor(self.tenant, self.text, self.params, self.principal, self.cursor)
+        if self.tenant.journal.has_erasure_since(self.cursor.position):
+            return  # The writer's thread has erased something during the read.
         rows = [self.rows[key].values for key in self.order]
         if self.has_total_order:
             assert row_texts(rows) == row_texts(expected.rows), self.text
@@ -331,7 +335,9 @@ async def run_session(
 
 async def wait_until_current(client: CheckingClient) -> None:
     """Wait until the client has the current result, or its subscription has ended."""
-    for _ in range(400):
+    deadline = time.monotonic() + MAX_SECONDS
+    while time.monotonic() < deadline:
+        client.raise_failure()
         if client.end_message:
             return
         result = await asyncio.to_thread(run, client.tenant, client.text, client.params, client.principal)

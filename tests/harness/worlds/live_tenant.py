@@ -142,6 +142,11 @@ class Client:
         async with asyncio.timeout(MAX_SECONDS), self._condition:
             await self._condition.wait_for(lambda: condition(self))
 
+    def raise_failure(self) -> None:
+        """Raise the exception that has stopped the client from receiving messages, if there is one."""
+        if self._task and self._task.done():
+            self._task.result()
+
     async def unsubscribe(self) -> None:
         assert self._task is not None
         self._task.cancel()
