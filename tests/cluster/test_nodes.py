@@ -21,6 +21,7 @@ from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import find_owner, has_tenant, requires_etcd, run_etcd
 from tests.harness.servers.opened_directory import forked_program
 from tests.harness.servers.server_process import ServerProcess, Socket, connect_websocket
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 pytestmark = requires_etcd
 
@@ -132,6 +133,22 @@ def test_erased_content_is_in_no_file(servers: list[ServerProcess]) -> None:
     assert find_in_files(directory, "Zuzzle") == []
 
 
+def count_requests(server: ServerProcess) -> list[str]:
+    """Return the lines of the metrics that count GraphQL requests."""
+    response = httpx.get(httpx.URL(server.url).join("/metrics"), timeout=MAX_SECONDS).raise_for_status()
+    return [line for line in response.text.splitlines() if line.startswith('memql_requests_total{endpoint="graphql"')]
+
+
+def responds_alone(server: ServerProcess, servers: list[ServerProcess], position: int) -> bool:
+    """Return whether a node answers all `READS` at a position without forwarding any."""
+    other = next(node for node in servers if node is not server)
+    counts = count_requests(other)
+    assert counts
+    for query in READS:
+        send(server, {"query": query, "extensions": {"atLeast": position}}, 60)
+    return count_requests(other) == counts
+
+
 def test_replica_responds_while_the_owner_hangs(servers: list[ServerProcess]) -> None:
     """With the same results. Clients still read their own writes."""
     for number in range(10):
@@ -139,11 +156,14 @@ def test_replica_responds_while_the_owner_hangs(servers: list[ServerProcess]) ->
         for server in servers:
             query = {"query": READS[0], "extensions": {"atLeast": written}}
             assert f"tea {number}" in str(send(server, query, 60))
-    expected, is_replica = [execute(servers[0], query) for query in READS], False
-    while not is_replica:  # It takes a moment to open it.
+    expected = [execute(servers[0], query) for query in READS]
+    position = execute(servers[0], "{ position }")["position"]
+    is_replica = False
+    while not is_replica:  # The tenant may still move to a node that has just joined.
+        # Without a replica, the other node would take the tenant over, and the former owner would have none either.
+        wait_until(lambda: all(responds_alone(server, servers, position) for server in servers))
         owner = find_owner(servers)
         other = next(server for server in servers if server is not owner)
-        send(other, {"query": READS[0]}, 60)
         os.kill(owner.pid, signal.SIGSTOP)
         try:
             assert [send(other, {"query": query}, 60) for query in READS] == expected
