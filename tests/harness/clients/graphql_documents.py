@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 from graphql import DocumentNode, GraphQLError, GraphQLSchema, OperationDefinitionNode, parse, validate
 
-from tests.harness.repository import ROOT
+from tests.harness.repository import RELEASES, ROOT, files
 
 _PROGRAMS = ("__main__.py", "application.py", "rest_program.py")
 """Importing these would run them."""
@@ -30,8 +30,8 @@ def find_documents(schema: GraphQLSchema) -> Iterator[tuple[str, DocumentNode]]:
         text = path.read_text("utf-8")
         for document_text in (*_CODE_BLOCK.findall(text), *(json.loads(each) for each in _JSON_QUERY.findall(text))):
             yield from _parse_if_valid(schema, path, document_text, visited_texts)
-    for path in sorted({*ROOT.rglob("*.graphql")} - {*ROOT.rglob("schema.graphql")}):
-        if "node_modules" not in path.parts and ".venv" not in path.parts:
+    for path in sorted({*files(ROOT), *RELEASES.rglob("*.graphql")}):
+        if path.suffix == ".graphql" and path.name != "schema.graphql":
             yield from _parse_if_valid(schema, path, path.read_text("utf-8"), visited_texts)
     for folder in ("server", "tests", "bench"):
         for path in sorted((ROOT / folder).rglob("*.py")):
