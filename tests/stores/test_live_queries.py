@@ -305,6 +305,30 @@ async def test_snapshot_is_sent_if_the_cursor_cannot_be_resumed(tmp_path: Path) 
             assert client.values == [(first,)]
 
 
+async def test_erasure_while_a_client_resumes_leads_to_a_snapshot(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The result at the cursor then lacks a row that the client has, so a delta would leave it there for ever."""
+    with open_tenant(tmp_path) as tenant:
+        _, erased = await write_commands(tenant, Remember(text="tea"), Remember(text="milk"))
+        client = Client(tenant, "LIVE MATCH (m:Memory) WHERE m.text IN ['tea', 'milk'] RETURN m.text")
+        async with subscribe_clients(client):
+            assert len(client.rows) == 2
+        await write_commands(tenant, RetireItem(id=erased, reason="it is sour"))
+        await until(lambda: tenant.live_queries._thread is None)  # Otherwise it may not have seen that record yet.
+        evaluate = tenant.live_queries._evaluate
+
+        def erase_and_evaluate(query: Any, **options: Any) -> Any:
+            if options.get("at_cursor"):
+                write_command(tenant, EraseItem(id=erased))
+            return evaluate(query, **options)
+
+        monkeypatch.setattr(tenant.live_queries, "_evaluate", erase_and_evaluate)
+        async with subscribe_clients(client):
+            assert client.values == [("tea",)]
+            assert client.messages[1].reason == "something was erased or lost since the cursor"
+
+
 async def test_query_that_reads_state_follows_its_changes(tmp_path: Path) -> None:
     with open_tenant(tmp_path) as tenant:
         (memory_id,) = await write_commands(tenant, Remember(text="tea"))

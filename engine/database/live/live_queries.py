@@ -391,6 +391,9 @@ class LiveQueries(Worker):
         previous = self._evaluate(query, at_cursor=after)
         if isinstance(previous, Refusal):
             return _snapshot_of(result, "the query has no result at the cursor")
+        # After an erasure during that read, `previous` lacks rows that the subscriber has.
+        if reason := self._snapshot_reason(result, after):
+            return _snapshot_of(result, reason)
         changes = diff_rows(previous.keyed_rows, result.keyed_rows)
         return Delta(result.cursor, changes.added, changes.changed, changes.removed)
 
