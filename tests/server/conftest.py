@@ -58,6 +58,12 @@ needs_single_journal = pytest.mark.skipif(HAS_REPLICAS, reason="changes a journa
 needs_owner = pytest.mark.skipif(IS_FORWARDED, reason="looks at the node that owns the tenant")
 
 
+def pytest_itemcollected(item: pytest.Function) -> None:
+    """With TEST_FORWARDED, don't repeat the tests whose server ignores that variable."""
+    if IS_FORWARDED and "memql_server" in item.fixturenames and "open_server" not in item.fixturenames:
+        item.add_marker(pytest.mark.skip(reason="its server is the same without TEST_FORWARDED"))
+
+
 def fixed_identity(identity: Identity) -> AuthenticationFunction:
     """Return an authentication function that accepts every connection as this identity."""
 
