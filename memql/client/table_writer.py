@@ -30,7 +30,9 @@ class AsyncTableWriter:
     """One sync of checked rows. `owner` has the nodes of private types."""
 
     def __init__(self, connection: AsyncConnection, rows: Rows, owner: str, on_progress: ProgressCallback) -> None:
-        self._connection = connection.in_partition("home" if rows.type.is_shared or rows.type.team_owner else f"user:{owner}")
+        self._connection = connection.in_partition(
+            "home" if rows.type.is_shared or rows.type.team_owner else f"user:{owner}"
+        )
         self._queries = AsyncQueries(self._connection)
         self._rows = rows
         self._statements = Statements(rows.type, rows.key)

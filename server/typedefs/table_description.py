@@ -1,9 +1,9 @@
 """Describe the types as JSON, for clients that convert and check the rows of a table before they write any."""
 
-from memql.catalog.access_rules import to_team_owner
 from typing import Any
 
 from engine.limits import Limits
+from memql.catalog.access_rules import to_team_owner
 from memql.types.comparison import as_text
 from server.typedefs.definitions import NodeType, PropertyField, RelationField, TypeDefinitions
 
