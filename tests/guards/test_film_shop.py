@@ -119,6 +119,16 @@ def test_others_read_a_review_without_its_author_and_history(shop):
     assert "Dreadful" in str(shop.service.ask(typed[0]))
 
 
+@pytest.mark.parametrize("shop", [2], indirect=True)
+def test_position_of_a_review_undoes_nothing_in_the_partition(shop):
+    shop.annika.send("remember", text="Likes subtitles")
+    position = shop.annika.mutate(REVIEW % (4, "Lovely"))["position"]
+    assert codes(shop.annika.send("undo", position=position)) == ["PARTITION_REQUIRED"]
+    shop.annika.headers["x-memql-partition"] = "home"
+    assert not codes(shop.annika.send("undo", position=position))
+    assert shop.bob.ask("{ reviews { totalCount } }") == {"totalCount": 0}
+
+
 def test_prompts_mark_what_users_wrote_and_lack_other_authors(shop):
     annika, bob = shop.db.user("annika"), shop.db.user("bob")
     types = FILM_TYPES.replace('"price"]', '"price", "reviews", "orders"]').replace(

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from engine.database.journal.item_index import ItemIndex
 from engine.model.home_records import create_copy_key
+from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
@@ -24,8 +25,7 @@ _AS_OF = re.compile(r"\bOF\b", re.IGNORECASE)
 async def check_positions(field: RootField) -> None:
     """Raise `RefusedError` if the field names a position that the caller may have from another journal."""
     context = field.context
-    may_write_at_home = context.identity.has_scope(Scope.PROPOSE) and not context.principal.is_end_user
-    if not (field.spans_partitions or may_write_at_home):
+    if not (field.spans_partitions or await _may_write_at_home(field)):
         return
     is_typed = field.operation["path"] == APP_PATH
     arguments = map(field.read, ("asOf.position", *(() if is_typed else _POSITIONS)))
@@ -41,6 +41,14 @@ async def check_positions(field: RootField) -> None:
     ):
         message = "each journal of a partitioned tenant has its own positions, so name the journal of this one"
         raise require_partition(message, "give a time. A response has its journal in `extensions.partition`")
+
+
+async def _may_write_at_home(field: RootField) -> bool:
+    """An end user does so only by a rule, as for a review."""
+    context = field.context
+    if not context.identity.has_scope(Scope.PROPOSE):
+        return False
+    return not context.principal.is_end_user or unwrap(await context.get_tenant()).catalog.types.has_rules
 
 
 def _may_be_of_home(partition: Tenant, actor: str, positions: Sequence[int], *, is_undo: bool) -> bool:

@@ -20,7 +20,7 @@ from memql.catalog.access_rules import NO_RULE, AccessRule, Operation, is_team_o
 from memql.catalog.catalog import Catalog
 from memql.catalog.type_constraints import NodeConstraint
 from memql.errors import forbidden, invalid
-from memql.types.values import is_identical, to_plain_json
+from memql.types.values import FOREVER, is_identical, to_plain_json
 
 ACCESS_DENIED = "ACCESS_DENIED"
 _OWN_ITEMS_HINT = "use the domain USER, or suggest the change with the mutation `propose`"
@@ -92,6 +92,8 @@ class _AccessChecker:
         is_restored = old is not None and old.retired
         for type_ in self._find_types(item):
             self._check_new_fields(item, type_)
+            if type_.access.delete and item.valid_to != FOREVER:  # It would delete itself.
+                self._require(item, type_.access, "delete", type_.label)
             if not is_restored:
                 self._check_domain(item, type_)
 
