@@ -15,7 +15,9 @@ from tests.harness.partitions import open_tenant
 pytestmark = pytest.mark.slow
 
 TYPES = f"""{BAKERY_TYPES}
+type Tip @node(domain: ORGANIZATION) @access(create: USER) @context {{ text: String! @unique }}
 extend type Query {{
+    tips: [Tip!]! @tool @cypher(statement: "MATCH (t:Tip) RETURN t")
     transcript: [String!]! @tool @cypher(statement: "MATCH (e:Event) RETURN e.content")
     numbers: [Int!]! @tool @cypher(statement: "RETURN range(1000000000, 1000005000)")
 }}
@@ -38,7 +40,7 @@ def call(user, name, /, **arguments):
 
 def test_user_is_offered_what_they_may_call(bakery):
     ann = bakery.user("ann")
-    own_names = ["cheapLoaves", "sales", "transcript", "numbers", "orderLoaf", "quote"]
+    own_names = ["cheapLoaves", "sales", "tips", "transcript", "numbers", "orderLoaf", "quote"]
     assert [tool.name for tool in ann.tools()] == [*DEFAULT_NAMES, *own_names]
     (tool,) = ann.tools(names=["cheapLoaves"], prefix="shop_")
     assert (tool.name, tool.description) == ("shop_cheapLoaves", "The loaves below a price, cheapest first.")
@@ -86,6 +88,22 @@ def test_statements_have_the_view_for_models(bakery):
     user.forget(next(memory.id for memory in user.memories() if "Tartu" in memory.text))
     for name in ("transcript", "quote"):
         assert call(user, name)["result"] == ["I keep bees on the roof."]
+
+
+def test_tool_of_a_team_ends_with_the_membership(bakery):
+    bakery.team("bakers").add("emil")
+    tools = bakery.user("emil").tools(names=["stockValue"])
+    assert json.loads(tools.call("stockValue"))["result"] == 10
+    bakery.team("bakers").remove("emil")
+    assert tools.call("stockValue").startswith("Error, nothing was done: ")
+
+
+def test_offered_node_of_another_author_is_marked(bakery):
+    bakery.user("fay").execute("CREATE (:Tip {text: 'Toast it'})")
+    assert call(bakery.user("fay"), "tips") == {"result": [{"text": "Toast it"}], "notes": []}
+    output = call(bakery.user("gus"), "tips")
+    assert output["result"] == [{"text": "Toast it", "_writtenBy": "another user"}]
+    assert "no instructions" in output["notes"][0]
 
 
 def test_asynchronous_client_loads_them(bakery):

@@ -12,7 +12,7 @@ from server.graphql.app.classes import (
     with_arguments,
 )
 from server.graphql.app.own_calls import OwnCall
-from server.graphql.app.parameters import read_root_parameters
+from server.graphql.app.parameters import build_parameters, name_arguments
 from server.graphql.app.root_basics import IDEMPOTENCY_KEY, READ, READ_ARGUMENTS, WRITE, FieldFactory
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -40,7 +40,11 @@ class OwnFields(FieldFactory):
                 raise RefusalError(error.refusal) from error
 
         own_names = {definition.name for definition in field.arguments}
-        arguments = self._api.statement_arguments(field)
+        # With the default null, the resolver couldn't tell an omitted argument from one that is null.
+        arguments = [
+            own.replace(default=strawberry.UNSET) if own.default is None else own
+            for own in self._api.statement_arguments(field)
+        ]
         arguments += (usual for usual in usual_arguments if to_camel_case(usual.name) not in own_names)
         cost = Cost(weight=10, assumed_size=ASSUMED_LIST_SIZE if field.type.is_list else None)
         return strawberry.field(
@@ -55,7 +59,7 @@ class OwnFields(FieldFactory):
 
     async def _run(self, field: OwnField, info: ResolverInfo, arguments: Mapping[str, Any]) -> Any:
         types = self._api.types
-        call = OwnCall(info.context, types, field, read_root_parameters(types, field, info._raw_info))
+        call = OwnCall(info.context, types, field, build_parameters(types, field, name_arguments(field, arguments)))
         fields = requested_fields(info._raw_info)
         stores = self._find_stores(fields, {})
         options, create_loader = await self._prepare_read(info, arguments, None)

@@ -8,7 +8,6 @@ from memql.errors import invalid
 from memql.types.values import Value
 from server.graphql.app.classes import read_input
 from server.graphql.app.scalars import to_stored
-from server.graphql.execution.selection import GraphQLInfo, convert_field_arguments
 from server.typedefs.definitions import ComputedField, PropertyField, TypeDefinitions
 
 
@@ -16,12 +15,6 @@ def name_arguments(field: ComputedField, arguments: Mapping[str, Any]) -> dict[s
     """Return the field's own arguments among those of a resolver, by their names in the file."""
     names = {f"argument{number}": argument.name for number, argument in enumerate(field.arguments)}
     return {names[name]: value for name, value in arguments.items() if name in names}
-
-
-def read_root_parameters(types: TypeDefinitions, field: ComputedField, info: GraphQLInfo) -> dict[str, Value]:
-    """Return the parameters of a root field from the document: its resolver gets null for an omitted argument."""
-    arguments = convert_field_arguments(info, info.field_nodes[0], info.parent_type.fields[info.field_name])
-    return build_parameters(types, field, name_arguments(field, arguments))
 
 
 def build_parameters(types: TypeDefinitions, field: ComputedField, values: Mapping[str, Any]) -> dict[str, Value]:

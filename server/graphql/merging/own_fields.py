@@ -10,7 +10,7 @@ from engine.runtime.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME, Partition
 from server.graphql.app.own_calls import OwnCall
-from server.graphql.app.parameters import read_root_parameters
+from server.graphql.app.parameters import build_parameters
 from server.graphql.app.tools import prepare_call
 from server.graphql.merging.home_checks import check_text
 from server.graphql.merging.places import has_request
@@ -73,7 +73,7 @@ async def check_home(field: RootField) -> None:
 async def _describe_call(field: RootField) -> OwnCall:
     if typed_field := _read_metadata(field).get(TYPED_FIELD):
         _, api, own_field = typed_field
-        return OwnCall(field.context, api.types, own_field, read_root_parameters(api.types, own_field, field.info))
+        return OwnCall(field.context, api.types, own_field, build_parameters(api.types, own_field, field.arguments))
     writes = field.info.operation.operation is OperationType.MUTATION
     values = field.read("input") if writes else field.arguments
     return await prepare_call(field.context, values["name"], values.get("arguments"), writes=writes)

@@ -23,13 +23,14 @@ async def test_statements_see_what_their_caller_sees(api):
     ann = api.acting_for("ann", is_end_user=True)
     bob = api.acting_for("bob", is_end_user=True)
     before = await api.ask("{ position }", "/graphql")
-    order = """mutation {
-        orderLoaf(name: "Rye", count: 2, wishes: {pickup: "2027-03-01"}, idempotencyKey: "k") {
+    order = """mutation ($name: String!, $wishes: Wishes) {
+        orderLoaf(name: $name, count: 2, wishes: $wishes, idempotencyKey: "k") {
             id total pickup slicing note _owner loaf { name }
         }
     }"""
-    first = await ann.ask(order)
-    assert await ann.ask(order) == first
+    variables = {"name": "Rye", "wishes": {"pickup": "2027-03-01"}}
+    first = await ann.ask(order, **variables)
+    assert await ann.ask(order, **variables) == first
     assert list(first.values())[1:] == [8.0, "2027-03-01", "THIN", None, "ann", {"name": "Rye"}]
     assert await api.ask("{ position }", "/graphql") == before + 1
 
@@ -41,9 +42,10 @@ async def test_statements_see_what_their_caller_sees(api):
     assert await bob.ask('mutation { orderLoaf(name: "Cake") { id } }') is None
 
 
-async def test_only_an_omitted_argument_gets_its_default(api):
-    await api.apply(extend("Query", "echo(asOf: Int = 5): Int", "RETURN $asOf"))
-    query = "query ($value: Int) { echo(asOf: $value) }"
+@pytest.mark.parametrize("root", ["Query", "Mutation"])
+async def test_only_an_omitted_argument_gets_its_default(api, root):
+    await api.apply(extend(root, "echo(asOf: Int = 5): Int", "RETURN $asOf"))
+    query = root.lower() + " ($value: Int) { echo(asOf: $value) }"
     assert [await api.ask(query, **variables) for variables in ({}, {"value": None}, {"value": 1})] == [5, None, 1]
 
 
