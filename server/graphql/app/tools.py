@@ -57,6 +57,7 @@ async def _find_tools(context: Context) -> dict[str, _Tool]:
         _, api, subject = definition.extensions["strawberry-definition"].metadata[TYPED_FIELD]
         if isinstance(subject, OwnField) and subject.is_tool:
             tools.append(_Tool(api.types, subject, definition))
+    tools.sort(key=lambda tool: (tool.field.is_mutation, tool.field.span.start))
 
     def select(builder: ResponseBuilder) -> dict[str, _Tool]:
         return {tool.field.name: tool for tool in tools if may_call(builder.view, tool.field)}
