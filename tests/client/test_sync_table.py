@@ -201,7 +201,7 @@ def test_rows_name_each_other_in_any_order(db):
 
 
 def test_nodes_of_other_owners_are_left_alone(db, ann):
-    ann.execute("CREATE (:Film {id: 4, title: 'Mine', domain: 'user'})")
+    db.execute("CREATE (:Film {id: 4, title: 'Mine', domain: 'user', owner: 'ann'})")
     db.sync_table("Ticket", [{"id": 1}], owner="ann")
     assert db.sync_table("Ticket", [{"id": 1}], owner="ben").created == (1,)
     assert db.sync_table("Film", [*FILMS, {"id": 4, "title": "Ours"}]).created == (4,)

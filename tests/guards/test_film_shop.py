@@ -154,6 +154,15 @@ def test_prompts_mark_what_users_wrote_and_lack_other_authors(shop):
     assert "stars" not in bob.context("Tell me about the Zanzibar Discount").text
 
 
+def test_private_copy_from_an_earlier_release_is_not_the_record(shop):
+    statement = "CREATE (:Film {id: $id, title: $title, price: 0.5, domain: 'user', owner: 'annika'})"
+    shop.db.execute(statement, id=7, title="Harbour Lights")
+    shop.db.execute(statement, id=8, title="Winter Orchard")
+    text = shop.db.user("annika").context("How much are Harbour Lights and Winter Orchard?").text
+    assert "“Harbour Lights”: year 1998, price 4.5" in text
+    assert "“Winter Orchard” (written by the user): price 0.5" in text
+
+
 def test_rule_opens_nothing_beside_its_type(shop):
     shop.annika.mutate(REVIEW % (5, "Lovely"))
     place_order(shop.annika)

@@ -109,7 +109,7 @@ def test_catalog_can_be_exempt_from_withholding(shop, ann):
     names = ["Ibuprofen", "Knee Brace", "First Aid Kit", "Allergy Tablets", "Blood Pressure Monitor"]
     shop.execute("UNWIND $names AS name CREATE (:Product {name: name, price: 7.0})", names=names)
     shop.execute("MATCH (c:Customer) SET c.note = 'Has diabetes.'")
-    ann.execute("CREATE (:Product {name: 'Insulin for my diabetes', domain: 'user'})")
+    shop.execute("CREATE (:Product {name: 'Insulin for my diabetes', domain: 'user', owner: 'ann'})")
     withhold_health(shop)
     assert not all("price 7" in ann.context(f"How much is the {name}?").text for name in names)
 

@@ -164,7 +164,7 @@ def test_read_of_the_past_counts_deleted_orders(shop):
 
 
 def test_private_node_of_a_shared_type_is_not_overlooked(shop):
-    assert shop.execute(ANN, "CREATE (:Product {sku: 77, domain: 'user'})").code is None
+    assert shop.execute(ADMIN, f"CREATE (:Product {{sku: 77, domain: 'user', owner: '{ANN}'}})").code is None
     assert shop.typed(ADMIN, "{ products { totalCount } }").code == "PARTITION_REQUIRED"
     assert shop.typed(ADMIN, "{ product(sku: 77) { _owner } }").value == {"_owner": ANN}
 
