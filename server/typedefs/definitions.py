@@ -168,6 +168,13 @@ class NodeType(PropertiesType):
         """Whether each node belongs to a user, and not to a team or the organization."""
         return self.domain != "organization" and not self.team
 
+    def find_field_rule(self, field: PropertyField) -> AccessRule:
+        """No typed update has what the API sets for a new node, so a type's rule doesn't open that to Cypher."""
+        rule = field.access
+        if self.access != NO_RULE and not rule.update and (field.is_generated or field.timestamps == ("create",)):
+            rule = replace(rule, update=("staff",))
+        return self.complete_rule(rule)
+
     def complete_rule(self, rule: AccessRule) -> AccessRule:
         """Return the rule of this type or of a field with the team that TEAM means in it."""
         return rule if rule == NO_RULE else replace(rule, team=rule.team or self.access.team or self.team or "")
@@ -255,7 +262,7 @@ class TypeDefinitions:
             is_unique_in_tenant=field.is_unique_in_tenant,
             range=field.range,
             is_automatic="update" in field.timestamps,
-            access=type_.complete_rule(field.access) if isinstance(type_, NodeType) else NO_RULE,
+            access=type_.find_field_rule(field) if isinstance(type_, NodeType) else NO_RULE,
             default=orjson.dumps(to_plain_json(field.default) if field.access.create else None).decode(),
         )
 

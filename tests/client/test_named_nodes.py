@@ -136,7 +136,7 @@ def test_private_node_is_neither_linked_nor_shown_for_others(shop, ann):
     assert list_links(shop) == []
     assert "ferret" in ann.context("How is Zorblat?").text
     assert "ferret" not in bob.context("How is Zorblat?").text
-    assert "orders: “A-77” (quantity 2)" in ann.context("Who ordered Chai?").text
+    assert "orders: “A-77” (written by the user) (quantity 2)" in ann.context("Who ordered Chai?").text
     assert "orders" not in bob.context("Who ordered Chai?").text
 
 
@@ -227,7 +227,7 @@ def test_node_with_many_neighbours_stays_within_the_budget(shop, ann):
         statement = "MATCH (p:Product {name: 'Chai'}) UNWIND $codes AS code CREATE (:Order {code: code})-[:FOR]->(p)"
         ann.execute(statement, codes=[f"N{number}" for number in range(first, first + 1_000)])
     (record,) = list_records(ann.context("Was Chai in order N1234?", explain=True))
-    assert record.splitlines()[1].startswith("    orders: “N1234”, ")
+    assert record.splitlines()[1].startswith("    orders: “N1234” (written by the user), ")
     assert "and 2,990 more" in record
     small = ann.context("Who supplies Chai?", max_tokens=40)
     assert small.tokens <= 40

@@ -240,6 +240,20 @@ def test_team_answers_a_customers_ticket(shop):
     ticket = shop.annika.ask(f'{{ ticket(_id: "{id_}") {{ state replies {{ totalCount }} }} }}')
     assert ticket == {"state": "2", "replies": {"totalCount": 2}}
 
+    input_ = f'input: {{text: "Any luck?", ticket: {{connect: {{_id: "{id_}"}}}}}}'
+    assert codes(shop.hana.mutate(f'createReply({input_}, owner: "bob")')) == ["WRONG_OWNER"]
+    assert codes(shop.hana.execute("MATCH (t:Ticket) CREATE (:Reply {text: 'x'})-[:ANSWERS]->(t)")) == ["WRONG_OWNER"]
+    assert not codes(shop.hana.mutate(f"createReply({input_})"))
+    assert shop.annika.ask("{ replies { totalCount } }") == {"totalCount": 3}
+    assert codes(shop.annika.mutate(f"createNote({input_})")) == ["ACCESS_DENIED"]
+    assert codes(shop.annika.execute("MATCH (t:Ticket) SET t.id = 'first'")) == ["ACCESS_DENIED"]
+
+    assert shop.annika.ask("mutation { escalate }") == 1
+    notes = pluck(shop.hana.ask("{ notes { nodes { _id } } }"), "_id")
+    own_erasure = shop.db.user("annika").erase()
+    assert (own_erasure.ids, len(own_erasure.retained)) == ((), 4)
+    assert list(shop.db.erase_user("annika").retained) == notes != []
+
 
 @with_partitions
 def test_key_is_unique_in_the_tenant_unless_it_has_partitions(shop):

@@ -137,7 +137,7 @@ def test_withheld_text_of_a_relation_reaches_no_model(shop, ann):
     assert "blue" not in ann.tools().call("query", {"query": guess})
 
     shop.apply_typedefs(TYPES.replace("{ note", "@context { note"))
-    assert "orders: 1 (wrap “blue”)" in ann.context(QUESTION).text
+    assert "orders: 1 (written by the user) (wrap “blue”)" in ann.context(QUESTION).text
 
 
 def test_every_text_of_a_declared_kind_is_screened(shop, ann):
@@ -160,7 +160,10 @@ def test_erasing_a_node_takes_the_deleted_ones_with_its_key(shop, ann, domain):
             caller.execute("MATCH (c:Customer) WHERE id(c) = $id DELETE c", id=row["id"])
         return row["id"]
 
-    create(ann, "eve@example.org", "of another owner", "user")
+    shop.execute(
+        "CREATE (:Customer {email: 'eve@example.org', phone: 'of another owner', domain: 'user', owner: 'ann'})"
+    )
+    ann.execute("MATCH (c:Customer {email: 'eve@example.org'}) DELETE c")
     create(shop, "max@example.org", "of another key")
     first = create(shop, "eve@example.org", f"first phone of {domain}")
     second = create(shop, "eve@example.org", "second phone", deletes=False)

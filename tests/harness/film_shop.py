@@ -15,11 +15,19 @@ type Ticket @node @context @access(team: "support", read: TEAM, update: [OWNER, 
   film: Film @relationship(type: "NAMES", direction: OUT)
   replies: [Reply!]! @relationship(type: "ANSWERS", direction: IN)
 }
-type Reply @node @access(team: "support", read: TEAM, create: TEAM, update: STAFF, delete: STAFF) { text: String! }
+type Reply @node @access(team: "support", read: TEAM, create: TEAM, update: STAFF, delete: STAFF) {
+  text: String!
+  ticket: Ticket @relationship(type: "ANSWERS", direction: OUT)
+}
 type Note @node(team: "support") @access(create: TEAM, update: TEAM) {
   id: ID! @id
   text: String
   film: Film @relationship(type: "CONCERNS", direction: OUT)
+  ticket: Ticket @relationship(type: "NOTE_ON", direction: OUT)
+}
+extend type Mutation {
+  escalate: Int @access(call: USER, writeAs: STAFF)
+    @cypher(statement: "MATCH (t:Ticket) CREATE (:Note {id: randomUUID()})-[:NOTE_ON]->(t) RETURN count(t)")
 }
 """
 FILMS = """CREATE

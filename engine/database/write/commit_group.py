@@ -253,6 +253,8 @@ class CommitGroup:
 
     def _resolve_principal(self, request: CommandRequest) -> CommandRequest:
         principal = self.rights.resolve(request.principal, self.catalog)
+        if principal.writes_as_staff:  # Its steps may connect a new node of a team, whose keys must be checked too.
+            principal = replace(principal, is_service=True)
         return request if principal is request.principal else replace(request, principal=principal)
 
     def _check_constraints(self, request: CommandRequest, decision: Decision | Refusal) -> Decision | Refusal:

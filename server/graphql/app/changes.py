@@ -18,12 +18,12 @@ from engine.database.read.authors import find_actor
 from engine.database.read.private_changes import are_private, remove_copied_changes
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
-from engine.model.events import ItemErased, RelationRecorded, RelationRetired, RelationsErased
+from engine.model.events import ItemErased, MembersChanged, RelationRecorded, RelationRetired, RelationsErased
 from engine.model.record_format import Record
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.compiler import Store
-from memql.errors import Refusal
+from memql.errors import Refusal, conflict
 from server.graphql.app.affected_nodes import AffectedNodes, ChangedRelation
 from server.graphql.app.dependencies import Dependencies
 from server.graphql.app.filters import TypedFilterCompiler
@@ -66,6 +66,9 @@ class NodeFeed:
         return result if isinstance(result, Refusal) else None
 
     def messages(self, stream: StreamContext, tenant: Tenant, record: Record) -> Sequence[tuple[int, Any]] | Refusal:
+        if refusal := _check_membership(stream, tenant, record):
+            return refusal
+
         # The home of a partitioned tenant reports its own nodes, but private ones can depend on their copies.
         own = remove_copied_changes(tenant.columns, tenant.adjacency, record) if stream.caller.is_part else record
         changes = self._find_changes(tenant, own)
@@ -213,6 +216,17 @@ class NodeFeed:
             except RefusedError:
                 nodes += (node for index in range(start, start + BATCH_ITEMS) for node in load(index, 1))
         return {node.state.root: node for node in nodes}
+
+
+def _check_membership(stream: StreamContext, tenant: Tenant, record: Record) -> Refusal | None:
+    """End the subscription of somebody who joins or leaves a team of the types: their list is no longer right."""
+    for event in record.other_events:
+        if not isinstance(event, MembersChanged) or event.team not in tenant.catalog.types.teams:
+            continue
+        if any(map(stream.principal.owns, event.added + event.removed)):
+            message = f"you have joined or left the team `{event.team}`, and now see other nodes"
+            return conflict("RIGHTS_CHANGED", message, "", "query the list again, and subscribe after its position")
+    return None
 
 
 def _include_past(view: ReadView) -> ReadView:

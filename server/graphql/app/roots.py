@@ -62,7 +62,8 @@ _OWNER = argument(
     "owner",
     "owner",
     str | None,
-    "The user to whom the new private nodes belong. Default: you. Naming another needs the right to read theirs.",
+    "The user to whom the new private nodes belong. Default: you, or with `@access(read:)` the owner of a "
+    "connected private node.",
 )
 _IF_VERSION = argument("if_version", "ifVersion", int, "Refuses the change unless the node has this `_version`.")
 _SEARCH_ARGUMENTS = [

@@ -23,6 +23,7 @@ from engine.model.commands import (
     ReviseRelation,
     is_principal_name,
 )
+from engine.model.permissions import may_delete
 from engine.model.record_format import Receipt, create_receipt
 from engine.model.state import ItemState, RelationState
 from engine.runtime.clock import Clock, create_uuid
@@ -72,7 +73,8 @@ class WriteDraft:
         self._required = RequiredRelations(reader)
         self._is_upsert = False
         self._owner: str | None = None
-        self._updated_owner: str | None = None
+        self._owners: dict[str, str] = {}
+        """The owners of the private nodes in the input, by their places."""
 
     def create(self, node: NodeType, inputs: Mapping[str, Any], owner: str | None = None) -> None:
         """Create a node for each input, by its place. All nodes come first, so that any `connect` finds them. The
@@ -100,7 +102,8 @@ class WriteDraft:
         self._add(command, "input")
         self._remember_keys(node, changes, _End(state.id, state.root))
 
-        self._updated_owner = state.owner if node.is_private else None
+        if node.is_private:
+            self._owners["input"] = state.owner
         self._add_nested_nodes(node, input_, "input")
         for field in node.relations:
             if field.name in values:
@@ -127,7 +130,8 @@ class WriteDraft:
         for _, field in self._required.list_fields_to(state):
             # Another writer's new node may need this one.
             self.absences.relations.add((field.relation_type, frozenset({state.root})))
-        self._required.check_deletion(state, next(iter(keys)))
+        if may_delete(self._view.catalog, self._view.scope.principal, state):  # Else that refusal says more.
+            self._required.check_deletion(state, next(iter(keys)))
 
     def _add(self, step: Command, place: str) -> str:
         """Add a step, and return how later ones refer to its result."""
@@ -181,18 +185,31 @@ class WriteDraft:
                 properties[field.property] = create_uuid(self._clock)
         command = AddItem(
             kind=node.label if is_kind else PLAIN_KIND, labels=() if is_kind else (node.label,), domain=node.domain,
-            properties=properties, reason=self._reason, owner=self._choose_owner(node),
+            properties=properties, reason=self._reason, owner=self._choose_owner(node, input_, place),
         )  # fmt: skip
         id_ = self._add(command, place)
         self._new_ids[place] = id_
         self._remember_keys(node, properties, _End(id_))
         self._required.add_node(node, id_, place)
 
-    def _choose_owner(self, node: NodeType) -> str | None:
+    def _choose_owner(self, node: NodeType, input_: Any, place: str) -> str | None:
         """A reply that the staff or a team adds to a customer's ticket is the customer's, or she couldn't read it."""
         if not node.is_private:
             return None
-        return self._owner or (self._updated_owner if node.access.read else None)
+        if self._owner or not node.access.read:
+            return self._owner
+
+        parent_place = place.rsplit(".", 2)[0]
+        if owner := self._owners.get(parent_place) or next(self._list_connected_owners(node, input_, place), None):
+            self._owners[place] = owner
+        return owner
+
+    def _list_connected_owners(self, node: NodeType, input_: Any, place: str) -> Iterator[str]:
+        for field, path, link in _list_all_links(node, input_, place):
+            target = self._target(field)
+            if target.is_private and link.get("connect"):
+                state = self._reader.find_by_key(target, read_input(link["connect"]), f"{path}.connect")
+                yield from [state.owner] if state else ()
 
     def _add_nested_nodes(self, node: NodeType, input_: Any, place: str) -> None:
         for field, path, link in _list_all_links(node, input_, place):

@@ -60,6 +60,16 @@ async def test_live_query_follows_the_membership(caller):
         assert len((await socket.data())["removed"]) == 2
 
 
+async def test_typed_subscription_ends_when_its_list_changes_with_a_membership(caller):
+    api, _ = await open_shop(caller)
+    selection = "... on SubscriptionStarted { cursor } ... on Error { problems { code } }"
+    async with caller.listening() as url, connect_websocket(f"{url}/app", {"principal": "hana"}) as socket:
+        await socket.subscribe(f"subscription {{ ticketChanged {{ {selection} }} }}")
+        await socket.data()
+        await change_team(api, 'team: "support", add: ["hana"]')
+        assert codes(await socket.data()) == ["RIGHTS_CHANGED"]
+
+
 async def test_subscribers_learn_of_changed_reviews_without_authors_and_old_texts(caller):
     _, ann = await open_shop(caller)
     steps = [

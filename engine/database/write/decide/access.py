@@ -178,7 +178,11 @@ class _AccessChecker:
         self, relation: RelationRecorded | RelationState, source: ItemState, types: Sequence[NodeConstraint]
     ) -> None:
         operation: Operation = "create" if source.root in self._created_roots else "update"
-        targets = {type_.label for type_ in self._find_types(self._after.item_by_root(relation.target))}
+        target = self._after.item_by_root(relation.target)
+        self._check_same_owner(source, target)
+        self._check_same_owner(target, source)
+
+        targets = {type_.label for type_ in self._find_types(target)}
         constraints = self._before.catalog.types.by_relation_type.get(relation.kind, ())
         sources = {type_.label for type_ in types}
         fields = [field for field in constraints if field.source in sources and field.target in targets]
@@ -195,6 +199,16 @@ class _AccessChecker:
         if not (is_declared or is_permitted(self._principal, source, NO_RULE, "update")):
             message = f"the type `{types[0].label}` has no such relation `{relation.kind[:80]}`"
             raise RefusedError(forbidden(ACCESS_DENIED, message, "", "write only what the type definitions declare"))
+
+    def _check_same_owner(self, new: ItemState, other: ItemState) -> None:
+        """A reply to a customer's ticket must be hers. Else she couldn't read it, another would, and it would outlive
+        her erasure."""
+        if new.root < self._before.next_dense or new.owner == other.owner or is_team_owner(other.owner):
+            return
+        types = [type_ for type_ in self._find_types(new) if type_.is_private and type_.access.read]
+        if types and not self._principal.can_see(other.owner, other.domain):
+            message = f"a new `{types[0].label}` that is connected to a node of `{other.owner}` must be theirs too"
+            raise RefusedError(invalid("WRONG_OWNER", message, "owner", "give it the `owner` of that node"))
 
     # Refusals
 
@@ -223,7 +237,9 @@ class _AccessChecker:
         if is_known and item.domain != "organization":
             holder = f"the team `{to_team_name(item.owner)}`" if is_team_owner(item.owner) else "another user"
             message = f"no rule lets you {operation} this `{subject or item.kind}` of {holder}"
-            hint = f"a service can do it; a type allows it with `@access({operation}: TEAM)`"
+            hint = f"a type allows it with `@access({operation}: TEAM)`"
+            if not subject:
+                hint = "only services and administrators write the documents and memories of a team"
             raise RefusedError(forbidden(ACCESS_DENIED, message, "", hint))
 
         # What a member changes for the organization may have consequences for hidden items, as in a merge.

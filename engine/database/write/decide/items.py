@@ -182,9 +182,12 @@ def _choose_owner(view: DecisionView, command: NewItem, kind: str, principal: Pr
     owner = default if command.owner is None else command.owner
     # An external key would tell of that owner's hidden items.
     has_key = command.external_key is not None or "external_key" in command.properties
-    if owner and not has_key and (owner == default or may_name_owner(principal, owner, kind, command.labels)):
+    if owner and not has_key and may_name_owner(principal, owner, kind, command.labels):
         return owner
     types = find_types(view.catalog, kind, command.labels)
+    if owner == default and not principal.can_see(owner, "user"):
+        message = f"you can't create a `{types[0].label}`, which belongs to a team"
+        raise RefusedError(forbidden("ACCESS_DENIED", message, "", "ask a member of that team"))
     if types and view.catalog.types.has_rules and not may_name_owner(principal, owner, kind, command.labels):
         hint = "omit `owner`; creating nodes for others needs `@access(read: …)` with STAFF or your team"
         raise RefusedError(

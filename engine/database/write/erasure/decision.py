@@ -76,6 +76,8 @@ def _check_selection(data: StoredItems, command: EraseItem, principal: Principal
     if not name or len(selection.roots) or len(selection.erased_before):
         return
     if len(selection.not_permitted):
+        if command.owner and data.catalog.types.has_rules:  # The result names the protected nodes that remain.
+            return
         message = f"you may erase none of the {len(selection.not_permitted):,} items of the {place} `{name[:80]}`"
         raise RefusedError(forbidden("NOT_YOURS", message, place, "ask a curator or an administrator to erase them"))
     message = f"nothing was erased: no item that you can see has the {place} `{name[:80]}`"

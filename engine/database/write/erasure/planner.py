@@ -39,6 +39,7 @@ from engine.model.key_scopes import item_scope
 from engine.model.partitions import is_shared
 from engine.model.permissions import may_erase
 from engine.model.pleas import read_erased_ids
+from engine.model.references import DOMAINS
 from engine.model.state import NEVER, ItemState
 from engine.model.tracked_items import is_tracked
 from engine.text.gazetteer import external_key, is_extracted
@@ -62,6 +63,7 @@ def plan_erasure(
     planner.retain_accepted_changes()
     if not command.derived_from_erased:
         planner.retain_sources(np.concatenate([selected, selection.erased_before]))
+        planner.retain_team_nodes(np.concatenate([selected, selection.erased_before]))
     if (command.id or command.ids) and principal.id != RETENTION_ID:
         planner.retain_copies(np.concatenate([selected, selection.erased_before]))
     return planner.create_plan()
@@ -390,6 +392,24 @@ class _Planner:
         successors = dict(zip(targets[is_left].tolist(), sources[is_left].tolist(), strict=True))
         for root, item in self._data.items(successors).items():
             self._retained.setdefault(root, ("source" if self._may_erase(item) else "not_permitted", successors[root]))
+
+    def retain_team_nodes(self, roots: Numbers) -> None:
+        """Add the nodes of teams that lead to these private items, such as an internal note on a ticket. They may tell
+        of its owner, and nothing else finds them once the relation is erased."""
+        columns = self._data.columns
+        if not (team_codes := columns.find_codes(columns.team_owners)):
+            return
+        owners = columns.column("owner")
+        is_private = columns.column("domain")[roots] != DOMAINS.index("organization")
+        roots = roots[is_private & self._is_erased[roots] & ~isin_codes(owners[roots], team_codes)]
+
+        # The adjacency lists lack erased relations, and the result of an erasure is planned after it.
+        rows = np.flatnonzero(np.isin(self._data.relation_column("target"), roots))
+        sources = self._data.relation_column("source")[rows]
+        targets = self._data.relation_column("target")[rows]
+        is_left = isin_codes(owners[sources], team_codes) & ~self._is_erased[sources]
+        for source, target in zip(sources[is_left].tolist(), targets[is_left].tolist(), strict=True):
+            self._retained.setdefault(source, ("other_sources", target))
 
     def retain_copies(self, roots: Numbers) -> None:
         """Add the remaining events that may repeat these selected ones."""

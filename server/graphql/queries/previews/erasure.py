@@ -68,9 +68,12 @@ class ErasureReason(Enum):
     DERIVED = member("derived", "It was derived from erased items alone.")
     UNNAMED = member("unnamed", "It is an entity that no remaining text names.")
     OTHER_SOURCES = member(
-        "other_sources", "It was also derived from other items, or only changed because of an erased one."
+        "other_sources",
+        "It was also derived from other items, only changed because of an erased one, or is a team's note on one.",
     )
-    NOT_PERMITTED = member("not_permitted", "It belongs to others. A curator or an administrator can erase it.")
+    NOT_PERMITTED = member(
+        "not_permitted", "It belongs to others, or a rule protects it. An administrator can erase it."
+    )
     SOURCE = member(
         "source", "A selected item was derived from it, or has replaced it, or it may repeat a selected message."
     )
