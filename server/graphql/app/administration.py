@@ -10,6 +10,7 @@ from strawberry.scalars import JSON
 
 from engine.database.read.read_options import ReadOptions
 from engine.runtime.refusals import unwrap
+from server.graphql.app.access import TypeAccess, describe_access
 from server.graphql.app.schemas import find_types
 from server.graphql.context import ResolverInfo
 from server.graphql.policy.cost import Cost
@@ -44,11 +45,26 @@ async def _describe_tables(info: ResolverInfo) -> JSON:
     return JSON(describe_tables(types, info.context.principal.id, limits))
 
 
+async def _read_access(info: ResolverInfo) -> list[TypeAccess]:
+    text = await _read_text(info)
+    if text is None:
+        return []
+
+    types = unwrap(await asyncio.to_thread(parse_typedefs, text))
+    options = ReadOptions(session_position=info.context.session_position)
+    return await info.context.read(lambda builder: describe_access(builder.view, types), options)
+
+
 @strawberry.type(description="The type definitions of a tenant's own graph, from which `/graphql/app` is generated.")
 class Typedefs:
     text: str | None = strawberry.field(resolver=_read_text, description="The applied file; null if there is none.")
     schema: str | None = strawberry.field(
         resolver=_print_schema, description="The schema of `/graphql/app`, in GraphQL; null without definitions."
+    )
+    access: list[TypeAccess] = strawberry.field(
+        resolver=_read_access,
+        description="Who can read and write each type of nodes; empty without definitions.",
+        directives=[Cost(weight=100)],
     )
     tables: JSON = strawberry.field(
         resolver=_describe_tables,
