@@ -15,6 +15,7 @@ import { clusterRoute, operateRoute } from "./pages/operate/route";
 import { queryRoute } from "./pages/query/route";
 import { reviewRoute } from "./pages/review/route";
 import { sharingRoute } from "./pages/sharing/route";
+import { typesRoute } from "./pages/types/route";
 import { usersRoute } from "./pages/users/route";
 import { Failure } from "./shell/Failure";
 import { rootRoute } from "./shell/rootRoute";
@@ -36,6 +37,7 @@ const routeTree = rootRoute.addChildren([
   sharingRoute,
   documentsRoute,
   importRoute,
+  typesRoute,
   auditRoute,
   operateRoute,
   clusterRoute,

@@ -52,7 +52,7 @@ export async function request<Result, Variables>(
   return journal ? { ...dataOf(body), [JOURNAL]: journal } : dataOf(body);
 }
 
-/** Run a subscription that ends by itself, such as a search that sends its results in steps, and yield its messages.
+/** Run a subscription over HTTP, such as a search that sends its results in steps, and yield its messages.
  * Throws an `ApiError` if it fails. */
 export async function* requestMessages<Result, Variables>(
   operation: Operation<Result, Variables>,
@@ -102,11 +102,12 @@ function send<Result, Variables>(
 
 /** Return the headers that say who sends a request, and for which tenant. */
 export function callerHeaders(tenant: string | undefined): Record<string, string> {
-  const { name } = splitTenant(tenant);
+  const { name, endUser } = splitTenant(tenant);
   return {
     ...authorizationHeaders(),
     ...(name && { "x-memql-tenant": name }),
     ...(viewedPrincipal && actingFor(viewedPrincipal)),
+    ...(endUser && { ...actingFor(endUser), "x-memql-end-user": "true" }),
   };
 }
 

@@ -1,5 +1,7 @@
-import { createClient, type Client } from "graphql-ws";
+import { createClient, type Client, type FormattedExecutionResult, type Sink } from "graphql-ws";
+import type { ApiError } from "./errors";
 import type { Operation } from "./operation";
+import { requestMessages } from "./request";
 import { authorizationHeaders, viewedPrincipal } from "./session";
 import { splitTenant } from "./tenant";
 
@@ -19,6 +21,8 @@ interface Message {
   problems?: unknown[];
   message?: string;
 }
+
+type ResultSink<Result> = Sink<FormattedExecutionResult<Result, unknown>>;
 
 /** The server closes connections with this code when the credentials have ended. */
 const SIGNED_OUT = 4403;
@@ -70,58 +74,83 @@ export function subscribe<Result extends object, Variables extends { after?: str
   tenant: string | undefined,
   subscriber: Subscriber<Result>,
 ): () => void {
-  const client = clientOf(tenant);
+  // Only a header gives the rights of an end user, and browsers send none with a WebSocket.
+  const client = splitTenant(tenant).endUser ? undefined : clientOf(tenant);
   // graphql-ws sends this object again whenever it reconnects, so the subscription continues after the last cursor.
   const position = { ...variables };
   let stop = () => {};
   let isStopped = false;
+  let hasFailed = false;
 
   const setState = (state: ConnectionState, problem?: string) => {
+    hasFailed = state === "failed";
     if (!isStopped) subscriber.onStateChange?.(state, problem);
   };
   const stopListening = [
-    client.on("connected", () => setState("live")),
-    client.on("closed", () => setState("waiting")),
+    client?.on("connected", () => setState("live")),
+    client?.on("closed", () => setState("waiting")),
   ];
 
   function start() {
-    stop = client.subscribe<Result>(
-      { query: operation.text, operationName: operation.name, variables: position },
-      {
-        next({ data, errors }) {
-          if (isStopped) return;
-          if (errors) {
-            setState("failed", errors[0]?.message);
-            return;
-          }
-          if (!data) return;
-          const message = Object.values(data)[0] as Message;
-          if (message.problems) {
-            setState("failed", message.message);
-            return;
-          }
-          setState("live");
-          if (message.__typename === "ResumeAfter") position.after = message.after ?? position.after;
-          else {
-            if (message.cursor) position.after = message.cursor;
-            subscriber.onMessage(data);
-          }
-        },
-        error(problem) {
-          setState("failed", Array.isArray(problem) ? problem[0]?.message : "The connection was closed.");
-        },
-        complete() {
-          // The server ends subscriptions that are far behind, and all of them when it stops.
-          if (!isStopped) setTimeout(() => !isStopped && start(), 500);
-        },
+    const sink: ResultSink<Result> = {
+      next({ data, errors }) {
+        if (isStopped) return;
+        if (errors) {
+          setState("failed", errors[0]?.message);
+          return;
+        }
+        if (!data) return;
+        const message = Object.values(data)[0] as Message;
+        if (message.problems) {
+          setState("failed", message.message);
+          return;
+        }
+        setState("live");
+        if (message.__typename === "ResumeAfter") position.after = message.after ?? position.after;
+        else {
+          if (message.cursor) position.after = message.cursor;
+          subscriber.onMessage(data);
+        }
       },
-    );
+      error(problem) {
+        setState("failed", Array.isArray(problem) ? problem[0]?.message : "The connection was closed.");
+      },
+      complete() {
+        if (!client && !hasFailed) setState("waiting");
+        // The server ends subscriptions that are far behind, and all of them when it stops.
+        if (!isStopped) setTimeout(() => !isStopped && start(), 500);
+      },
+    };
+    stop = client
+      ? client.subscribe<Result>(
+          { query: operation.text, operationName: operation.name, variables: position },
+          sink,
+        )
+      : streamEvents(operation, position, tenant, sink);
   }
   start();
-  if (connectedClients.has(client)) queueMicrotask(() => setState("live"));
+  if (client && connectedClients.has(client)) queueMicrotask(() => setState("live"));
   return () => {
     isStopped = true;
     stop();
-    for (const remove of stopListening) remove();
+    for (const remove of stopListening) remove?.();
   };
+}
+
+/** Pass the server-sent events of a subscription to `sink` until the returned function is called. */
+function streamEvents<Result, Variables>(
+  operation: Operation<Result, Variables>,
+  variables: Variables,
+  tenant: string | undefined,
+  sink: ResultSink<Result>,
+): () => void {
+  const abort = new AbortController();
+  async function receive() {
+    for await (const data of requestMessages(operation, variables, tenant, abort.signal)) sink.next({ data });
+  }
+  receive().then(
+    () => sink.complete(),
+    (error: unknown) => ((error as ApiError).isRetryable ? sink.complete() : sink.error([error])),
+  );
+  return () => abort.abort();
 }

@@ -2,6 +2,7 @@ import { useState } from "react";
 import { useRead } from "../api/hooks";
 import { KindProperties, type CuratedItemFragment, type KindPropertiesQuery } from "../api/operations";
 import { PLAIN_KIND } from "../domain/kinds";
+import { principalName } from "../domain/principals";
 import {
   changedProperties,
   formatProperty,
@@ -180,7 +181,7 @@ interface NewerVersionProps {
 function NewerVersion({ original, newer, onTake }: NewerVersionProps) {
   return (
     <div className={styles.attention} role="alert">
-      <p>{text.newerVersion(newer.provenance.actor)}</p>
+      <p>{text.newerVersion(principalName(newer.provenance.actor))}</p>
       <Differences differences={versionDifferences(original, newer)} />
       <p>{text.keepMine}</p>
       <Button onPress={onTake}>{text.takeNewer}</Button>

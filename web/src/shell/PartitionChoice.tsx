@@ -17,7 +17,7 @@ const PAGES: Record<string, string | undefined> = {
   "/live": text.allPartitions,
 };
 /** Pages that never read the past, and so need no journal for a position. */
-const TIMELESS_PAGES = ["/operate", "/import", "/cluster"];
+const TIMELESS_PAGES = ["/operate", "/import", "/cluster", "/types"];
 const USER = "user:";
 
 /** Let an administrator choose which of `count` partitions the page shows. */
@@ -27,6 +27,8 @@ export function PartitionChoice({ count, children }: { count: number; children: 
   const search = useSearch({ strict: false });
   const hasPosition = "position" in (useReadTime().asOf ?? {});
   if (!count || !(path in PAGES || (hasPosition && !TIMELESS_PAGES.includes(path)))) return children;
+  // The queries of a user run in their own partition.
+  if (path === "/query" && search.runAs) return children;
 
   const options: Record<string, string> = { home: text.homePartition };
   if (PAGES[path] && !hasPosition) options.each = PAGES[path];

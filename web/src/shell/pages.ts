@@ -31,6 +31,7 @@ export const PAGES = [
   { to: "/query", title: "Query", group: "Explore", entry: "Query", key: "q", scope: "READ" },
   { to: "/documents", title: "Documents", group: "Manage", entry: "Documents", key: "d", scope: "READ" },
   { to: "/import", title: "Import", group: "Manage", entry: "Documents", key: "m", scope: "WRITE" },
+  { to: "/types", title: "Types and teams", group: "Manage", entry: "Types", key: "t", scope: "ADMIN" },
   { to: "/analytics", title: "Analytics", group: "Manage", entry: "Analytics", key: "y", scope: "READ" },
   { to: "/operate", title: "Operate", group: "Manage", entry: "Operate", key: "o", scope: "ADMIN" },
   {

@@ -1,6 +1,7 @@
 import type { AnswerSummaryFragment, ConsequencesQuery, WhoAndWhyFragment } from "../../api/operations";
 import { groupByWording } from "../../domain/answers";
 import { itemText } from "../../domain/kinds";
+import { principalName } from "../../domain/principals";
 import { AnswerList, Badge } from "../../ui/Answer";
 import { KindMark } from "../../ui/Item";
 import { Section } from "../../ui/Page";
@@ -79,7 +80,7 @@ function Change({
 }) {
   return (
     <>
-      <strong>{what}</strong> <Time value={recordedAt} /> {text.by} {actor}
+      <strong>{what}</strong> <Time value={recordedAt} /> {text.by} {principalName(actor)}
       {reason && `: ${reason}`}
     </>
   );

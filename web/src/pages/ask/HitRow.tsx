@@ -2,6 +2,7 @@ import { Link, getRouteApi } from "@tanstack/react-router";
 import { useState, type ReactNode } from "react";
 import { itemText, privateOwner } from "../../domain/kinds";
 import { markWords } from "../../domain/marks";
+import { isTeam, principalName } from "../../domain/principals";
 import { isRaisedByGraph } from "../../domain/scores";
 import { Button } from "../../ui/Button";
 import { ItemLink, KindMark } from "../../ui/Item";
@@ -81,9 +82,13 @@ function Origin({ hit: { node, sources } }: { hit: Hit }) {
       {owner && (
         <span className={styles.owner}>
           {text.privateTo}{" "}
-          <Link to="/users" search={{ user: owner }} className={styles.filterLink}>
-            {owner}
-          </Link>
+          {isTeam(owner) ? (
+            principalName(owner)
+          ) : (
+            <Link to="/users" search={{ user: owner }} className={styles.filterLink}>
+              {owner}
+            </Link>
+          )}
         </span>
       )}
       {node.sharedBy && <strong>{text.sharedBy(node.sharedBy)}</strong>}

@@ -64,9 +64,11 @@ export function AuditDetails({ record: line }: { record: AuditLineFragment }) {
           {text.position} {position}
           {partition && text.inJournal(partition)}
         </span>
-        <Link to="/audit" search={{ actor }}>
-          {text.byActor} {actor}
-        </Link>
+        {actor && (
+          <Link to="/audit" search={{ actor }}>
+            {text.byActor} {actor}
+          </Link>
+        )}
       </p>
       {isUndoing && (
         // A copy is undone where its original is.

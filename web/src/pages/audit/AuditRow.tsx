@@ -3,6 +3,7 @@ import type { AuditLineFragment, ChangedNodeFragment } from "../../api/operation
 import { inPartition, TenantContext, useTenant } from "../../api/tenant";
 import { describeRecord, mainChange } from "../../domain/auditSubject";
 import { itemTitle, typeName } from "../../domain/kinds";
+import { principalName } from "../../domain/principals";
 import { propertyLabel } from "../../domain/properties";
 import { versionDifferences } from "../../domain/versions";
 import { KindMark } from "../../ui/Item";
@@ -39,9 +40,9 @@ export function AuditRow({ record, isOpen, isUndone, onToggle }: AuditRowProps) 
     <li className={styles.record} data-open={isOpen || undefined}>
       <button type="button" data-entry className={styles.line} aria-expanded={isOpen} onClick={onToggle}>
         <Time value={recordedAt} />
-        <span className={styles.actor}>{actor}</span>
-        <span>
-          {text.commands[command] ?? command}
+        <span className={styles.actor}>{principalName(actor)}</span>
+        <span className={styles.command}>
+          {record.operation ?? text.commands[command] ?? command}
           {undonePositions.length > 0 && ` ${text.undid(undonePositions)}`}
         </span>
         <span className={styles.subject}>

@@ -3,6 +3,7 @@ import { useState } from "react";
 import { unwrap } from "../../api/errors";
 import { useRead, useWrite } from "../../api/hooks";
 import { DocumentSections, RemoveDocument, type ListedDocumentFragment } from "../../api/operations";
+import { principalName } from "../../domain/principals";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
@@ -33,7 +34,7 @@ export function DocumentRow({ document, canWrite, onChange }: DocumentRowProps) 
     );
     onChange({ messages: [text.removed(title)], outdatedAnswerIds });
   }
-  const audience = domain === "ORGANIZATION" ? text.forOrganization : text.forOwner(owner);
+  const audience = domain === "ORGANIZATION" ? text.forOrganization : text.forOwner(principalName(owner));
   return (
     <li className={styles.document}>
       <div>

@@ -2,6 +2,7 @@ import { Link, useSearch } from "@tanstack/react-router";
 import type { HomeQuery, ItemSummaryFragment } from "../../api/operations";
 import { EXAMPLE_TENANT } from "../../domain/defaultTenant";
 import { kindStyle, PLAIN_KIND, privateOwner } from "../../domain/kinds";
+import { principalName } from "../../domain/principals";
 import { useScope } from "../../shell/session";
 import { AnswerList } from "../../ui/Answer";
 import { ButtonLink } from "../../ui/Button";
@@ -88,7 +89,7 @@ function NewItems({ title, items }: { title: string; items: readonly ItemSummary
     <Section title={title}>
       <ul className={styles.list}>
         {items.map((item) => {
-          const owner = "author" in item && item.author ? undefined : privateOwner(item);
+          const owner = "author" in item && item.author ? undefined : privateOwnerName(item);
           const role = "role" in item && item.role !== "user" ? item.role : null;
           return (
             <ItemRow key={item.id} item={item}>
@@ -159,7 +160,7 @@ function Work({ items }: { items: HomeQuery["work"]["nodes"] }) {
           const isOverdue = dueAt !== null && dueAt < now;
           return (
             <ItemRow key={item.id} item={item} time={dueAt}>
-              {"isDerived" in item && item.isDerived && <span>{privateOwner(item)}</span>}
+              {"isDerived" in item && item.isDerived && <span>{privateOwnerName(item)}</span>}
               {dueAt && (
                 <span className={isOverdue ? styles.overdue : undefined}>
                   {isOverdue ? text.overdue : text.due}
@@ -203,7 +204,7 @@ function Themes({ themes }: { themes: HomeQuery["themes"]["nodes"] }) {
               {theme.title ?? theme.text?.split("\n")[0]}
             </Link>
             <span>
-              {[privateOwner(theme), text.themeSize(theme.memoryCount ?? 0), theme.trend]
+              {[privateOwnerName(theme), text.themeSize(theme.memoryCount ?? 0), theme.trend]
                 .filter(Boolean)
                 .join(", ")}
             </span>
@@ -212,4 +213,9 @@ function Themes({ themes }: { themes: HomeQuery["themes"]["nodes"] }) {
       </ul>
     </Section>
   );
+}
+
+function privateOwnerName(item: ItemSummaryFragment): string | undefined {
+  const owner = privateOwner(item);
+  return owner && principalName(owner);
 }

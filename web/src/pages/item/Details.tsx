@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import type { ShownItemFragment } from "../../api/operations";
 import { isOwnKind } from "../../domain/kinds";
+import { principalName } from "../../domain/principals";
 import { propertyLabel } from "../../domain/properties";
 import { ItemLink } from "../../ui/Item";
 import { propertyValue } from "../../ui/propertyValue";
@@ -31,7 +32,7 @@ export function Details({ item }: { item: ShownItemFragment }) {
       {retirement && (
         <p className={styles.notice}>
           <strong>{text.forgotten}</strong> <Time value={retirement.recordedAt} /> {text.by}{" "}
-          {retirement.actor}
+          {principalName(retirement.actor)}
           {retirement.reason && `: ${retirement.reason}`}
           <br />
           {text.forgottenHint}
@@ -57,10 +58,10 @@ export function Details({ item }: { item: ShownItemFragment }) {
               {propertyValue(value)}
             </Detail>
           ))}
-        <Detail name={text.owner}>{item.owner}</Detail>
+        <Detail name={text.owner}>{principalName(item.owner)}</Detail>
         <Detail name={text.visibility}>{text.domains[item.domain]}</Detail>
         <Detail name={text.recordedBy}>
-          {provenance.actor}
+          {principalName(provenance.actor)}
           {provenance.reason && `: ${provenance.reason}`}
         </Detail>
         {item.usage.lastFoundAt && (

@@ -1,6 +1,7 @@
 import { useNavigate } from "@tanstack/react-router";
 import { useRead } from "../../api/hooks";
 import { MissingItem as MissingItemQuery } from "../../api/operations";
+import { principalName } from "../../domain/principals";
 import { useScope } from "../../shell/session";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button, ButtonLink } from "../../ui/Button";
@@ -24,7 +25,7 @@ export function MissingItem({ id }: { id: string }) {
         <p>
           {text.erasedHint}
           <br />
-          <Time value={erasure.recordedAt} /> {text.by} {erasure.actor}
+          <Time value={erasure.recordedAt} /> {text.by} {principalName(erasure.actor)}
           {erasure.reason && `: ${erasure.reason}`}
         </p>
         <p>

@@ -1,4 +1,5 @@
 import type { ShownRelationFragment } from "../../api/operations";
+import { principalName } from "../../domain/principals";
 import { Detail } from "./Detail";
 import { ItemLink } from "../../ui/Item";
 import { Page } from "../../ui/Page";
@@ -25,12 +26,12 @@ export function RelationView({ relation }: { relation: ShownRelationFragment }) 
           {relation.validTo ? <Time value={relation.validTo} /> : text.now}
         </Detail>
         <Detail name={text.recorded}>
-          <Time value={provenance.recordedAt} /> {text.by} {provenance.actor}
+          <Time value={provenance.recordedAt} /> {text.by} {principalName(provenance.actor)}
           {provenance.reason && `: ${provenance.reason}`}
         </Detail>
         {retirement && (
           <Detail name={text.forgotten}>
-            <Time value={retirement.recordedAt} /> {text.by} {retirement.actor}
+            <Time value={retirement.recordedAt} /> {text.by} {principalName(retirement.actor)}
             {retirement.reason && `: ${retirement.reason}`}
           </Detail>
         )}

@@ -1,6 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ReliedSourceFragment } from "../../api/operations";
 import { itemText } from "../../domain/kinds";
+import { principalName } from "../../domain/principals";
 import { Badge } from "../../ui/Answer";
 import { KindMark } from "../../ui/Item";
 import { Time } from "../../ui/Time";
@@ -37,7 +38,7 @@ export function SourceCard({ source }: { source: ReliedSourceFragment }) {
           <div>
             <p className={styles.small}>
               <Badge tone="attention">{text.sourceChanges[change as keyof typeof text.sourceChanges]}</Badge>{" "}
-              <Time value={cause.recordedAt} /> {text.by} {cause.actor}
+              <Time value={cause.recordedAt} /> {text.by} {principalName(cause.actor)}
               {cause.reason && `: ${cause.reason}`}
             </p>
             {itemText(item) !== itemText(current) && (

@@ -1,5 +1,6 @@
 import { useRead } from "../../api/hooks";
 import { ItemHistory, type ItemHistoryQuery, type ShownItemFragment } from "../../api/operations";
+import { principalName } from "../../domain/principals";
 import { formatProperty, propertyLabel } from "../../domain/properties";
 import { useReadTime } from "../../shell/useReadTime";
 import { Section } from "../../ui/Page";
@@ -41,8 +42,8 @@ function VersionRow({ version, before }: { version: Version; before: Version | u
   return (
     <li>
       <p>
-        <strong>{text.versionNumber(version.version)}</strong> <Time value={recordedAt} /> {text.by} {actor}{" "}
-        <code>{command}</code>
+        <strong>{text.versionNumber(version.version)}</strong> <Time value={recordedAt} /> {text.by}{" "}
+        {principalName(actor)} <code>{command}</code>
         {reason && <span>: {reason}</span>}
       </p>
       {before && (

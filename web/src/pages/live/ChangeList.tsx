@@ -1,5 +1,6 @@
 import { useVirtualizer } from "@tanstack/react-virtual";
 import { useRef } from "react";
+import { principalName } from "../../domain/principals";
 import { Button } from "../../ui/Button";
 import { ItemLink } from "../../ui/Item";
 import { Time } from "../../ui/Time";
@@ -77,7 +78,7 @@ function EntryRow({ entry }: { entry: Entry | undefined }) {
       <ItemLink item={item} />
       <span className={styles.actor} title={reason ?? undefined}>
         {action !== "REMEMBERED" && <span className={styles.action}>{text.actions[action]}</span>}{" "}
-        {("author" in item && item.author) || actor}
+        {("author" in item && item.author) || principalName(actor)}
       </span>
     </div>
   );

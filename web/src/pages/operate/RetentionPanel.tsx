@@ -2,6 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { unwrap } from "../../api/errors";
 import { useRead, useWrite } from "../../api/hooks";
 import { ApplyRetentionRules, RemoveRetentionRule, RetentionRules } from "../../api/operations";
+import { principalName } from "../../domain/principals";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { Empty, Loaded } from "../../ui/States";
 import { AddRuleDialog } from "./AddRuleDialog";
@@ -34,7 +35,7 @@ export function RetentionPanel() {
                       {"name" in rule && rule.name ? rule.name : rule.id}
                     </Link>
                   </th>
-                  <td>{"allOwners" in rule && rule.allOwners ? text.everyone : rule.owner}</td>
+                  <td>{"allOwners" in rule && rule.allOwners ? text.everyone : principalName(rule.owner)}</td>
                   <td>{("eraseAfterDays" in rule ? rule.eraseAfterDays : null) ?? text.neverErased}</td>
                   <td>
                     <code>{"query" in rule ? rule.query : ""}</code>

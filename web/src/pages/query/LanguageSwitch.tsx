@@ -7,7 +7,7 @@ import { text } from "./text";
 
 /** The choice between MemQL, GraphQL and, if the tenant has type definitions, the API that these give it. */
 export function LanguageSwitch() {
-  const { language, api } = useSearch({ from: "/query" });
+  const { language, api, runAs } = useSearch({ from: "/query" });
   const tenant = inPartition(useTenant(), undefined);
   // Only administrators may read the definitions themselves.
   const { data: hasApp } = useQuery({
@@ -32,7 +32,7 @@ export function LanguageSwitch() {
             {title}
           </span>
         ) : (
-          <Link key={title} to="/query" search={search} activeOptions={{ exact: true }}>
+          <Link key={title} to="/query" search={{ ...search, runAs }} activeOptions={{ exact: true }}>
             {title}
           </Link>
         ),

@@ -16,6 +16,7 @@ import { inTextOrder, readParameters, type Inputs } from "./parameters/parameter
 import { QueryStatus } from "./QueryStatus";
 import { queryTitle } from "./queryText";
 import { SaveDialog } from "./library/SaveDialog";
+import { AsCaller } from "./RunAs";
 import { signatureOf } from "./signature";
 import styles from "./query.module.css";
 import type { QueryRun, QueryTab } from "./tabs/tabs";
@@ -94,10 +95,15 @@ export function MemqlEditor({ tab, viewRef, onChange, onRun }: MemqlEditorProps)
           {text.format}
         </Button>
         {mayWrite && (
-          <SaveDialog
-            name={tab.name ?? queryTitle(tab.text, 60)}
-            run={{ query: tab.text, params: readParameters(signature?.parameters ?? [], tab.inputs).values }}
-          />
+          <AsCaller>
+            <SaveDialog
+              name={tab.name ?? queryTitle(tab.text, 60)}
+              run={{
+                query: tab.text,
+                params: readParameters(signature?.parameters ?? [], tab.inputs).values,
+              }}
+            />
+          </AsCaller>
         )}
         {!isEmpty && check && <QueryStatus check={check} viewRef={viewRef} />}
       </div>

@@ -11,6 +11,7 @@ import { toInputs } from "./parameters/parameters";
 import styles from "./query.module.css";
 import { findProblem } from "./queryText";
 import { Result } from "./results/Result";
+import { AsCaller, RunAsButton } from "./RunAs";
 import { SchemaPanel } from "./schema/SchemaPanel";
 import { loadStored, store } from "./tabs/storage";
 import { TabBar } from "./tabs/TabBar";
@@ -66,7 +67,10 @@ export function MemqlView() {
       isFull
       actions={
         <>
-          <Library history={history} onOpen={open} />
+          <AsCaller>
+            <Library history={history} onOpen={open} />
+          </AsCaller>
+          <RunAsButton />
           <ToggleButton
             isSelected={showsSchema}
             onChange={(isShown) => {

@@ -14,17 +14,20 @@ export interface QuerySearch {
   language?: "graphql";
   /** For GraphQL, the API of the tenant's type definitions in place of the main one. */
   api?: "app";
+  /** The end user with whose rights queries run. */
+  runAs?: string;
 }
 
 export const queryRoute = createRoute({
   getParentRoute: () => rootRoute,
   path: "/query",
-  validateSearch: ({ q, params, view, language, api }: Record<string, unknown>): QuerySearch => ({
+  validateSearch: ({ q, params, view, language, api, runAs }: Record<string, unknown>): QuerySearch => ({
     q: optionalText(q),
     params: isObject(params) ? params : undefined,
     view: (["graph", "table", "json", "plan"] as const).find((each) => each === view),
     language: language === "graphql" ? language : undefined,
     api: api === "app" ? api : undefined,
+    runAs: optionalText(runAs)?.trim() || undefined,
   }),
   component: lazyPage(() => import("./QueryPage"), "QueryPage"),
 });

@@ -4,6 +4,7 @@ import { InJournalOf } from "../../curation/InJournalOf";
 import { UndoDialog } from "../../curation/UndoDialog";
 import { WritePreview } from "../../curation/WritePreview";
 import { itemText } from "../../domain/kinds";
+import { principalName } from "../../domain/principals";
 import { addedTexts, erasedIds } from "../../domain/proposals";
 import { Button } from "../../ui/Button";
 import { Checkbox, TextField } from "../../ui/Field";
@@ -79,7 +80,7 @@ function Details({ proposal, items, isPending, onDecide }: ProposalProps) {
       <p className={styles.hint}>
         {proposal.provenance.actor.startsWith(SERVER_PREFIX)
           ? text.consolidation
-          : `${text.by} ${proposal.provenance.actor}`}
+          : `${text.by} ${principalName(proposal.provenance.actor)}`}
         {proposal.confidence !== null && `, ${text.confidence(proposal.confidence)}`}
       </p>
       {onDecide && !isPending && (

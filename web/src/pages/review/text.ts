@@ -1,3 +1,4 @@
+import { principalName } from "../../domain/principals";
 import type { ProposalGroup } from "../../domain/proposals";
 
 export const text = {
@@ -42,7 +43,7 @@ export const text = {
   in: "in",
   by: "proposed by",
   ownership: (owner: string, domain: string | null) =>
-    `Owner: ${owner}${domain ? `, domain: ${domain.toLowerCase()}` : ""}`,
+    `Owner: ${principalName(owner)}${domain ? `, domain: ${domain.toLowerCase()}` : ""}`,
   consolidation: "proposed by MemQL",
   change: "What it would change",
   confidence: (value: number) => `${Math.round(value * 100).toLocaleString()} % sure`,

@@ -12,6 +12,7 @@ import { CodeEditor } from "../editor/CodeEditor";
 import { memqlLanguage } from "../editor/memqlLanguage";
 import { LanguageSwitch } from "../LanguageSwitch";
 import layout from "../query.module.css";
+import { RunAsButton } from "../RunAs";
 import { loadStored, store } from "../tabs/storage";
 import styles from "./graphql.module.css";
 import { GraphqlResult } from "./GraphqlResult";
@@ -75,7 +76,16 @@ function GraphqlEditor({ storageKey, path }: { storageKey: string; path: string 
   }
 
   return (
-    <Page title={text.title} isFull actions={<LanguageSwitch />}>
+    <Page
+      title={text.title}
+      isFull
+      actions={
+        <>
+          <RunAsButton />
+          <LanguageSwitch />
+        </>
+      }
+    >
       <div className={layout.columns}>
         <div className={layout.main}>
           <CodeEditor
