@@ -26,7 +26,8 @@ const SCHEMA_KEY = "memql.showsSchema";
 export function MemqlView() {
   const [tabs, run, updateTabs] = useQueryTabs();
   const [history, addToHistory] = useHistory();
-  const [attempt, setAttempt] = useState(0);
+  // Counting from zero would find the cached rows of an earlier visit, when the user may have had other rights.
+  const [attempt, setAttempt] = useState(() => Date.now());
   const editor = useRef<EditorView>(null);
   const [showsSchema, setShowsSchema] = useState(() => loadStored<boolean>(localStorage, SCHEMA_KEY) ?? true);
   const tab = activeTab(tabs);
