@@ -1,12 +1,12 @@
 """What a language model sees of a field with `@tool`: the JSON Schema of its arguments, and its value as JSON."""
 
+import json
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 from engine.database.query.lazy_values import as_node
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
-from memql.client.tool_calls import ROW_CHARACTERS, to_json
 from memql.text.cleaning import clean_value
 from memql.types.field_values import to_comparable
 from memql.types.graph_values import entity_property
@@ -15,6 +15,8 @@ from server.graphql.app.inputs import ID, is_needed
 from server.graphql.app.scalars import TIME_EXAMPLES
 from server.typedefs.definitions import FieldType, NodeType, PropertyField, TypeDefinitions
 
+_RESULT_CHARACTERS = 20_000
+"""As for the rows of the tool `query`: a whole table would overflow a prompt."""
 _JSON_TYPES = {"Int": "integer", "BigInt": "integer", "Float": "number", "Boolean": "boolean", "JSON": "object"}
 _EXAMPLES = {**TIME_EXAMPLES, "DateTime": "2026-03-14T09:26:53+01:00"}
 _AUTHOR = "_writtenBy"
@@ -71,9 +73,9 @@ class ToolOutput:
         size = 0
         for member in members:
             converted = self._convert(FieldType(type_.name), member)
-            size += len(to_json(converted))
-            if size > ROW_CHARACTERS:
-                notes.append(f"Only {len(shown)} of {len(members)} results fit into {ROW_CHARACTERS:,} characters.")
+            size += len(json.dumps(converted, ensure_ascii=False, separators=(",", ":")))
+            if size > _RESULT_CHARACTERS:
+                notes.append(f"Only {len(shown)} of {len(members)} results fit into {_RESULT_CHARACTERS:,} characters.")
                 break
             shown.append(converted)
 
