@@ -45,6 +45,11 @@ class JournalCalls:
 
 
 def encode_principal(principal: Principal) -> dict[str, Any]:
+    optional = {
+        "isStaff": principal.is_staff and not principal.admin,
+        "isService": principal.is_service,
+        "teams": sorted(principal.claimed_teams),
+    }
     return {
         "id": principal.id,
         "owners": sorted(principal.owners),
@@ -53,9 +58,7 @@ def encode_principal(principal: Principal) -> dict[str, Any]:
         "isEndUser": principal.is_end_user,
         "receivesGrants": principal.receives_grants,
         "readsForModel": principal.reads_for_model,
-        "isStaff": principal.is_staff,
-        "isService": principal.is_service,
-        "teams": sorted(principal.claimed_teams),
+        **{name: value for name, value in optional.items() if value},
     }
 
 
@@ -68,9 +71,10 @@ def decode_principal(data: Mapping[str, Any]) -> Principal:
         is_end_user=data["isEndUser"],
         receives_grants=data["receivesGrants"],
         reads_for_model=data["readsForModel"],
-        is_staff=data["isStaff"],
-        is_service=data["isService"],
-        claimed_teams=frozenset(data["teams"]),
+        # These only add rights, and are sent only if they are set.
+        is_staff=data.get("isStaff", data["isAdmin"]),
+        is_service=data.get("isService", False),
+        claimed_teams=frozenset(data.get("teams", ())),
     )
 
 
