@@ -7,6 +7,7 @@ console use these fields.
 
 import asyncio
 import os
+import random
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
@@ -77,7 +78,9 @@ async def check_scores(world: SharingWorld, reader: Caller, tenant: str) -> None
 
 async def read_all_doors(world: SharingWorld, client: TenantClient) -> set[str]:
     """Return the marked words in responses of every root field, about random items and times."""
-    rng, words = world.rng, set()
+    # With the generator of the world, each new root field would change the history that a seed gives.
+    rng = random.Random(world.rng.random())
+    words = set()
     past = f"asOf: {{position: {rng.choice(world.positions)}}}"
     for field, documents in QUERIES.items():
         for document in rng.sample(documents, min(len(documents), 8 if field == "memql" else 2)):
