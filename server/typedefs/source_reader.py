@@ -80,7 +80,8 @@ class SourceReader:
         """Return the arguments of the valid directives of a definition, by their names."""
         directives: dict[str, dict[str, Any]] = {}
         for directive in (directive for directive in node.directives or () if directive.name.value in DIRECTIVES):
-            name, definition = directive.name.value, DIRECTIVES[directive.name.value]
+            name = directive.name.value
+            definition = DIRECTIVES[name]
             for argument in (
                 argument for argument in directive.arguments or () if argument.name.value not in definition.args
             ):

@@ -32,7 +32,8 @@ class ComputedFieldChecker:
     """Checks queries without running them. `catalog` has the names of the types, and of all plain nodes."""
 
     def __init__(self, types: TypeDefinitions, catalog: Catalog) -> None:
-        self._types, self._catalog = types, catalog
+        self._types = types
+        self._catalog = catalog
         self._typed_catalog = _declare_as_kinds(types, catalog)
         self._redefined_names = RESERVED & {each.property for it in types.nodes.values() for each in it.properties}
 
