@@ -54,6 +54,9 @@ def import_files(
     owner: Annotated[
         str | None, typer.Option(metavar="PRINCIPAL", help="Owner of the streams and items. Default: you.")
     ] = None,
+    team: Annotated[
+        str | None, typer.Option(metavar="NAME", help="Team that owns the streams and items, instead of an owner.")
+    ] = None,
     domain: Annotated[
         Literal["agent", "user", "organization"] | None,
         typer.Option(help="Domain of the streams. Default: user, or that of an existing stream."),
@@ -143,6 +146,8 @@ def import_files(
     """
     from server.cli.importers.input_files import InputFiles, count_lines, print_preview, print_refused_line
 
+    if team is not None:
+        owner = _to_team_owner(team, owner)
     options = create_read_options(connection, stream, owner, time_zone, date_order, encoding, source_format)
     inputs = InputFiles(files, options)
     inputs.check_readable()
@@ -198,6 +203,16 @@ def import_files(
     if wait_refusal:
         exit_with_problems(wait_refusal.problems)
     raise typer.Exit(ExitCode.PARTLY if any(row["refused"] for row in rows) else ExitCode.OK)
+
+
+def _to_team_owner(team: str, owner: str | None) -> str:
+    from memql.catalog.access_rules import TEAM_NAME_RULE, is_team_name, to_team_owner
+
+    if owner is not None:
+        raise typer.BadParameter("give a team or an owner, not both", param_hint="--team")
+    if not is_team_name(team):
+        raise typer.BadParameter(TEAM_NAME_RULE, param_hint="--team")
+    return to_team_owner(team)
 
 
 def create_read_options(
