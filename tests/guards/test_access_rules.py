@@ -10,8 +10,10 @@ from types import SimpleNamespace
 from typing import NamedTuple
 
 import pytest
+from typer.testing import CliRunner
 
 import memql
+from server.cli.main import app
 from server.graphql.types.mutations import MUTATIONS
 from server.http.rest import api
 from server.http.rest.mem0 import handlers
@@ -20,6 +22,7 @@ from tests.harness.partitions import open_tenant
 
 pytestmark = pytest.mark.slow
 
+WAIT = "{ position(waitForMemories: true) }"
 SERVERS = {"service", "admin"}
 STAFF = {*SERVERS, "member", "curator"}
 OWNERS = {"owner", "service for owner", "owner's agent"}
@@ -71,6 +74,7 @@ TYPES = "type Shelf @node(domain: ORGANIZATION) { key: String! @unique }" + "".j
     f"""
     type {label} {rule.directives} {{
         key: String! @unique
+        id: String
         size: Int @range(max: 9)
         text: String {rule.field_directives}
         shelves: [Shelf!]! @relationship(type: "ON", direction: OUT)
@@ -128,6 +132,28 @@ def forget_by_client_tool(caller, node):
         db.user("ann").tools().call("forget", {"item": node.id, "reason": "asked"})
 
 
+def run_command(caller, node, *arguments, stdin=None):
+    options = ["--url", node.world.db.url, *(["--as", caller.id] if caller.headers else [])]
+    result = CliRunner().invoke(app, [*arguments, *options], input=stdin, env={"MEMQL_KEY": caller.key})
+    assert isinstance(result.exception, SystemExit | None), result.exception
+
+
+def import_graphml(caller, node):
+    graph = f'<graph edgedefault="directed"><node id="1"><data key="key">{node.key}</data></node></graph>'
+    run_command(caller, node, "import", "-", "--label", node.label, stdin=f"<graphml>{graph}</graphml>")
+
+
+def load_csv(caller, node):
+    path = node.world.folder / "sizes.csv"
+    path.write_text("size\n2\n")
+    statement = (
+        f"LOAD CSV WITH HEADERS FROM 'file:///{path.name}' AS row {match(node)} SET n.size = toInteger(row.size)"
+    )
+    script = path.with_suffix(".cypher")
+    script.write_text(statement)
+    run_command(caller, node, "query", str(script))
+
+
 class Door(NamedTuple):
     """`right` is the field of `Rule` that says whom it admits; None for nobody. Unless `is_exact`, it may refuse more
     of them, for reasons of its own."""
@@ -155,6 +181,7 @@ def tool(name, right, *, is_exact=True, **arguments):
     return Door(name, right, lambda caller, node: caller.call_tool(name, item=node.id, **arguments), is_exact)
 
 
+MEM0_PATHS = ("/v1/memories/{memory_id}/", "/memories/{memory_id}")
 DOORS = [
     Door("createFilm", "create", typed('create%(label)s(input: {key: "%(key)s"}) { __typename }')),
     Door("createFilms", "create", typed('create%(label)ss(input: [{key: "%(key)s"}]) { __typename }')),
@@ -186,6 +213,12 @@ DOORS = [
     Door("forget", "delete", forget_by_client_tool, is_exact=False),
     route("POST /api/forget", "delete", lambda node: {"user": "ann", "id": node.id}),
     route("POST /api/update", "update_text", lambda node: {"user": "ann", "id": node.id, "text": "x"}),
+    *(route(f"PUT {path}", "update_text", lambda _: {"text": "x"}) for path in MEM0_PATHS),
+    *(route(f"DELETE {path}", "delete", lambda _: None) for path in MEM0_PATHS),
+    route("PUT /v1/batch/", "update_text", lambda node: {"memories": [{"memory_id": node.id, "text": "x"}]}),
+    route("DELETE /v1/batch/", "delete", lambda node: {"memories": [{"memory_id": node.id}]}),
+    Door("memqlWrite", "create", import_graphml),
+    Door("memqlWrite", "update", load_csv),
 ]
 WITHOUT_NODES = {
     "They write items of the built-in kinds, or refuse all others": """
@@ -194,7 +227,7 @@ WITHOUT_NODES = {
         createGrant acceptGrant revokeGrant blockSharer unblockSharer
         record_events remember_task record_answer rate_answer pin
         /api/messages /api/answers /api/memories /api/pin /api/unpin /api/undo /api/documents
-        /v3/memories/add/ /v1/memories/ /memories /v1/memories/{memory_id}/ /memories/{memory_id} /v1/batch/""",
+        /v3/memories/add/ /v1/memories/ /memories""",
     "They only read": """
         search profile recent show query tasks analytics /api/context /api/search /api/changes /api/query
         /v3/memories/search/ /v2/memories/search/ /search /v3/memories/ /v2/memories/""",
@@ -208,7 +241,7 @@ WITHOUT_NODES = {
 
 
 @pytest.fixture(scope="module")
-def world(memql_server):
+def world(memql_server, tmp_path_factory):
     with open_tenant(memql_server, None) as db, open_http(db) as http:
         db.apply_typedefs(TYPES.replace("@node(", "@node(vectors: false, ").replace("@node ", "@node(vectors: false) "))
         db.execute("CREATE (:Shelf {key: 'top'})")
@@ -219,7 +252,8 @@ def world(memql_server):
         callers["owner"] = create_holder(db, http, "ann")
         callers["owner's agent"] = create_holder(db, http, "agent", "MEMBER", owners=["ann"], kind="AGENT")
         callers["service for owner"] = callers["service"].acting_for("ann")
-        yield SimpleNamespace(db=db, callers=callers, keys=map(str, itertools.count()))
+        folder = tmp_path_factory.mktemp("imports")
+        yield SimpleNamespace(db=db, callers=callers, folder=folder, keys=map(str, itertools.count()))
 
 
 def create_nodes(world, label, keys):
@@ -260,6 +294,38 @@ def test_door_admits_those_whom_the_rule_names(world, door):
     else:
         assert {label: roles & permitted[label] for label, roles in successful.items()} == successful
         assert any(successful.values()), "the door was used wrongly"
+
+
+def forget_in_chat(caller, conversation):
+    messages = [{"role": "user", "content": "Please forget what I said about my parcel."}]
+    caller.request("POST", "/api/messages", {"user": "ann", "conversation": conversation, "messages": messages})
+
+
+def forget_all_by_mem0(caller, conversation):
+    caller.request("DELETE", "/v1/memories/?user_id=ann")
+
+
+@pytest.mark.parametrize("forget", [forget_in_chat, forget_all_by_mem0])
+def test_forgetting_a_message_takes_no_derived_node_that_its_writer_may_not_delete(world, forget):
+    """Consolidation carries out a forget request with an administrator's rights, whoever has sent it."""
+    conversation = next(world.keys)
+    world.db.user("ann").conversation(conversation).append([{"role": "user", "content": "My parcel arrived soaked."}])
+    world.db.graphql(WAIT)
+    for label in RULES:
+        create_nodes(world, label, [conversation])
+    world.db.execute(
+        """MATCH (m:Memory), (n {key: $key}) WHERE m.text CONTAINS 'soaked' AND id(n) <> id(m) AND n.size = 1
+        CREATE (n)-[:DERIVED_FROM]->(m)""",
+        key=conversation,
+    )
+
+    for role in ("reader", "contributor", "stranger", "teammate", *sorted(OWNERS)):
+        forget(world.callers[role], conversation)
+    world.db.graphql(WAIT)
+
+    assert not world.db.user("ann").query("MATCH (m:Memory) WHERE m.text CONTAINS 'soaked' RETURN m")
+    remaining = {label for label in RULES if read_states(world, label, [conversation])}
+    assert remaining >= {label for label, rule in RULES.items() if rule.delete.isdisjoint(OWNERS)}
 
 
 def test_table_has_every_mutation_tool_and_route(world):
