@@ -109,6 +109,8 @@ class PropertyConstraint:
     """With a rule for `create`, the JSON of the value that anybody may give to a new node."""
     is_automatic: bool = False
     """Whether the API sets it with each update, so that it needs no right of its own."""
+    is_creation_time: bool = False
+    """Whether only the staff may give a new node another time than the present in it."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,6 +19,8 @@ from memql.syntax.printer import print_tree
 from memql.syntax.quoting import quote_member, quote_name
 from server.typedefs.definitions import ComputedField, FieldType, NodeType, TypeDefinitions
 
+CALLER = "caller"
+"""The parameter of an own query or mutation that has the ID of its principal."""
 COMPUTED_FIELD = "COMPUTED_FIELD"
 VALUE = "value"
 IDS = "_ids"

@@ -254,6 +254,7 @@ class TypeDefinitions:
         return tuple(self._constrain_property(type_, field) for field in type_.properties) if type_ else ()
 
     def _constrain_property(self, type_: PropertiesType, field: PropertyField) -> PropertyConstraint:
+        has_rule = isinstance(type_, NodeType) and type_.access != NO_RULE
         return PropertyConstraint(
             field=f"{type_.name}.{field.name}",
             name=field.property,
@@ -262,6 +263,7 @@ class TypeDefinitions:
             is_unique_in_tenant=field.is_unique_in_tenant,
             range=field.range,
             is_automatic="update" in field.timestamps,
+            is_creation_time=has_rule and "create" in field.timestamps,
             access=type_.find_field_rule(field) if isinstance(type_, NodeType) else NO_RULE,
             default=orjson.dumps(to_plain_json(field.default) if field.access.create else None).decode(),
         )

@@ -13,7 +13,7 @@ from memql.planner import operators
 from memql.syntax.parser import parse_statement
 from memql.types.expression_types import ANY, Type
 from memql.types.values import PROPERTY_TYPES
-from server.typedefs.computed import COMPUTED_FIELD, IDS, build_query, restate_problem
+from server.typedefs.computed import CALLER, COMPUTED_FIELD, IDS, build_query, restate_problem
 from server.typedefs.definitions import (
     SCALARS,
     ComputedField,
@@ -66,7 +66,7 @@ class ComputedFieldChecker:
         if problem := self._check_effects(field, compiled):
             yield problem
             return
-        yield from self._check_names(field, compiled)
+        yield from self._check_names(field, compiled, CALLER)
 
         names = [column.name for column in compiled.columns]
         if field.column in names:
@@ -78,6 +78,8 @@ class ComputedFieldChecker:
     def _check_effects(self, field: OwnField, compiled: CompiledQuery) -> Problem | None:
         if compiled.statement.prefix:
             return Problem(COMPUTED_FIELD, f"the query has {compiled.statement.prefix.upper()}", hint="remove that")
+        if any(argument.name == CALLER for argument in field.arguments):
+            return Problem(COMPUTED_FIELD, f"`${CALLER}` is the ID of whoever calls", hint="rename the argument")
         if compiled.writes and not field.is_mutation:
             return Problem(COMPUTED_FIELD, "the query writes", hint="move the field into `type Mutation`")
         if compiled.has_transactions:
@@ -102,7 +104,7 @@ class ComputedFieldChecker:
         for name in sorted({parameter.name for parameter in compiled.parameters} - names):
             hint = "add an argument of that name"
             if name in ("jwt", "auth"):
-                hint = "leave that out: a statement sees only what its caller sees, and new nodes are the caller's"
+                hint = "a statement sees only what its caller sees; in Query and Mutation, `$caller` is that one's ID"
             yield Problem(COMPUTED_FIELD, f"the query has the parameter `${name}`", hint=hint)
 
     def _check_column(self, field: ComputedField, compiled: CompiledQuery, index: int) -> Iterator[Problem]:

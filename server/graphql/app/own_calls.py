@@ -19,7 +19,7 @@ from server.auth.identity import FORBIDDEN
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context
 from server.graphql.types.errors import RefusalError
-from server.typedefs.computed import check_value, join_rows, restate_refusal
+from server.typedefs.computed import CALLER, check_value, join_rows, restate_refusal
 from server.typedefs.definitions import OwnField, TypeDefinitions
 
 T = TypeVar("T")
@@ -62,7 +62,7 @@ class OwnCall:
         is_past = options.as_of is not None or options.as_of_time is not None
 
         def read(builder: ResponseBuilder) -> T:
-            result = execute(builder.view, compiled, self.parameters, clock=tenant.clock, past=is_past)
+            result = execute(builder.view, compiled, self._bind_parameters(), clock=tenant.clock, past=is_past)
             if isinstance(result, Refusal):
                 raise RefusedError(restate_refusal(self.field.full_name, result))
             return build(builder, self._take_value(compiled, result.rows))
@@ -92,6 +92,9 @@ class OwnCall:
 
         return await self.context.read(read, options, stores, principal=self.reader)
 
+    def _bind_parameters(self) -> dict[str, Value]:
+        return {**self.parameters, CALLER: self.context.principal.id}
+
     def _prepare(self, tenant: Tenant) -> CompiledQuery:
         """Check the caller's right as it is now, whatever time is read, and compile the statement."""
         field = self.field
@@ -113,7 +116,7 @@ class OwnCall:
         compiled = self._prepare(tenant)
         request = QueryRequest(
             text=self.field.statement,
-            params=self.parameters,
+            params=self._bind_parameters(),
             principal=self.writer,
             options=ReadOptions(at_least=tenant.position),
             writes=True,

@@ -106,3 +106,23 @@ async def test_claim_of_a_token_makes_a_member(caller):
     for teams, count in (({"buyers"}, 1), (set(), 0)):
         hana = caller.acting_as(Principal("hana", is_end_user=True, claimed_teams=frozenset(teams)), ROLES[Role.USER])
         assert await TypedApi(hana.http).ask("{ costings { totalCount } }") == {"totalCount": count}
+
+
+async def test_user_can_neither_backdate_a_node_nor_sign_for_another(caller):
+    api = TypedApi(caller.http)
+    await api.apply("""
+        type Claim @node @access(read: STAFF) { at: DateTime! @timestamp(operations: [CREATE])  by: String }
+        type Mutation {
+            file(at: DateTime): Claim
+                @cypher(statement: "CREATE (c:Claim {at: coalesce($at, datetime()), by: $caller}) RETURN c")
+        }""")
+    ann = api.acting_for("ann", is_end_user=True)
+    assert await ann.ask("mutation { file { by } }") == {"by": "ann"}
+
+    for time in ("2001-01-01T00:00:00Z", "2001-01-01T00:00:00.123456789+01:00"):
+        backdating = f'mutation {{ file(at: "{time}") {{ by }} }}'
+        with pytest.raises(AssertionError, match="ACCESS_DENIED"):
+            await ann.ask(backdating)
+        assert await api.ask(backdating)
+    with pytest.raises(AssertionError, match="present"):
+        await ann.run("CREATE (:Claim {at: '2001-01-01T00:00:00Z'})")

@@ -5,6 +5,7 @@ indirectly: a merge, an accepted proposal, an undo.
 """
 
 from collections.abc import Sequence
+from datetime import datetime
 
 import orjson
 
@@ -20,9 +21,14 @@ from memql.catalog.access_rules import NO_RULE, AccessRule, Operation, is_team_o
 from memql.catalog.catalog import Catalog
 from memql.catalog.type_constraints import NodeConstraint
 from memql.errors import forbidden, invalid
+from memql.types.comparison import as_time
+from memql.types.temporal.datetimes import DateTime
+from memql.types.temporal.python_conversion import from_python
 from memql.types.values import FOREVER, is_identical, to_plain_json
 
 ACCESS_DENIED = "ACCESS_DENIED"
+_MAX_STATEMENT_NANOS = 60 * 10**9
+"""A statement reads the clock before its record is decided."""
 _OWN_ITEMS_HINT = "use the domain USER, or suggest the change with the mutation `propose`"
 _RELATION_HINT = "a relation belongs to the item at its start: let it start at one of yours, or use `propose`"
 
@@ -96,11 +102,25 @@ class _AccessChecker:
                 self._require(item, type_.access, "delete", type_.label)
             if not is_restored:
                 self._check_domain(item, type_)
+                self._check_creation_times(item, type_)
 
     def _check_new_fields(self, item: ItemState, type_: NodeConstraint) -> None:
         for field in type_.properties:
             if field.access.create and to_plain_json(item.properties.get(field.name)) != orjson.loads(field.default):
                 self._require(item, field.access, "create", field.field)
+
+    def _check_creation_times(self, item: ItemState, type_: NodeConstraint) -> None:
+        """Cypher sets a `@timestamp` itself, so a customer could move her ticket to the front of a queue."""
+        if self._principal.is_staff:
+            return
+        now = self._before.recorded_at * 1_000
+        for field in type_.properties:
+            time = as_time(item.properties.get(field.name)) if field.is_creation_time else None
+            if isinstance(time, datetime):
+                time = from_python(time)
+            if isinstance(time, DateTime) and abs(time.nanos - now) > _MAX_STATEMENT_NANOS:
+                message = f"only the staff may give `{field.field}` another time than the present"
+                raise RefusedError(forbidden(ACCESS_DENIED, message, "", "set it to `datetime()`"))
 
     def _check_domain(self, item: ItemState, type_: NodeConstraint) -> None:
         """Refuse a private copy of a shared type, which would pass for the organization's record, and a public one
@@ -131,6 +151,7 @@ class _AccessChecker:
                 self._require(new, type_.access, "create", type_.label)
                 self._check_new_fields(new, type_)
                 self._check_domain(new, type_)
+                self._check_creation_times(new, type_)
 
     def _check_changed_fields(self, item: ItemState, type_: NodeConstraint, names: set[str]) -> None:
         fields = {field.name: field for field in type_.properties}
