@@ -39,6 +39,8 @@ class Training(NamedTuple):
 
 
 _SHARED_INPUTS = ("training/*.py", "requirements.lock")
+_RUNNERS = ("training/check.py", "training/rebuild.py")
+"""They only start the trainings, so a new one doesn't outdate the others."""
 _SENTENCES = ("training/corpus/**/*.txt", "engine/text/labels/**/*")
 _MODELS = ("engine/embedding/*", "engine/text/annotation/*", "engine/text/labels/**/*")
 _SEARCH = ("engine/database/search/*", "engine/memory/context/**/*")
@@ -83,8 +85,8 @@ def list_files(patterns: Sequence[str]) -> list[Path]:
 
 
 def digest_inputs(training: Training) -> str:
-    digest = hashlib.sha256()
-    for path in list_files([*_SHARED_INPUTS, *training.inputs]):
+    digest = hashlib.sha256(training.command.encode())
+    for path in sorted(set(list_files([*_SHARED_INPUTS, *training.inputs])) - set(list_files(_RUNNERS))):
         digest.update(path.relative_to(ROOT).as_posix().encode() + hashlib.sha256(path.read_bytes()).digest())
     return digest.hexdigest()[:16]
 
