@@ -7,10 +7,13 @@ from typing import Literal
 
 @dataclass(frozen=True, slots=True)
 class ShownProperty:
-    """A property that contexts show, under the name of its field."""
+    """A property that contexts show, under the name of its field. `choices` are the values of an enum."""
 
     field: str
     name: str
+    type_name: str = "String"
+    is_list: bool = False
+    choices: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +39,15 @@ class NodeDisplay:
     is_described: bool = False
     properties: tuple[ShownProperty, ...] = ()
     relations: tuple[ShownRelation, ...] = ()
+    description: str = ""
+    keys: tuple[ShownProperty, ...] = ()
+    """The unique properties by which a request may name a node."""
+    is_private: bool = False
+    """Whether each node belongs to a user."""
+    user_property: str = ""
+    """It has the ID of the user for whom a node stands."""
+    time_property: str = ""
+    """It says which nodes are the latest. Without one, those are the last that were created."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -85,6 +85,8 @@ class PropertyField(Field):
     access: AccessRule = NO_RULE
     timestamps: tuple[Literal["create", "update"], ...] = ()
     """The operations of the API that set it to the present time."""
+    is_user: bool = False
+    """Whether a node stands for the user whose ID it has in this property."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -191,6 +193,10 @@ class NodeType(PropertiesType):
     @property
     def names(self) -> list[PropertyField]:
         return [each for each in self.properties if each.is_name]
+
+    @property
+    def user_field(self) -> PropertyField | None:
+        return next((field for field in self.properties if field.is_user), None)
 
 
 @dataclass(frozen=True, slots=True, eq=False)

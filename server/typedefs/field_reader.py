@@ -36,7 +36,7 @@ from server.typedefs.directives import ALTERNATIVES, Directives, has_directive, 
 from server.typedefs.source_reader import SourceReader
 from server.typedefs.statements import name_column, rename_labels
 
-_PROPERTY_DIRECTIVES = ("alias", "default", "id", "unique", "name", "range", "access", "timestamp")
+_PROPERTY_DIRECTIVES = ("alias", "default", "id", "unique", "name", "range", "access", "timestamp", "user")
 _CALL_ARGUMENTS = ("call", "team")
 BUILT_IN_TOOLS = frozenset(
     "search profile recent show query tasks analytics record_events remember remember_task record_answer rate_answer "
@@ -105,7 +105,11 @@ class FieldReader(SourceReader):
             range=Range(bounds.get("min"), bounds.get("max")),
             access=self._read_rule(node, directives, access_rules.FIELD_ARGUMENTS),
             timestamps=self._read_timestamps(node, type_, directives),
+            is_user="user" in directives,
         )
+        if field.is_user and not (is_unique and type_.name in ("String", "ID") and not is_generated):
+            hint = "write it as `login: String @unique @user`"
+            self._add_problem("`@user` marks a key that has the ID of a user", self._span(node), hint)
         if "range" in directives:
             self._add_mistakes(access_rules.check_range(field))
         return field

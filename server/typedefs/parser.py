@@ -270,6 +270,9 @@ class _Parser(FieldReader):
             if field.property in ACCESS_PROPERTIES and node.name.value in self._node_names:
                 hint = f'read it as `_{field.property}`, or store yours with `@alias(property: "{field.property}Name")`'
                 self._add_problem(f"the property `{field.property}` decides who sees a node", field.span, hint)
+        user_fields = [field for field in by_property.values() if field.is_user]
+        for field in user_fields[1:] if node.name.value in self._node_names else user_fields:
+            self._add_problem("`@user` is for one field of a type with `@node`", field.span, "remove it here")
         if not node.fields:
             self._add_problem(f"`{node.name.value}` has no fields", self._span(node), "add some")
         return tuple(by_property.values())

@@ -59,7 +59,23 @@ def _build_display(types: TypeDefinitions, node: NodeType) -> NodeDisplay:
         is_described=node.context is not None,
         properties=_show_properties(types, node, (field for field in node.properties if field is not caption)),
         relations=tuple(_show_relation(types, field) for field in node.relations if _is_offered(types, node, field)),
+        description=node.description or "",
+        keys=tuple(_show_property(types, key) for key in node.keys if _may_name_by(node, key)),
+        is_private=node.is_private,
+        user_property=node.user_field.property if node.user_field else "",
+        time_property=_find_time_property(node),
     )
+
+
+def _may_name_by(node: NodeType, key: PropertyField) -> bool:
+    listed = node.context.fields if node.context else None
+    return key.type.name in ("String", "ID", "Int", "BigInt") and (listed is None or key.name in listed)
+
+
+def _find_time_property(node: NodeType) -> str:
+    """Return the first date or time that isn't that of the last update."""
+    times = (field for field in node.properties if field.type.name in ("Date", "DateTime", "LocalDateTime"))
+    return next((field.property for field in times if not field.type.is_list and "update" not in field.timestamps), "")
 
 
 def _find_caption(node: NodeType) -> PropertyField | None:
@@ -86,7 +102,12 @@ def _show_relation(types: TypeDefinitions, field: RelationField) -> ShownRelatio
 def _show_properties(
     types: TypeDefinitions, type_: PropertiesType, fields: Iterable[PropertyField]
 ) -> tuple[ShownProperty, ...]:
-    return tuple(ShownProperty(field.name, field.property) for field in fields if _is_offered(types, type_, field))
+    return tuple(_show_property(types, field) for field in fields if _is_offered(types, type_, field))
+
+
+def _show_property(types: TypeDefinitions, field: PropertyField) -> ShownProperty:
+    choices = types.constrain_value(field.type).choices
+    return ShownProperty(field.name, field.property, field.type.name, field.type.is_list, choices)
 
 
 def _is_offered(types: TypeDefinitions, type_: PropertiesType, field: Field) -> bool:
