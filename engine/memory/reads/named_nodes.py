@@ -25,6 +25,18 @@ class NamedNode(NamedTuple):
     is_certain: bool
 
 
+class NodeMention(NamedTuple):
+    """Some characters of a composed text, and the `probability` that they name one of `count` nodes. `nodes` are the
+    best of those. `is_whole`: the name isn't shortened."""
+
+    start: int
+    end: int
+    nodes: tuple[NamedNode, ...]
+    count: int  # type: ignore[assignment]
+    probability: float
+    is_whole: bool
+
+
 class _Match(NamedTuple):
     length: int
     name: NodeName
@@ -58,6 +70,26 @@ class NodeFinder:
             if node and (node.is_certain or node.root not in nodes):
                 nodes[node.root] = node
         return list(nodes.values())
+
+    def find_mentions(
+        self, text: str, owners: Sequence[str], recorded: int = 0, earlier: Sequence[str] = ()
+    ) -> list[NodeMention]:
+        """Return the places where a text may name nodes, also doubtful ones. `earlier` are the turns before it."""
+        naming = NamingText(text, self._is_in_dictionary)
+        audiences = [*owners[:1], ORGANIZATION, *owners[1:]]
+        keys = [word.key for word in naming.words]
+        end = 0
+        mentions = []
+        for first in range(len(keys)):
+            if first < end or not (matches := list(self._match(naming, keys, first, audiences, recorded))):
+                continue
+            end = first + max(match.length for match in matches)
+            longest = self._remove_copies([match for match in matches if first + match.length == end])
+            nodes = tuple({match.node.root: match.node for match in longest}.values())
+            probability = 0.9 if any(node.is_certain for node in nodes) else 0.3
+            span = naming.words[first].start, naming.words[end - 1].end
+            mentions.append(NodeMention(*span, nodes[:20], len(nodes), probability, is_whole=True))
+        return mentions
 
     def _remove_copies(self, matches: list[_Match]) -> list[_Match]:
         """A private node of a shared type never takes the name of the organization's record."""
