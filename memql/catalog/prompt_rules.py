@@ -7,13 +7,12 @@ from typing import Literal
 
 @dataclass(frozen=True, slots=True)
 class ShownProperty:
-    """A property that contexts show, under the name of its field. `choices` are the values of an enum."""
+    """A property that contexts show, under the name of its field."""
 
     field: str
     name: str
     type_name: str = "String"
     is_list: bool = False
-    choices: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +47,12 @@ class NodeDisplay:
     """It has the ID of the user for whom a node stands."""
     time_property: str = ""
     """It says which nodes are the latest. Without one, those are the last that were created."""
+    has_name: bool = False
+    """Whether the caption is a name, and not just a key."""
+
+    @property
+    def has_texts(self) -> bool:
+        return any(field.type_name == "String" and not field.is_list for field in self.properties)
 
 
 @dataclass(frozen=True, slots=True)

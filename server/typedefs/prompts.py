@@ -11,6 +11,8 @@ from memql.errors import Refusal
 from server.typedefs.definitions import Field, NodeType, PropertiesType, PropertyField, RelationField, TypeDefinitions
 from server.typedefs.parser import parse_typedefs
 
+_USUAL_NAMES = ("name", "title")
+
 
 def read_prompt_rules(text: str) -> PromptRules:
     """Return the rules of the file that a tenant has applied."""
@@ -60,10 +62,11 @@ def _build_display(types: TypeDefinitions, node: NodeType) -> NodeDisplay:
         properties=_show_properties(types, node, (field for field in node.properties if field is not caption)),
         relations=tuple(_show_relation(types, field) for field in node.relations if _is_offered(types, node, field)),
         description=node.description or "",
-        keys=tuple(_show_property(types, key) for key in node.keys if _may_name_by(node, key)),
+        keys=tuple(_show_property(key) for key in node.keys if _may_name_by(node, key)),
         is_private=node.is_private,
         user_property=node.user_field.property if node.user_field else "",
         time_property=_find_time_property(node),
+        has_name=caption is not None and (caption.is_name or caption.name in _USUAL_NAMES),
     )
 
 
@@ -82,7 +85,7 @@ def _find_caption(node: NodeType) -> PropertyField | None:
     """Return the field that stands for a node in a context: a name, or else a key that people have chosen. A key may
     be an address or the number of an account, so a type that lists its fields has to list it."""
     listed = node.context.fields if node.context else None
-    usual_names = (field for field in node.properties if field.name in ("name", "title"))
+    usual_names = (field for field in node.properties if field.name in _USUAL_NAMES)
     keys = (key for key in node.keys if not key.is_generated and (listed is None or key.name in listed))
     return next((field for field in (*node.names, *usual_names, *keys) if not field.type.is_list), None)
 
@@ -102,12 +105,11 @@ def _show_relation(types: TypeDefinitions, field: RelationField) -> ShownRelatio
 def _show_properties(
     types: TypeDefinitions, type_: PropertiesType, fields: Iterable[PropertyField]
 ) -> tuple[ShownProperty, ...]:
-    return tuple(_show_property(types, field) for field in fields if _is_offered(types, type_, field))
+    return tuple(_show_property(field) for field in fields if _is_offered(types, type_, field))
 
 
-def _show_property(types: TypeDefinitions, field: PropertyField) -> ShownProperty:
-    choices = types.constrain_value(field.type).choices
-    return ShownProperty(field.name, field.property, field.type.name, field.type.is_list, choices)
+def _show_property(field: PropertyField) -> ShownProperty:
+    return ShownProperty(field.name, field.property, field.type.name, field.type.is_list)
 
 
 def _is_offered(types: TypeDefinitions, type_: PropertiesType, field: Field) -> bool:

@@ -5,7 +5,7 @@ hits of the search
   → need               how many of them the request may get            memory_need
   → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/
-  → nodes              the typed nodes that request or matches name    state/named_nodes, state/node_lines
+  → nodes              the typed nodes that the request is about       records/
   → noted items        the facts and plans of a language model         noted_items
   → portrait           work, home, household and present tastes        portrait, session_start
   → later statements   what the owner said later about the same        later_statements, changes

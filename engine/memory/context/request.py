@@ -50,6 +50,7 @@ class Request:
     """Whether typed nodes are described. Like the profile, they are outside of any filter."""
     read_alone: Callable[[str], Annotation | None] = lambda text: None
     """Returns what the reader makes of a text without its conversation."""
+    recent_turns: Sequence[str] = ()
 
     @cached_property
     def terms(self) -> frozenset[str]:

@@ -19,12 +19,12 @@ from engine.memory.context.omissions import Omission
 from engine.memory.context.pinned_lines import PinnedLine, Priority, describe_fact, find_pinned_lines, rank_lines
 from engine.memory.context.portrait import Portrait
 from engine.memory.context.profile_facts import ProfileStatement, find_profile_statements
+from engine.memory.context.records.records import Records
 from engine.memory.context.relative_dates import select_dated
 from engine.memory.context.request import Request
 from engine.memory.context.selection import Selection
 from engine.memory.context.session_start import add_decisions, add_last_session
 from engine.memory.context.state import answers
-from engine.memory.context.state.named_nodes import NamedNodes
 from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state.thread_lines import add_thread
 from engine.memory.context.statements.own_statements import OwnStatements
@@ -81,11 +81,10 @@ class Sources:
         self.draft.prepare([each.message for each in (*likely, *(line.sentences[0] for line in self.pinned))])
         self._nodes = None
         self.lacks_nodes = False
-        """Whether no node is described only because their names are still being read."""
-        has_nodes = view.prompt_rules.displays and view.catalog.types.name_properties
-        if has_nodes and request.wants_nodes and not request.is_overview:
+        """Whether nodes may be missing because their names are still being read."""
+        if view.prompt_rules.displays and request.wants_nodes and not request.is_overview:
             table = view.node_names.update(view.catalog, view.index, view.scope.count)
-            self._nodes = table and NamedNodes(corpus, table, request, self.candidates, self.draft)
+            self._nodes = Records(corpus, table, request, self.draft)
             self.lacks_nodes = table is None
 
     def add_first_pins(self) -> None:
@@ -151,7 +150,7 @@ class Sources:
 
     def add_mentioned_nodes(self) -> None:
         if self._nodes:
-            self._nodes.add_mentioned(self.selection)
+            self._nodes.add_mentioned(self.candidates, self.selection)
 
     def add_tastes(self) -> None:
         self._is_answered |= self._portrait.add_tastes(self.selection)

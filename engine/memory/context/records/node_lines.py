@@ -30,10 +30,13 @@ from memql.syntax import quoting
 from memql.types.graph_values import entity_property
 from memql.types.values import to_plain_json
 
-_HEADING = f"Records{NOT_THE_USERS}"
+HEADING = f"Records{NOT_THE_USERS}"
 _MAX_PROPERTIES, _MAX_RELATIONS, _MAX_NEIGHBOURS, _MAX_MEMBERS = 8, 6, 3, 5
 _MAX_ASKED_NEIGHBOURS, _MAX_NEIGHBOUR_PROPERTIES = 10, 3
 _MAX_CHARACTERS, _MAX_ASKED_CHARACTERS = 80, 300
+_MAX_SHORT_CHARACTERS = 40
+_MAX_WHOLE_NEIGHBOURS = 6
+"""A relation with no more neighbours is shown whole, if there is room."""
 _CLEANED_CHARACTERS = 8_000
 """A text is cut only after it is cleaned, since half of a secret wouldn't be recognized."""
 _STEM_LETTERS = 5
@@ -86,7 +89,9 @@ class NodeWriter:
         asked_properties = self._format_properties(
             node, display, [*filter(self._is_asked, display.properties)], _MAX_PROPERTIES
         )
-        forms = [(properties, rows[:count]) for count in range(len(rows), len(asked) - 1, -1)]
+        cut_rows = [row if row.is_asked else replace(row, neighbours=row.neighbours[:_MAX_NEIGHBOURS]) for row in rows]
+        forms = [(properties, rows)]
+        forms += [(properties, cut_rows[:count]) for count in range(len(rows), len(asked) - 1, -1)]
         forms += [(asked_properties, asked)]
         forms += [(asked_properties, [replace(row, neighbours=row.neighbours[:1]) for row in asked])]
         lines = [self._create_line(node, display, *form) for form in forms if any(form)]
@@ -100,19 +105,43 @@ class NodeWriter:
         ]
         return lines, further
 
+    def write_member(self, node: ItemState, display: NodeDisplay) -> list[StateLine]:
+        """Return the line of a member of a list in three ever shorter forms. Its long relations are left out."""
+        rows = []
+        for field in sorted(display.relations, key=lambda field: not self._is_asked(field))[:_MAX_RELATIONS]:
+            steps = self._follow(node, field)
+            count = len(steps.rows)
+            is_asked = self._is_asked(field)
+            if count and (is_asked or display.is_private or count <= _MAX_WHOLE_NEIGHBOURS):
+                shown = steps if count <= _MAX_WHOLE_NEIGHBOURS else self._select(steps, _MAX_NEIGHBOURS)
+                rows.append(_Row(field.field, list(self._read_neighbours(field, shown, False)), count, is_asked))
+
+        properties = self._format_properties(node, display, display.properties, _MAX_PROPERTIES)
+        short_fields = [
+            field
+            for field in display.properties
+            if self._is_asked(field) or len(str(node.properties.get(field.name))) <= _MAX_SHORT_CHARACTERS
+        ]
+        short_properties = self._format_properties(node, display, short_fields, _MAX_PROPERTIES)
+        # An order says nothing without what was ordered.
+        needed_rows = [row for row in rows if row.is_asked or not display.has_name]
+        forms = [(properties, rows), (short_properties, rows), (short_properties, needed_rows)]
+        return [self._create_line(node, display, *form) for form in forms]
+
     def _create_line(self, node: ItemState, display: NodeDisplay, properties: str, rows: Sequence[_Row]) -> StateLine:
         head = f"{display.title} {self._format_caption(node, display)}".rstrip() + (properties and f": {properties}")
         items = {each.root: each for each in (node, *(it.item for row in rows for it in row.neighbours))}
         types = "|".join(dict.fromkeys(quoting.quote_name(each.type) for each in display.relations))
         query = f"MATCH (n:{quoting.quote_name(display.label)}) WHERE id(n) = {quoting.quote_string(node.id)} "
         query += f"OPTIONAL MATCH (n)-[r:{types}]-(other) RETURN n, r, other" if types else "RETURN n"
-        return StateLine([head, *(row.text for row in rows)], [*items.values()], query, _HEADING, is_of_node=True)
+        return StateLine([head, *(row.text for row in rows)], [*items.values()], query, HEADING, is_of_node=True)
 
     def _find_rows(self, node: ItemState, display: NodeDisplay) -> Iterator[_Row]:
         for field in display.relations:
             steps, is_asked = self._follow(node, field), self._is_asked(field)
             if count := len(steps.rows):
-                shown = self._select(steps, _MAX_ASKED_NEIGHBOURS if is_asked else _MAX_NEIGHBOURS)
+                is_long = is_asked or count <= _MAX_WHOLE_NEIGHBOURS
+                shown = self._select(steps, _MAX_ASKED_NEIGHBOURS if is_long else _MAX_NEIGHBOURS)
                 yield _Row(field.field, list(self._read_neighbours(field, shown, count == 1)), count, is_asked)
 
     def _follow(self, node: ItemState, field: ShownRelation) -> RelationSteps:
@@ -202,6 +231,10 @@ class NodeWriter:
 
 
 _find_field_stems = lru_cache(maxsize=4_096)(find_stems)
+
+
+def format_name(value: object) -> str:
+    return _format_value(value, _MAX_CHARACTERS)
 
 
 def _format_value(value: Any, max_characters: int) -> str:

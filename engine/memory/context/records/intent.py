@@ -1,0 +1,58 @@
+"""Classify what a request wants of an application's records. `./run train records` fits the weights."""
+
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+from engine.text.labels.classifier import WORDS_ALONE, Classifier, Vector, Weights
+
+WEIGHTS_FOLDER = Path(__file__).with_name("weights")
+LIKELY = 0.5
+
+
+class Intent(NamedTuple):
+    """Probabilities. The last six are sorts of a user's records. The name and description of a type have these too,
+    which is how "Where is my parcel?" finds an `Order`."""
+
+    catalog: float
+    """It asks for things that the application has, or about one."""
+    advice: float
+    """It asks for a recommendation, which may have nothing to do with the application."""
+    several: float
+    own: float
+    purchase: float
+    case: float
+    booking: float
+    loan: float
+    payment: float
+    account: float
+
+    @property
+    def lookup(self) -> float:
+        return min(self.catalog + self.advice, 1)
+
+    @property
+    def sorts(self) -> tuple[float, ...]:
+        return self.purchase, self.case, self.booking, self.loan, self.payment, self.account
+
+
+def classify_intent(text: str, model: str, vector: Vector | None) -> Intent:
+    """Classify a text by its words, and by its vector if there are weights for that embedding model."""
+    if vector is None or model not in _list_models():
+        model = WORDS_ALONE
+        vector = None
+    return Intent(*_load_classifier(model).predict(text, vector).tolist())
+
+
+def locate_weights(model: str) -> Path:
+    return WEIGHTS_FOLDER / f"intent-{model}.npz"
+
+
+@cache
+def _list_models() -> set[str]:
+    return {path.stem.removeprefix("intent-") for path in WEIGHTS_FOLDER.glob("*.npz")} - {WORDS_ALONE}
+
+
+@cache
+def _load_classifier(model: str) -> Classifier:
+    return Classifier(Weights.read(locate_weights(model)), Intent._fields)

@@ -1,0 +1,57 @@
+"""Narrow a list by the bounds in a request, such as "under $50" or "after 2010"."""
+
+import math
+import re
+
+import numpy as np
+
+from engine.database.projections.columns.visibility import Numbers
+from engine.memory.context.records.lookup import Lookup, find_identifier_terms
+from engine.text.english.records import BOUND
+from memql.catalog.prompt_rules import NodeDisplay, ShownProperty
+
+_MAX_NODES = 20_000
+"""A longer list isn't narrowed, which its heading shows."""
+_MAX_BOUNDS = 2
+_SAMPLE_SIZE = 30
+_MAX_DISTANCE = 3
+"""A field is meant only if the logarithm of its typical value is so near to that of the bound."""
+
+
+def filter_by_numbers(lookup: Lookup, display: NodeDisplay, versions: Numbers) -> tuple[Numbers, list[str]]:
+    """Return the nodes within the bounds, and these as texts. A bound that no node meets is left out."""
+    conditions = []
+    for bound in list(BOUND.finditer(lookup.text))[:_MAX_BOUNDS] if len(versions) <= _MAX_NODES else ():
+        if field := _choose_field(lookup, display, versions, bound):
+            values = _read_numbers(lookup, display, field, versions)
+            is_within = values <= _parse_number(bound) if bound["upper"] else values >= _parse_number(bound)
+            if is_within.any():
+                versions = versions[is_within]
+                conditions.append(f"{field.field} {'at most' if bound['upper'] else 'at least'} {bound['number']}")
+    return versions, conditions
+
+
+def _choose_field(
+    lookup: Lookup, display: NodeDisplay, versions: Numbers, bound: re.Match[str]
+) -> ShownProperty | None:
+    """Return the field whose values are nearest to a bound. Named ones go first, and then measures before counts."""
+    distances = {}
+    for field in display.properties:
+        if field.type_name not in ("Int", "BigInt", "Float") or field.is_list or field in display.keys:
+            continue
+        values = _read_numbers(lookup, display, field, versions[:_SAMPLE_SIZE])
+        if not np.isnan(values).all():
+            distance = abs(math.log1p(abs(np.nanmedian(values))) - math.log1p(_parse_number(bound)))
+            is_named = not lookup.request.terms.isdisjoint(find_identifier_terms(field.field))
+            distances[field] = distance + 1.5 * (field.type_name != "Float") - 2 * is_named
+    fields = [field for field, distance in distances.items() if distance <= _MAX_DISTANCE]
+    return min(fields, key=distances.__getitem__, default=None)
+
+
+def _read_numbers(lookup: Lookup, display: NodeDisplay, field: ShownProperty, versions: Numbers) -> np.ndarray:
+    values = lookup.read_property(display, field.name, versions)
+    return np.array([value if isinstance(value, int | float) else np.nan for value in values], np.float64)
+
+
+def _parse_number(bound: re.Match[str]) -> float:
+    return float(bound["number"].replace(",", ""))

@@ -1,0 +1,120 @@
+"""Find the user's own nodes of the types that a request asks for: "Where is my parcel?"."""
+
+from collections.abc import Iterator
+
+import numpy as np
+
+from engine.database.projections.columns.visibility import Numbers
+from engine.memory.context.records.intent import LIKELY, classify_intent
+from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, RecordList, describe_type
+from engine.memory.reads.user_fields import find_user_fields
+from memql.catalog.prompt_rules import NodeDisplay
+from memql.types.comparison import as_time, sort_key
+
+_MIN_INTENT = 0.1
+"""Below it, not even the name of a type makes a request one for own records."""
+_MIN_FIT = 0.25
+_SHARE_OF_BEST = 0.6
+_SIMILAR_TYPE = 0.4
+_MAX_COMPARED = 1_000
+"""Of more nodes, only the latest are compared with the words of the request."""
+
+
+def find_own_records(lookup: Lookup) -> Iterator[RecordList]:
+    if lookup.intent.own < _MIN_INTENT:
+        return
+    fits = _measure_fits(lookup)
+    lists = [
+        (fit, records)
+        for fit, display in zip(fits, lookup.displays, strict=True)
+        if fit >= _MIN_FIT
+        for records in _list_nodes(lookup, display)
+    ]
+    lists.sort(key=lambda pair: -pair[0])
+    yield from (records for fit, records in lists if fit >= _SHARE_OF_BEST * lists[0][0])
+
+
+def _measure_fits(lookup: Lookup) -> list[float]:
+    """Return how much the request asks for the user's nodes of each type: by its name, its sort or its description."""
+    intent = lookup.intent
+    query = lookup.corpus.query
+    texts = list(map(describe_type, lookup.displays))
+    vectors = lookup.embed_types(texts)
+
+    fits = []
+    for index, display in enumerate(lookup.displays):
+        vector = None if vectors is None else vectors[index]
+        sorts = classify_intent(texts[index], query.model, vector).sorts
+        # The sorts compete: a request for own records is about one of them, even if none is certain.
+        fit = float(np.dot(intent.sorts, sorts)) / max(sum(intent.sorts), LIKELY) * min(1, intent.own / LIKELY) ** 2
+        if display in lookup.named_types:
+            fit += intent.own
+        elif vector is not None and query.vector is not None:
+            similarity = lookup.corpus.calibration.convert_matches(vector @ query.vector)
+            fit += intent.own / 2 * bool(similarity >= _SIMILAR_TYPE)
+        fits.append(fit)
+    return fits
+
+
+def _list_nodes(lookup: Lookup, display: NodeDisplay) -> Iterator[RecordList]:
+    """Yield the node that is the user, or those that they own, or those to which their node leads."""
+    scope = lookup.view.scope
+    if display.user_property:
+        if versions := _find_user_nodes(lookup, display):
+            yield RecordList(display, versions, len(versions), "that is the user")
+        return
+
+    if lookup.is_by_users(display):
+        masks = {"of the user": lookup.find_own_nodes(display)}
+    else:
+        paths = [path for path in lookup.list_paths(display) if path.origin.user_property]
+        masks = {
+            f"related to the user by {path.type}": lookup.follow(path, _find_user_nodes(lookup, path.origin))
+            for path in paths
+        }
+    for selection, mask in masks.items():
+        if len(nodes := scope.list_versions(mask)):
+            yield _select_latest(lookup, display, nodes, selection)
+
+
+def _find_user_nodes(lookup: Lookup, display: NodeDisplay) -> list[int]:
+    """Another user's node isn't this one, whatever they have written into it."""
+    view = lookup.view
+    principal = view.scope.principal
+    return [
+        node.dense
+        for node in view.items(lookup.find_by_key(display, display.user_property, principal.id))
+        if principal.owns(node.owner) or display.user_property not in find_user_fields(view, node)
+    ]
+
+
+def _select_latest(lookup: Lookup, display: NodeDisplay, versions: Numbers, selection: str) -> RecordList:
+    """Return the latest nodes, and older ones that have words of the request: "When did I buy the kettle?"."""
+    versions = versions[np.argsort(-lookup.view.scope.columns.column("root")[versions])]
+    if display.time_property:
+        times = lookup.read_property(display, display.time_property, versions)
+        keys = [(time is not None, sort_key(as_time(time))) for time in times]
+        versions = versions[sorted(range(len(keys)), key=keys.__getitem__, reverse=True)]
+    if len(versions) <= MAX_LISTED:
+        return RecordList(display, versions.tolist(), len(versions), f"{selection}, the latest first")
+
+    scores = _score_words(lookup, display, versions[:_MAX_COMPARED])
+    scores[0] = np.inf
+    chosen = np.sort(np.argsort(-scores, kind="stable")[:SAMPLE_SIZE])
+    order = "the latest first" if chosen[-1] < SAMPLE_SIZE else "the latest and then those that match the request"
+    return RecordList(display, versions[chosen].tolist(), len(versions), f"{selection}, {order}")
+
+
+def _score_words(lookup: Lookup, display: NodeDisplay, versions: Numbers) -> np.ndarray:
+    """Return how well each node, or one of its neighbours, matches the words of the request."""
+    view = lookup.view
+    words = lookup.corpus.words
+    roots = view.scope.columns.column("root")[versions]
+    order = np.argsort(roots)
+    scores = words.scores(versions).copy()
+    for field in display.relations:
+        steps = view.expand(roots, field.direction, [field.type])
+        steps = steps.take(np.arange(min(len(steps.rows), MAX_LISTED * _MAX_COMPARED)))
+        rows = order[np.searchsorted(roots, steps.origins, sorter=order)]
+        np.maximum.at(scores, rows, words.scores(view.scope.visible_versions(steps.ends)))
+    return scores

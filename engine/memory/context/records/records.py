@@ -1,0 +1,107 @@
+"""Add the lines of typed nodes to a draft: those that the request is about, and those that its best matches name.
+
+Records, not the user's words: 5 of 13 of the type Film with the words “Star Wars”
+[S1] Film “Star Wars: The Last Jedi”: year 2017
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from engine.database.read.node_names import NameTable
+from engine.memory.context.candidates import Candidate
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.draft import Draft
+from engine.memory.context.omissions import find_omission
+from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, RecordList
+from engine.memory.context.records.mentioned import MentionFinder
+from engine.memory.context.records.node_lines import HEADING, NodeWriter, find_stems
+from engine.memory.context.records.requested import find_requested
+from engine.memory.context.request import Request
+from engine.memory.context.selection import Selection
+from engine.memory.reads.named_nodes import NodeFinder
+from engine.model.state import ItemState
+from memql.catalog.prompt_rules import NodeDisplay
+
+_MAX_SINGLE_LINES = 4
+
+
+class Records:
+    """Without a `table`, no node is found by its name."""
+
+    def __init__(self, corpus: Corpus, table: NameTable | None, request: Request, draft: Draft) -> None:
+        self._corpus = corpus
+        self._view = corpus.view
+        self._request = request
+        self._draft = draft
+        self._finder = table and NodeFinder(corpus.view, table)
+        self._named_roots: set[int] = set()
+        self._described_roots: set[int] = set()
+        self._single_count = 0
+        self._writer = NodeWriter(corpus, find_stems(request.excerpt), self._named_roots)
+
+        self._requested = find_requested(Lookup(corpus, request), self._finder, self._writer)
+        self._missing = self._requested
+        named = self._view.items(records.versions[0] for records in self._requested if records.is_named)
+        self._named_roots.update(node.root for node in named)
+
+    def add_requested(self) -> None:
+        """Add those that fit. A later call goes on with the others."""
+        self._missing = [records for records in self._missing if not self._add_records(records)]
+
+    def add_mentioned(self, candidates: Sequence[Candidate], selection: Selection) -> None:
+        """Add the sentences whose nodes bear on the request, each with its node. Beside a list, a model would take
+        these for further members."""
+        if not self._finder or not all(records.is_named for records in self._requested):
+            return
+        finder = MentionFinder(self._corpus, self._request, self._finder, self._writer, candidates)
+        mentions = finder.find({records.display.label for records in self._requested})
+        self._named_roots.update(mention.node.root for mention in mentions)
+
+        for sentence, node, _ in mentions:
+            if not self._has_room(node.root) or find_omission(self._corpus, self._request, sentence):
+                continue
+            if selection.add_sentence(sentence):
+                display = self._view.prompt_rules.displays[node.label]
+                self._add_node(self._view.items([node.dense])[0], display, sentence.message.item.root)
+
+    def _add_records(self, records: RecordList) -> bool:
+        """Add as many nodes of a list as fit, and rather all briefly than some at length."""
+        nodes = self._view.items(records.versions[: MAX_LISTED if records.count <= MAX_LISTED else SAMPLE_SIZE])
+        if records.is_named:
+            return self._add_node(nodes[0], records.display)
+
+        forms = list(zip(*(self._writer.write_member(node, records.display) for node in nodes), strict=True))
+        for count in range(len(nodes), 0, -1):
+            heading = _format_heading(records, count)
+            for lines in forms:
+                if self._draft.add_state([replace(line, heading=heading) for line in lines[:count]], self._draft.limit):
+                    self._described_roots.update(node.root for node in nodes[:count])
+                    return True
+        return False
+
+    def _add_node(self, node: ItemState, display: NodeDisplay, origin: int = 0, *, follows: bool = True) -> bool:
+        """Add the longest form of a node's line that fits, and then those of the neighbours that lead to the answer."""
+        if not self._has_room(node.root):
+            return False
+        lines, further = self._writer.write(node, display)
+        if not any(self._draft.add_state([replace(line, origin=origin)], self._draft.limit) for line in lines):
+            return False
+
+        self._described_roots.add(node.root)
+        self._single_count += 1
+        for neighbour in further if follows else ():
+            self._add_node(neighbour.item, neighbour.display, node.root, follows=False)
+        return True
+
+    def _has_room(self, root: int) -> bool:
+        return root not in self._described_roots and self._single_count < _MAX_SINGLE_LINES
+
+
+def _format_heading(records: RecordList, shown_count: int) -> str:
+    if not records.is_counted:
+        share = f"{shown_count} of at least {records.count:,}"
+    elif shown_count < records.count:
+        share = f"only {shown_count} of {records.count:,}"
+    else:
+        share = f"all {records.count}" if records.count > 1 else "the only one"
+    return f"{HEADING}: {share} of the type {records.display.title} {records.selection}".rstrip()

@@ -1,0 +1,80 @@
+"""Find the words of a request that say which records it means: "tents" in "Which tents do you sell?".
+
+A logistic regression scores each word by its neighbours and by how common it is. `./run train records` fits it.
+"""
+
+import math
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from functools import cache
+from typing import NamedTuple
+
+import orjson
+
+from engine.memory.context.records.intent import LIKELY, WEIGHTS_FOLDER
+
+WORD_WEIGHTS_PATH = WEIGHTS_FOLDER / "search-words.json"
+TOKEN = re.compile(r"\w+(?:['’]\w+)?|[.,?!:$€£#]")
+_MAX_WORDS = 10
+_COMMON_ZIPF = 4.8
+"""A rarer neighbour counts only by its frequency, so that the weights hold for any catalog."""
+
+
+class SearchWord(NamedTuple):
+    text: str
+    start: int
+    probability: float
+
+
+def find_search_words(text: str) -> list[SearchWord]:
+    """Return the most likely ones in the order of the text."""
+    tokens = list(TOKEN.finditer(text))
+    weights = _load_weights()
+    words = []
+    for token, features in zip(tokens, list_features([token[0] for token in tokens]), strict=True):
+        probability = 1 / (1 + math.exp(-sum(weights.get(feature, 0) for feature in features)))
+        if probability >= LIKELY and token[0][0].isalnum():
+            words.append(SearchWord(token[0], token.start(), probability))
+
+    best = sorted(words, key=lambda word: -word.probability)[:_MAX_WORDS]
+    return sorted(best, key=lambda word: word.start)
+
+
+def list_features(tokens: Sequence[str]) -> Iterator[list[str]]:
+    """Yield the names of the features of each token."""
+    words = [re.sub("['’]", "", token.lower()) for token in tokens]
+    shapes = ["^", "^", *map(_find_shape, words), "$", "$"]
+    for index, (token, word) in enumerate(zip(tokens, words, strict=True)):
+        second_before, before, shape, after, second_after = shapes[index : index + 5]
+        is_marked = token[0].isupper() and before not in ("^", ".", "?", "!")
+        yield [
+            "bias",
+            f"word {word}",
+            f"shape {shape}",
+            f"frequency {round(2 * _measure_frequency(word))}",
+            f"capital {is_marked}",
+            f"after {before}",
+            f"after {second_before} {before}",
+            f"before {after}",
+            f"before {after} {second_after}",
+            f"pair {before} {shape}",
+            f"leads {shape} {after}",
+        ]
+
+
+def _find_shape(word: str) -> str:
+    if any(map(str.isdigit, word)):
+        return "NUMBER" if word.isdigit() else "CODE"
+    return word if not word[0].isalpha() or _measure_frequency(word) >= _COMMON_ZIPF else "RARE"
+
+
+def _measure_frequency(word: str) -> float:
+    from wordfreq import zipf_frequency
+
+    return zipf_frequency(word, "en", "small")
+
+
+@cache
+def _load_weights() -> Mapping[str, float]:
+    weights: Mapping[str, float] = orjson.loads(WORD_WEIGHTS_PATH.read_bytes())
+    return weights

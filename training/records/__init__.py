@@ -1,0 +1,1 @@
+"""The training of what a request wants of the typed nodes."""
