@@ -2,7 +2,7 @@
 
     ./run train records [--write]
 
-It uses the two files beside this one, and sentences of the corpus as requests that need no record. It prints how often
+It uses the files beside this one, and sentences of the corpus as requests that need no record. It prints how often
 a seventh of the requests is classified rightly by weights that were fitted without them.
 """
 
@@ -28,7 +28,7 @@ from training.vectors import embed_with_cache, open_embedder
 
 _FOLDER = Path(__file__).parent
 _MARKED = re.compile(r"\[([^]]+)\]")
-_VARIANTS = 3
+_VARIANTS = 1
 _OTHER_SENTENCES = 2_500
 _MIN_WEIGHT = 0.03
 
@@ -36,7 +36,8 @@ _MIN_WEIGHT = 0.03
 def read_requests() -> Iterator[LabelledSentence]:
     """Yield the requests with their brackets. Each is a conversation of its own, which its variants share."""
     labels = frozenset[str]()
-    for line in (_FOLDER / "requests.txt").read_text("utf-8").splitlines():
+    text = "\n".join(path.read_text("utf-8") for path in sorted(_FOLDER.glob("*requests.txt")))
+    for line in text.splitlines():
         if line.startswith("="):
             labels = frozenset(line[1:].split())
         elif line and not line.startswith("#"):
