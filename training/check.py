@@ -71,6 +71,11 @@ TRAININGS: Mapping[str, Training] = {
         (*_SENTENCES, "training/ending_verbs.txt", "training/retractions.txt", "engine/text/endings/**/*"),
         ["engine/text/endings/weights/*"],
     ),
+    "names": Training(
+        "train names",
+        ("training/corpus/**/*.txt", "training/names/*", "engine/text/names/**/*"),
+        ["engine/text/names/weights/*"],
+    ),
     # These only have to run. The first two were fitted on data sets of others, and the reader would take an hour.
     "weights": Training("train weights", (*_SEARCH, "training/chats/*")),
     "hops": Training("test tests/client/test_second_hop.py -k weights_are_fitted", _SEARCH),

@@ -38,6 +38,7 @@ STEPS: Mapping[str, Step] = {
         ["vital-all-minilm-l6-v2@53aa51172d14.npz", "passing-all-minilm-l6-v2@53aa51172d14.npz"],
     ),
     "endings": Step(["train endings --write"], ["verbs.npz", "retraction.npz"]),
+    "names": Step(["train names"], ["phrases.npz", "cues.npz", "names.json"]),
     "languages": Step(
         [MULTILINGUAL.install_command, "train classifier --embedder multilingual", "train pleas --languages --write"],
         ["paraphrase-multilingual-minilm-l12-v2@eaa086f0ffee.npz", "LOCAL_MATTER_WEIGHTS", "LOCAL_RELATED_WEIGHTS"],

@@ -5,17 +5,18 @@ were committed since.
 """
 
 import threading
-from bisect import bisect_right
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import NamedTuple
+from array import array
+from collections.abc import Callable, Iterator, Sequence
+from functools import lru_cache
+from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
 from engine.database.journal.item_index import ItemIndex
 from engine.database.projections.columns.visibility import Columns, Numbers, isin_codes
 from engine.model.state import ItemState
-from engine.text.name_matching import NameKey, create_key
+from engine.text.names.forms import Name
+from engine.text.names.index import NameIndex
 from memql.catalog.catalog import Catalog
 from memql.catalog.type_constraints import NameProperty
 
@@ -25,73 +26,101 @@ MAX_NAME_CHARACTERS = 200
 """A longer value is a description, which nobody types."""
 _VERSIONS_PER_UPDATE = 2_000
 _MAX_LOCK_SECONDS = 0.1
+_MAX_PARSED_NAMES = 4_096
+_NEVER = 2**62
+
+_Origin: TypeAlias = tuple[NameProperty, str, bool]
 
 
 class NodeName(NamedTuple):
-    """A name of the node with a root. `is_alias`: it is a member of a list."""
+    """A name of a node. `is_alias`: it is a member of a list."""
 
-    root: int
     text: str
     source: NameProperty
     audience: str
     is_alias: bool
 
 
-class Naming(NamedTuple):
-    """The names that a node has from a version on."""
-
-    dense: int
-    root: int
-    names: tuple[NodeName, ...]
-
-
 class NameTable:
-    """The names under one set of type definitions. One thread adds to it, and any may read."""
+    """The names under one set of type definitions, each with a number. One thread adds to it, and any may read.
+
+    It is stored by columns: an object for each of a million names would slow every garbage collection.
+    """
 
     def __init__(self, sources: Sequence[NameProperty]) -> None:
         self.sources = sources
         self.next_dense = 1
         """The first version of the tenant that was not considered yet."""
-        self.namings: list[Naming] = []
-        """In the order of recording. A version with the names of the one before it has none."""
-        self.by_root: dict[int, list[Naming]] = {}
-        self._by_key: dict[tuple[str, NameKey], list[NodeName]] = {}
-        self._lengths: defaultdict[tuple[str, str], frozenset[int]] = defaultdict(frozenset)
+        self.namings = array("q")
+        """The versions with which a node has got or lost a name, ascending."""
+        self.indexes: dict[str, NameIndex] = {}
+        """By audience."""
+        self.parse = lru_cache(maxsize=_MAX_PARSED_NAMES)(Name)
+        self._rows = np.zeros((64, 4), np.int64)
+        """Of each name: the root of its node, the versions from which and before which that has it, and the number of
+        the node's previous name."""
+        self._texts: list[str] = []
+        self._origins: list[_Origin] = []
+        self._distinct_origins: dict[_Origin, _Origin] = {}
+        self._last_by_root: dict[int, int] = {}
 
     def add(self, item: ItemState, *, is_restored: bool) -> None:
         """Add a version. `is_restored`: it follows a deletion of its node."""
-        names, earlier = tuple(self._read_names(item)), self.by_root.get(item.root, [])
-        if names == (earlier[-1].names if earlier else ()) and not (is_restored and names):
+        names = dict.fromkeys(self._read_names(item))
+        earlier = {self.read(number): number for number in self.list_numbers(item.root, item.dense)}
+        if names.keys() == earlier.keys() and not (is_restored and names):
             return
-        self.namings.append(naming := Naming(item.dense, item.root, names))
-        self.by_root[item.root] = [*earlier, naming]
-        known = {name for each in earlier for name in each.names}
-        for name in dict.fromkeys(names):
-            if name not in known and (key := create_key(name.text)):
-                self._by_key.setdefault((name.audience, key), []).append(name)
-                self._lengths[name.audience, key[0]] |= {len(key)}
+        for name in earlier.keys() - names.keys():
+            self._rows[earlier[name], 2] = item.dense
+        for name in names:
+            if name not in earlier:
+                self._append(name, item)
+        self.namings.append(item.dense)
+
+    def _append(self, name: NodeName, item: ItemState) -> None:
+        number = len(self._texts)
+        if number == len(self._rows):
+            self._rows = np.concatenate([self._rows, np.zeros_like(self._rows)])
+        self._rows[number] = item.root, item.dense, _NEVER, self._last_by_root.get(item.root, -1)
+        self._texts.append(name.text)
+        self._origins.append(self._distinct_origins.setdefault(name[1:], name[1:]))
+
+        # Readers find a number only when its row is complete.
+        self._last_by_root[item.root] = number
+        if name.audience not in self.indexes:
+            self.indexes[name.audience] = NameIndex()
+        self.indexes[name.audience].add(Name(name.text), number)
 
     def _read_names(self, item: ItemState) -> Iterator[NodeName]:
         audience = ORGANIZATION if item.domain == "organization" else item.owner
-        for source in (each for each in self.sources if each.label in (item.kind, *item.labels)):
-            value = item.properties.get(source.name)
+        for source in self.sources:
+            value = item.properties.get(source.name) if source.label in (item.kind, *item.labels) else None
             for text in value if isinstance(value, list) else (value,):
                 if isinstance(text, str) and len(text) <= MAX_NAME_CHARACTERS:
-                    yield NodeName(item.root, text, source, audience, isinstance(value, list))
+                    yield NodeName(text, source, audience, isinstance(value, list))
 
-    def find(self, keys: Sequence[str], first: int, audiences: Iterable[str]) -> Iterator[tuple[int, NodeName]]:
-        """Yield the names that the words with these keys have from an index on, each after its number of words."""
-        for audience in audiences:
-            for length in self._lengths.get((audience, keys[first]), ()):
-                if first + length <= len(keys):
-                    names = self._by_key.get((audience, tuple(keys[first : first + length])), ())
-                    yield from ((length, name) for name in names)
+    def read(self, number: int) -> NodeName:
+        return NodeName(self._texts[number], *self._origins[number])
 
-    def list_names(self, root: int, dense: int) -> tuple[NodeName, ...]:
-        """Return the names that a node had when the version `dense`, of any item, was recorded."""
-        namings = self.by_root.get(root, ())
-        count = bisect_right(namings, dense, key=lambda each: each.dense)
-        return namings[count - 1].names if count else ()
+    def read_periods(self, numbers: Numbers) -> tuple[Numbers, Numbers, Numbers]:
+        """Return the roots of the nodes with these names, and the versions from and before which they have them."""
+        rows = self._rows.take(numbers, axis=0)
+        return rows[:, 0], rows[:, 1], rows[:, 2]
+
+    def list_roots(self) -> Numbers:
+        """Return the nodes that have or had a name."""
+        rows = self._rows[: len(self._texts)]
+        roots: Numbers = rows[rows[:, 3] < 0, 0]
+        return roots
+
+    def list_numbers(self, root: int, dense: int | None = None) -> Iterator[int]:
+        """Yield the names that a node had when the version `dense`, of any item, was recorded; without one, ever."""
+        number = self._last_by_root.get(root, -1)
+        while number >= 0:
+            _, first, end, previous = self._rows[number].tolist()
+            if dense is None or first <= dense < end:
+                yield number
+            number = previous
 
 
 class NodeNames:
@@ -127,7 +156,7 @@ class NodeNames:
         if self._erasure_count == self._columns.erasure_count:
             return False
         self._erasure_count = self._columns.erasure_count
-        return bool(self._columns.column("erased")[[each.dense for each in self._table.namings]].any())
+        return bool(self._columns.column("erased")[np.array(self._table.namings, np.int64)].any())
 
 
 def list_own_nodes(columns: Columns, catalog: Catalog, first: int, end: int) -> Numbers:

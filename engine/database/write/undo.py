@@ -330,7 +330,7 @@ def _later_uses(
         if is_automatic and _is_document(created_items[root].current):
             continue
         is_to_node = view.catalog.is_own_kind(view.item_by_root(relation.target).kind)
-        if is_automatic and relation.kind == "MENTIONS" and is_to_node:
+        if is_automatic and relation.kind in ("MENTIONS", "SAME_AS") and is_to_node:
             continue
         name = f"`{other.id}`" if principal.can_read(other) else "an item that you may not see"
         message = f"`{created_items[root].current.id}` has been related to {name} since, by {relation.kind}"
@@ -455,10 +455,12 @@ def _find_run(data: StoredItems, id_: str, principal: Principal) -> tuple[int, i
 
 
 def _list_node_mentions(view: DecisionView, data: StoredItems) -> set[int]:
-    """Return the positions at which mentions of the tenant's own nodes were added or retired. They belong to no run:
+    """Return the positions at which links to the tenant's own nodes were added or retired. They belong to no run:
     they follow the names of nodes, and most are those of other runs' memories."""
     column = data.relation_column
-    rows = np.flatnonzero(column("kind") == data.columns.codes.get("MENTIONS", -1))
+    rows = np.flatnonzero(
+        np.isin(column("kind"), [data.columns.codes.get(kind, -1) for kind in ("MENTIONS", "SAME_AS")])
+    )
     rows = rows[data.columns.are_of_kinds(column("target")[rows], view.catalog.list_own_kinds())]
     return {*column("born")[rows].tolist(), *column("died")[rows].tolist()}
 

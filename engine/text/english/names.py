@@ -44,6 +44,9 @@ PLACE_ADJECTIVE, PLACE_ENDINGS = (
 """How the adjective of a place is made of its name: "Italian" of "Italy"."""
 CONJUNCTION = "and"
 """The word for which a name may have "&"."""
+ARTICLES = ("the", "a", "an")
+NEGATION_ENDING = compile_lazily(r"(?i)['’]t\b")
+"""What makes a verb of "Don" and "Won"."""
 POSSESSIVE_ENDING = r"'s\b"
 NUMBER_ENDINGS = ("", "s", "e", "es", "y", "ys", "ie", "ies")
 PLURAL_ENDING = compile_lazily(r"(?<=\w\w)(?:ies?|ys?|(?<=[sxzho])es?|(?<!s)s)\Z")

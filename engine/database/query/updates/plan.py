@@ -182,14 +182,14 @@ def _detach_deleted_nodes(graph: DraftGraph, findings: Findings) -> None:
 
 
 def _is_from_memory(graph: DraftGraph, nodes: Mapping[int, Node], relation: Relation) -> bool:
-    """Return whether a memory mentions a typed node by this relation, or an answer was given that. Anybody's chat adds
-    such relations, so they don't keep the node from being deleted, and stay out of sight."""
+    """Return whether a memory or an entity names a typed node by this relation, or an answer was given that. Anybody's
+    chat adds such relations, so they don't keep the node from being deleted, and stay out of sight."""
     view, state = graph.stored, relation.state
     if state.source >= view.scope.count or not (node := nodes.get(state.target)):
         return False
     columns, types, labels = view.scope.columns, view.catalog.types, (node.kind, *node.labels)
     source_kind = columns.names[int(columns.column("kind")[state.source])]
-    if (source_kind, state.kind) == ("Memory", "MENTIONS"):
+    if (source_kind, state.kind) in (("Memory", "MENTIONS"), ("Entity", "SAME_AS")):
         return types.has_names(labels)
     return (source_kind, state.kind) == (ANSWER_KIND, ANSWERED_FROM) and not types.by_label.keys().isdisjoint(labels)
 

@@ -144,7 +144,11 @@ class RemainingNames:
     def _texts_about(self, entity: int) -> Iterator[str]:
         """Yield the texts of the remaining items that are related to the entity, in all versions, newest items
         first."""
-        roots = remaining_roots(np.concatenate(self._data.current_relations([entity])), self._is_erased)
+        column = self._data.relation_column
+        rows = self._data.current_relation_rows([entity])
+        # A typed node has the name too, but only the erased texts may have told that the owner knows it.
+        rows = rows[column("kind")[rows] != self._data.columns.codes.get("SAME_AS", -1)]
+        roots = remaining_roots(np.concatenate([column("source")[rows], column("target")[rows]]), self._is_erased)
         for root in roots[~self._data.are_of_kind(roots, "Entity")][::-1].tolist():
             for version in self._data.index.read_versions(root):
                 yield from _texts_of(version)

@@ -1,6 +1,6 @@
 """Compare the relations that consolidation has written at a document with those that it should have."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
 import numpy as np
 
@@ -22,10 +22,7 @@ def plan_relations(
     complete, its other relations of that kind end. What a person has written or removed stays so."""
     relations, roots = _read_relations(view, source, kind), view.roots_of(targets)
     wanted = {root: id_ for id_, root in roots.items()}
-    ended = [each for each in relations if each.retired and each.target in wanted]
-    endings = read_endings(view.index.db, ended) if ended else {}
-    settled = {each.target for each in ended if endings[each.row].actor != CONSOLIDATION_ID}
-    settled.update(each.target for each in relations if not each.retired)
+    settled = find_settled(view, relations, wanted)
     for root, id_ in wanted.items():
         if root not in settled:
             yield Relate(source=source.id, kind=kind, target=id_, properties=targets[id_])
@@ -38,6 +35,14 @@ def plan_relations(
             yield ReviseRelation(id=relation.id, set=targets[wanted[relation.target]])
         else:
             yield RetireRelation(id=relation.id)
+
+
+def find_settled(view: ReadView, relations: Sequence[RelationState], wanted: Container[int]) -> set[int]:
+    """Return the targets that get no new relation: they have one, or a person has removed it."""
+    ended = [relation for relation in relations if relation.retired and relation.target in wanted]
+    endings = read_endings(view.index.db, ended) if ended else {}
+    removed = {relation.target for relation in ended if endings[relation.row].actor != CONSOLIDATION_ID}
+    return removed | {relation.target for relation in relations if not relation.retired}
 
 
 def select_derived(view: ReadView, relations: Sequence[RelationState]) -> list[RelationState]:

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import numpy as np
 
-from engine.database.journal.provenance import read_creations, read_endings
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.node_names import NameTable
 from engine.database.read.read_view import ReadView
+from engine.memory.lifecycle.documents.relations import find_settled, select_derived
 from engine.memory.reads.fiction import tell_fiction
-from engine.memory.reads.named_nodes import NodeFinder
-from engine.model.commands import CONSOLIDATION_ID, Command, Relate, RetireRelation
+from engine.memory.reads.named_nodes import EARLIER_TURNS, NodeFinder
+from engine.model.commands import Command, Relate, RetireRelation
 from engine.model.state import ItemState, RelationState
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Attribution, read_annotation
@@ -29,22 +29,44 @@ def plan_links(view: ReadView, table: NameTable, roots: Numbers) -> Iterator[Com
     unlinked stays so. The view is that of all owners and valid times."""
     versions = view.scope.visible_versions(roots)
     versions = view.scope.columns.remove_copies(versions[versions > 0])
-    finder, links = NodeFinder(view, table, replace(view.scope, valid_at=view.now)), _read_links(view, roots)
+    finder = NodeFinder(view, table, replace(view.scope, valid_at=view.now))
+    links = read_links(view, roots, "MENTIONS")
     for memory, is_fiction in zip(view.items(versions), tell_fiction(view, versions).tolist(), strict=True):
         if memory.erased:
             continue
-        nodes = [] if is_fiction else finder.find(_read_text(view, memory), [memory.owner], memory.root)
-        named = {
-            each.root: each.dense for each in [it for it in nodes if it.is_certain][: view.limits.mentions_per_memory]
-        }
-        own = links[memory.root]
-        # The links of a deleted or ended node stay out of sight, and return with it.
-        stale = [it for it in own if not it.retired and it.target not in named and _is_current(view, it.target)]
-        creations = read_creations(view.index.db, stale) if stale else {}
-        for link in (each for each in stale if creations[each.row].actor == CONSOLIDATION_ID):
-            yield RetireRelation(id=link.id, reason=_UNLINK_REASON)
-        for node in view.items(dense for root, dense in named.items() if _may_link(view, own, root)):
-            yield Relate(source=memory.id, kind="MENTIONS", target=node.id, valid_from=instant(memory.valid_from))
+        text = "" if is_fiction else _read_text(view, memory)
+        nodes = finder.find(text, [memory.owner], memory.root, _list_earlier(view, memory))
+        named = [node.root for node in nodes if node.is_certain][: view.limits.mentions_per_memory]
+        yield from plan_differences(view, memory, "MENTIONS", links[memory.root], named)
+
+
+def plan_differences(
+    view: ReadView, source: ItemState, kind: str, links: Sequence[RelationState], nodes: Sequence[int]
+) -> Iterator[Command]:
+    """Yield the commands that turn the links of an item into those to the roots `nodes`, except for people's."""
+    # The links of a deleted or ended node stay out of sight, and return with it.
+    stale = [link for link in links if not link.retired and link.target not in nodes and _is_current(view, link.target)]
+    for link in select_derived(view, stale):
+        yield RetireRelation(id=link.id, reason=_UNLINK_REASON)
+
+    settled = find_settled(view, links, nodes)
+    if missing := [root for root in nodes if root not in settled]:
+        for node in view.items(view.scope.visible_versions(np.array(missing))):
+            yield Relate(source=source.id, kind=kind, target=node.id, valid_from=instant(source.valid_from))
+
+
+def _list_earlier(view: ReadView, memory: ItemState) -> Iterator[str]:
+    """Yield the texts before a memory in its conversation, the latest last. They are read only if needed."""
+    roots = [memory.root]
+    for _ in range(EARLIER_TURNS):
+        rows = view.adjacency.find_current(np.array(roots[:1]), "out", "FOLLOWS", view.position)
+        if not len(rows):
+            break
+        roots.insert(0, int(view.adjacency.column("target")[rows[0]]))
+    versions = view.scope.visible_versions(np.array(roots[:-1], np.int64))
+    for item in view.items(versions[versions > 0]):
+        if (item.owner, item.domain) == (memory.owner, memory.domain) and not item.erased:
+            yield _read_text(view, item)
 
 
 def _read_text(view: ReadView, memory: ItemState) -> str:
@@ -59,11 +81,11 @@ def _read_text(view: ReadView, memory: ItemState) -> str:
     return blank_spans(text, spans)
 
 
-def _read_links(view: ReadView, roots: Numbers) -> defaultdict[int, list[RelationState]]:
-    """Return the last version of each link to the tenant's own nodes, even if it is retired, by its memory."""
+def read_links(view: ReadView, roots: Numbers, kind: str) -> defaultdict[int, list[RelationState]]:
+    """Return the last version of each link to the tenant's own nodes, even if it is retired, by its source."""
     adjacency, links = view.adjacency, defaultdict[int, list[RelationState]](list)
     rows = adjacency.rows_at(roots)
-    rows = rows[adjacency.are_of_kinds(rows, ["MENTIONS"]) & (adjacency.column("born")[rows] <= view.position)]
+    rows = rows[adjacency.are_of_kinds(rows, [kind]) & (adjacency.column("born")[rows] <= view.position)]
     rows = rows[view.scope.columns.are_of_kinds(adjacency.column("target")[rows], view.catalog.list_own_kinds())]
     for link in {each.root: each for each in view.relations(rows)}.values():
         links[link.source].append(link)
@@ -73,11 +95,3 @@ def _read_links(view: ReadView, roots: Numbers) -> defaultdict[int, list[Relatio
 def _is_current(view: ReadView, root: int) -> bool:
     (dense,) = view.scope.visible_versions(np.array([root])).tolist()
     return bool(dense and view.scope.columns.column("valid_to")[dense] > view.now)
-
-
-def _may_link(view: ReadView, links: Sequence[RelationState], node: int) -> bool:
-    """Return whether a memory has no link to a node, and nobody has deleted one."""
-    earlier = [each for each in links if each.target == node]
-    if not all(each.retired for each in earlier):
-        return False
-    return not earlier or all(it.actor == CONSOLIDATION_ID for it in read_endings(view.index.db, earlier).values())

@@ -20,9 +20,10 @@ from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, is_temporary, write_state
 from engine.memory.lifecycle.mentions import changes
+from engine.memory.lifecycle.mentions.identities import ENTITY_RELATIONS, list_changed_entities, plan_identities
 from engine.memory.lifecycle.mentions.links import plan_links
 from engine.model.commands import Command, StateInput, Values
-from engine.model.events import Event, ItemRecorded, ItemRetired, TypesDeclared
+from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired, TypesDeclared
 from engine.model.record_format import Record
 from engine.runtime.priorities import Priority
 from engine.runtime.refusals import RefusedError
@@ -35,6 +36,8 @@ _MEMORIES_PER_TURN, _NODES_PER_TURN = 64, 256
 _MAX_UNRECORDED_WORK = 256
 """Memories and nodes after which the progress is recorded: a record for each would slow every chat turn."""
 _MAX_STORE_WAIT_MS = 500
+_LINKER_VERSION = 1
+"""With another number, the stored texts are linked again."""
 
 
 class _Progress(NamedTuple):
@@ -46,7 +49,7 @@ class _Progress(NamedTuple):
 
 
 class MentionWorker(RetryingWorker):
-    """Keeps the MENTIONS relations to the typed nodes of one tenant up to date."""
+    """Keeps the MENTIONS and SAME_AS relations to the typed nodes of one tenant up to date."""
 
     name = "mentions"
 
@@ -65,6 +68,10 @@ class MentionWorker(RetryingWorker):
         self._candidates: Numbers = np.empty(0, np.int64)
         """The memories that wait, for the nodes that were last taken from `_nodes`."""
         self._unrecorded_work = 0
+        self._joined_position = 0
+        """The entities that have changed up to here lead to their nodes."""
+        self._ended_at = tenant.position
+        """The last position that may have deleted an item or a relation."""
 
     @property
     def is_needed(self) -> bool:
@@ -85,20 +92,24 @@ class MentionWorker(RetryingWorker):
         root = self._find_holder() if MENTION_STATE[0] in state else 0
         self._progress = _Progress(*(int(state.get(name, {}).get(root, 0)) for name in MENTION_STATE))
         self._listed_position = self._progress.nodes
-        self._changed_at = self._deleted_at = self._last_position
+        self._joined_position = self._progress.memories
+        self._changed_at = self._deleted_at = self._ended_at = self._last_position
 
     def wake(self) -> None:
         if self.is_needed:
             super().wake()
 
     def notify(self, records: Sequence[Record]) -> None:
-        """Process committed records. Those with memories, nodes or types wake the worker, and so do erasures."""
+        """Process committed records. Memories, entities, nodes, types and deletions wake the worker."""
         with self._condition:
             self._last_position = records[-1].position
             for record in records if self.is_needed else ():
                 has_deletion = any(isinstance(it, ItemRetired) and self._is_node(it.root) for it in record.events)
                 self._deleted_at = record.position if has_deletion else self._deleted_at
-                if has_deletion or record.erases_content or any(map(self._is_change, record.events)):
+                has_ending = any(isinstance(event, ItemRetired | RelationRetired) for event in record.events)
+                if has_ending or record.erases_content:
+                    self._ended_at = record.position
+                if has_ending or record.erases_content or any(map(self._is_change, record.events)):
                     self._changed_at = record.position
                     self.wake()
 
@@ -108,7 +119,9 @@ class MentionWorker(RetryingWorker):
 
     def _is_change(self, event: Event) -> bool:
         if isinstance(event, ItemRecorded):
-            return event.kind == "Memory" or self._tenant.catalog.is_own_kind(event.kind)
+            return event.kind in ("Memory", "Entity") or self._tenant.catalog.is_own_kind(event.kind)
+        if isinstance(event, RelationRecorded):
+            return event.kind in ENTITY_RELATIONS
         return isinstance(event, TypesDeclared)
 
     def status(self) -> WorkerStatus | None:
@@ -139,8 +152,10 @@ class MentionWorker(RetryingWorker):
             count = int(born.searchsorted(born[:_MEMORIES_PER_TURN][-1], "right")) if len(new) else 0
             earlier = self._candidates[:_MEMORIES_PER_TURN]
             roots = np.union1d(view.scope.columns.column("root")[new[:count]], earlier)
-            commands = list(plan_links(view, table, roots))
+            commands = list(plan_links(view, table, roots)) if len(roots) else []
         self._write(commands)
+        if not self._join_entities(table, view.position):
+            return False
         self._candidates = self._candidates[len(earlier) :]
         self._unrecorded_work += len(roots)
         progress = progress._replace(memories=int(born[count]) - 1 if count < len(new) else view.position)
@@ -152,12 +167,32 @@ class MentionWorker(RetryingWorker):
             return not self._is_closing
         return bool(len(self._candidates) or count < len(new)) and not self._is_closing
 
+    def _join_entities(self, table: NameTable, position: int) -> bool:
+        """Let the entities that have changed lead to their nodes. Return False if the worker was closed meanwhile.
+
+        `table` has the names up to `position`, so the next turn looks at the later changes again.
+        """
+        after = self._joined_position
+        with self._tenant.read_view(WORKER, ANY_TIME) as view:
+            # A view can be ahead of the notifications.
+            has_endings = view.position > self._last_position or self._ended_at > after
+            roots = list_changed_entities(view, after, has_endings=has_endings)
+        for first in range(0, len(roots), _NODES_PER_TURN):
+            if self._is_closing:
+                return False
+            with self._tenant.read_view(WORKER, ANY_TIME) as view:
+                commands = list(plan_identities(view, table, roots[first : first + _NODES_PER_TURN]))
+            self._write(commands)
+        self._joined_position = position
+        return True
+
     def _list_nodes(self, view: ReadView, table: NameTable) -> _Progress:
         """Add the nodes that have changed to those that wait. Return the progress, which other names set back."""
         progress = self._progress
         if (digest := _digest(table.sources)) != progress.digest:
             progress = _Progress(digest, view.position, 0)
             self._nodes, self._candidates, self._listed_position = deque(), self._candidates[:0], 0
+            self._joined_position = 0
         nodes = changes.list_renamed_nodes(view, table, after := self._listed_position)
         nodes += changes.list_deleted_nodes(view, table, after) if self._deleted_at > after else []
         nodes += [] if after else [(1, root) for root in changes.list_linked_nodes(view)]
@@ -172,7 +207,13 @@ class MentionWorker(RetryingWorker):
         )
         try:
             with self._tenant.read_view(WORKER, options) as view:
-                self._candidates = changes.find_candidates(view, table, roots)
+                # After a large import, reading all memories is quicker than a search for each name.
+                is_import = len(self._nodes) > _NODES_PER_TURN
+                if is_import and len(memories := changes.list_new_memories(view, 0)) <= len(self._nodes):
+                    roots = [root for _, root in self._nodes]
+                    self._candidates = np.unique(view.scope.columns.column("root")[memories])
+                else:
+                    self._candidates = changes.find_candidates(view, table, roots)
         except RefusedError as error:
             if error.refusal.problems[0].code != "STORE_BEHIND":
                 raise
@@ -212,4 +253,5 @@ class MentionWorker(RetryingWorker):
 
 def _digest(sources: Sequence[NameProperty]) -> int:
     """Return a number for the properties that are names. It is never 0, which stands for a tenant without links."""
-    return zlib.crc32(repr([(it.label, it.name, it.has_ordinary_words) for it in sources]).encode()) + 1
+    properties = [(source.label, source.name, source.has_ordinary_words) for source in sources]
+    return zlib.crc32(repr(properties).encode(), _LINKER_VERSION) + 1

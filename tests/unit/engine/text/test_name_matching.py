@@ -2,17 +2,29 @@
 
 import pytest
 
-from engine.text.name_matching import Certainty, NamingText, create_key, list_spellings
+from engine.text.names.forms import Name
+from engine.text.names.index import NameIndex
+from engine.text.names.places import NamingText
+from engine.text.names.scoring import is_written_plainly, read_type, score_place
+from engine.text.names.words import list_spellings
 
 DICTIONARY = {"ask", "tofu", "chang", "green", "tea", "order", "broil", "seafood", "horn", "window", "nancy", "berry"}
-YES, ORDINARY, NO = Certainty.YES, Certainty.ORDINARY, Certainty.NO
+DICTIONARY |= {"inception", "scary", "ridge", "tent", "rocky", "chicago", "blind", "rabbit", "toy", "frozen"}
+NO, ORDINARY, YES = range(3)
+LABELS = {"Will": "Person", "Nancy": "Person", "Robert": "Person", "IT": "Team"}
 
 
-def judge(name, text):
-    naming, key = NamingText(text, DICTIONARY.__contains__), create_key(name)
-    keys = tuple(word.key for word in naming.words)
-    places = [first for first in range(len(keys)) if key and keys[first : first + len(key)] == key]
-    return max((naming.judge(first, name, ("product",)) for first in places), default=NO)
+def judge(name, text, label=None):
+    """`ORDINARY`: the words count only with the option `ordinaryWords`."""
+    type_ = read_type(label or LABELS.get(name, "Product"))
+    naming = NamingText(text)
+    parsed = Name(name)
+    index = NameIndex()
+    index.add(parsed, 0)
+    places = [naming.compare(hit.first, hit.end, parsed, parsed.parts[hit.key]) for hit in index.find(naming)]
+    if any(score_place(naming, place, type_, DICTIONARY.__contains__) >= 0 for place in filter(None, places)):
+        return YES
+    return ORDINARY if any(is_written_plainly(naming, place) for place in filter(None, places)) else NO
 
 
 @pytest.mark.parametrize(
@@ -60,10 +72,45 @@ def judge(name, text):
     ],
 )
 def test_words_mean_a_name(name, text, expected):
-    assert judge(name, text) is expected
+    assert judge(name, text) == expected
+
+
+@pytest.mark.parametrize(
+    ("label", "name", "text", "is_meant"),
+    [
+        ("Film", "Always", "I always enjoy a good romantic comedy", False),
+        ("Film", "Up", "I watched Up last night.", True),
+        ("Film", "Last Night", "I watched Up last night.", False),
+        ("Film", "Scary Movie", "I love scary movies", False),
+        ("Film", "Get Out", "I need to get out of the house", False),
+        ("Film", "Thursday", "have a great Thursday", False),
+        ("Film", "Chicago", "I live in Chicago with Paul", False),
+        ("City", "Chicago", "I live in Chicago with Paul", True),
+        ("Film", "Paul", "I live in Chicago with Paul", False),
+        ("Employee", "Paul", "I live in Chicago with Paul", True),
+        ("Film", "Toy Story", "When is Toy Story 5 out?", False),
+        ("Film", "Rocky II", "I saw Rocky 2", True),
+        ("Film", "The Blind Side", "I think it was Blind Side", True),
+        ("Film", "Inception", "Inception was great.", True),
+        ("Film", "Frozen", "How much is Frozen?", True),
+        ("Film", "Forrest Gump", "I liked Forest Gump", True),
+        ("Film", "Spider-Man", "I liked Spiderman", True),
+        ("Film", "Jojo Rabbit", "I saw Jo Jo Rabbit", True),
+        ("Product", "Ridge Tent", "do you have the ridge tent", True),
+        ("Gizmo", "Ridge Tent", "do you have the ridge tent", True),
+        ("Product", "Basecamp Tent", "is the basecamp waterproof", True),
+        ("Company", "Pointr Ltd.", "We signed with Pointr.", True),
+        ("Order", "A-1001", "where is a1001", True),
+        ("Order", "A-1001", "where is A-1002", False),
+        ("Order", "A-10-01", "where is A-1-001", False),
+        ("Person", "Don", "Please Don't go", False),
+    ],
+)
+def test_type_and_place_decide(label, name, text, is_meant):
+    assert (judge(name, text, label) == YES) == is_meant
 
 
 def test_spellings_have_the_forms_that_match():
-    first, second = list_spellings("Anton's & Berries")
+    first, second = map(list_spellings, ("anton", "berries"))
     assert {"anton", "antons"} <= first
     assert {"berry", "berries"} <= second
