@@ -44,6 +44,12 @@ _RUNNERS = ("training/check.py", "training/rebuild.py")
 _SENTENCES = ("training/corpus/**/*.txt", "engine/text/labels/**/*")
 _MODELS = ("engine/embedding/*", "engine/text/annotation/*", "engine/text/labels/**/*")
 _SEARCH = ("engine/database/search/*", "engine/memory/context/**/*")
+_REQUEST_READERS = (
+    "engine/memory/context/records/intent.py",
+    "engine/memory/context/records/search_words.py",
+    "engine/memory/context/records/weights/*",
+    "engine/text/names/usage.py",
+)
 
 TRAININGS: Mapping[str, Training] = {
     "classifier": Training(
@@ -75,6 +81,11 @@ TRAININGS: Mapping[str, Training] = {
         "train names",
         ("training/corpus/**/*.txt", "training/names/*", "engine/text/names/**/*"),
         ["engine/text/names/weights/*"],
+    ),
+    "records": Training(
+        "train records --write",
+        (*_SENTENCES, "engine/embedding/*", "training/records/*", *_REQUEST_READERS),
+        ["engine/memory/context/records/weights/*"],
     ),
     # These only have to run. The first two were fitted on data sets of others, and the reader would take an hour.
     "weights": Training("train weights", (*_SEARCH, "training/chats/*")),

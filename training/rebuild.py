@@ -39,6 +39,10 @@ STEPS: Mapping[str, Step] = {
     ),
     "endings": Step(["train endings --write"], ["verbs.npz", "retraction.npz"]),
     "names": Step(["train names"], ["phrases.npz", "cues.npz", "names.json"]),
+    "records": Step(
+        ["train records --write"],
+        ["intent-words.npz", "intent-all-minilm-l6-v2@53aa51172d14.npz", "search-words.json"],
+    ),
     "languages": Step(
         [MULTILINGUAL.install_command, "train classifier --embedder multilingual", "train pleas --languages --write"],
         ["paraphrase-multilingual-minilm-l12-v2@eaa086f0ffee.npz", "LOCAL_MATTER_WEIGHTS", "LOCAL_RELATED_WEIGHTS"],
@@ -50,6 +54,7 @@ OTHER_WEIGHTS: Mapping[tuple[str, ...], str] = {
     _HOP_TABLES: "fitted on data sets of others, which `--documents` names",
     ("SECTION_WEIGHTS", "NEED_WEIGHTS"): "fitted on data sets of others, by programs that are not in the repository",
     ("SEARCH_WEIGHTS", "SELECTION_WEIGHTS", "FACT_WEIGHTS", "THREAD_WEIGHTS"): "chosen by the benchmarks",
+    ("CATALOG_WEIGHTS",): "chosen on requests about two public catalogs",
     ("UNREAD_PLEA_WEIGHTS",): "chosen so that the common wordings are certain",
 }
 

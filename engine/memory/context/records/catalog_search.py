@@ -4,99 +4,105 @@ A node matches a word by its own texts, or by a neighbour's name. The words of t
 its heading can say exactly what was counted.
 """
 
+import math
 from collections.abc import Sequence
+from itertools import filterfalse
 from typing import NamedTuple
 
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize_query
-from engine.database.search.signals import Vector
 from engine.memory.context.records.categories import Categories
-from engine.memory.context.records.intent import LIKELY
 from engine.memory.context.records.lookup import (
     MAX_LISTED,
     SAMPLE_SIZE,
     Lookup,
     RecordList,
-    describe_type,
-    find_identifier_terms,
+    is_prose,
 )
 from engine.memory.context.records.node_lines import format_name
 from engine.memory.context.records.number_filters import filter_by_numbers
+from engine.memory.context.records.search_terms import SearchTerms
 from engine.runtime.refusals import unwrap
-from engine.text.analyzer import STOP_WORDS, split_identifier
-from engine.text.english.records import BOUND
 from memql.catalog.prompt_rules import NodeDisplay
 
 _CANDIDATES = 20
 _MAX_COUNTED = 1_000
 """Hits of one word that are read. With more, a heading says "at least"."""
-_TYPE_SYNONYM = 0.7
-_MIN_COVERAGE = 0.6
+_MIN_LOOKUP = 0.02
+"""Below this probability, no match could make up for the intent."""
+_LIKELY_LOOKUP = 0.35
+_PROMISING_HIT = 0.42
+"""A less likely request is searched only if a hit of its words is so similar. That spares most turns of a chat."""
+_MIN_COVERAGE = 0.45
 """The share of the words that a node needs for a list of all that have them."""
-_MIN_SIMILARITY = 0.5
-"""What a node with fewer words needs; these count a little too."""
-_WORDS_WEIGHT = 0.5
+_WORDS_WEIGHT = 0.4
 _NAME_WEIGHT = 0.2
-_SCORE_MARGIN = 0.08
-_RELATED_TYPE = 0.25
-_USUAL_SHARE = 0.005
-"""If such a share of a type's nodes match, the words say what the nodes are, and aren't just in some titles."""
+_SCORE_MARGIN = 0.1
+_MIN_SEVERAL = 0.3
+_SURE_WORD = 0.7
+_MAX_RARITY = 10
+_USUAL_MEANING = 0.45
+"""Without vectors, a node that has all words counts as so similar."""
+_SMALL_TYPE = 50
+_LARGE_TYPE = 10_000
+
+CATALOG_WEIGHTS = {
+    "bias": -5.8,
+    "intent": 0.6,
+    "advice": -1.5,
+    "share of the words": 2.2,
+    "rare words in the name": 0.4,
+    "meaning": 7.0,
+    "list of a type or category": 2.0,
+    "description": 1.5,
+    "size of the type": -0.22,
+}
+"""Their sum is the logarithm of the odds that a request asks for its best match."""
 
 
 class _Hit(NamedTuple):
+    """`name_terms` are those of its `terms` that are in its name, in a short value, or in the name of a neighbour."""
+
     dense: int
     terms: frozenset[str]
-    coverage: float
+    name_terms: frozenset[str]
     meaning: float
     score: float
 
 
-class CatalogSearch:
+def search_catalog(lookup: Lookup) -> RecordList | None:
+    if lookup.intent.lookup < _MIN_LOOKUP:
+        return None
+    is_promising = lookup.intent.lookup >= _LIKELY_LOOKUP or max(lookup.word_hits.values(), default=0) >= _PROMISING_HIT
+    return _CatalogSearch(lookup).find() if is_promising else None
+
+
+class _CatalogSearch:
     def __init__(self, lookup: Lookup) -> None:
         self._lookup = lookup
         self._view = lookup.view
-        self._words = _find_words(lookup)
-        """The words to search for, by their terms."""
-        self._word_vectors: dict[str, Vector] = {}
-        self._vector = lookup.corpus.query.vector
-        self._named_types = list(lookup.named_types)
-        self._embed_words()
+        self._terms = SearchTerms(lookup)
+        self._terms.embed()
 
     def find(self) -> RecordList | None:
         """Return the nodes of a type that the request names, or else of any type."""
         lookup = self._lookup
-        for display in self._named_types[:2] if lookup.intent.several >= LIKELY else ():
-            mask = lookup.find_nodes(display)
-            if records := self._search([display], mask) if self._words else self._list_all(display, mask):
+        terms = self._terms
+        wanted_types = terms.named_types[:2] if lookup.intent.several >= _MIN_SEVERAL else []
+        for display in wanted_types if terms.words else ():
+            if records := self._search([display], lookup.find_nodes(display)):
                 return records
 
-        # What other users have written comes only if its type is asked for: they could fill it with any words.
-        masks = [
-            lookup.find_own_nodes(display) if lookup.is_by_users(display) else lookup.find_nodes(display)
-            for display in lookup.displays
-            if display.has_name or not lookup.is_by_users(display)
-        ]
-        return self._search(lookup.displays, np.logical_or.reduce(masks)) if self._words and masks else None
-
-    def _embed_words(self) -> None:
-        """Embed the words together and singly. One that means a type, as "movie" does, isn't searched for."""
-        lookup = self._lookup
-        words = list(self._words.values())
-        vectors = lookup.embed([" ".join(words), *words]) if words else None
-        titles = lookup.embed_types([split_identifier(display.title) for display in lookup.displays])
-        if vectors is None or titles is None:
-            return
-
-        self._vector = vectors[0]
-        for term, vector in zip(list(self._words), vectors[1:], strict=True):
-            similarities = lookup.corpus.convert_similarities(titles @ vector)
-            if similarities.max() >= _TYPE_SYNONYM:
-                self._named_types.append(lookup.displays[similarities.argmax()])
-                del self._words[term]
-            else:
-                self._word_vectors[term] = vector
+        mask = lookup.searched_nodes
+        for display in wanted_types:
+            mask = mask & ~lookup.find_nodes(display)
+        if terms.words and mask.any() and (records := self._search(lookup.displays, mask)):
+            return records
+        if wanted_types and all(word.probability < _SURE_WORD for word in terms.words.values()):
+            return self._list_all(wanted_types[0], lookup.find_nodes(wanted_types[0]))
+        return None
 
     def _list_all(self, display: NodeDisplay, mask: Mask) -> RecordList | None:
         versions, conditions = filter_by_numbers(self._lookup, display, self._view.scope.list_versions(mask))
@@ -105,53 +111,79 @@ class CatalogSearch:
 
     def _search(self, displays: Sequence[NodeDisplay], mask: Mask) -> RecordList | None:
         lookup = self._lookup
-        categories = Categories(lookup, displays, self._words, self._word_vectors)
-        mask = mask & ~lookup.to_mask(np.array(categories.versions, np.int64))
-        members = mask
-        for term in sorted(categories.members):
-            narrowed = members & categories.members[term]
-            members = narrowed if narrowed.any() else members
         candidates = self._find_candidates(mask)
-        if members is not mask:
-            candidates = np.union1d(candidates, self._find_candidates(members))
+        self._terms.correct(self._lookup.read_texts(candidates))
+        categories = Categories(lookup, displays, self._terms)
+        mask = mask & ~lookup.to_mask(np.array(categories.versions, np.int64))
 
-        hits = self._rank(candidates, categories)
+        hits = self._rank(candidates[mask[candidates]], categories)
+        if (members := categories.narrow(mask)) is not mask:
+            member_hits = self._rank(self._find_candidates(members), categories)
+            # "Something for children" means the genre, and not the film of that name.
+            has_all_terms = categories.list_terms(member_hits[0].dense) == self._terms.words.keys()
+            hits = member_hits if has_all_terms else sorted({*hits, *member_hits}, key=_order_hit)
         if not hits:
             return None
-        display = next(display for display in displays if lookup.find_nodes(display)[hits[0].dense])
+
+        best = hits[0]
+        display = next(display for display in displays if lookup.find_nodes(display)[best.dense])
         mask = mask & lookup.find_nodes(display)
-        if hits[0].coverage >= _MIN_COVERAGE:
-            records = self._list_matches(display, mask, hits[0], categories)
-            is_usual = records.count >= _USUAL_SHARE * lookup.count_nodes(display)
-            return records if is_usual or self._is_about(display) else None
-        if hits[0].meaning + _NAME_WEIGHT * hits[0].coverage >= _MIN_SIMILARITY and self._is_about(display):
-            return self._list_similar(display, mask, hits)
-        return None
+        if not self._is_asked_for(display, best, categories):
+            return None
+        if self._terms.measure_share(best.terms) >= _MIN_COVERAGE:
+            return self._list_matches(display, mask, best, categories)
+        return self._list_similar(display, mask, hits)
+
+    def _is_asked_for(self, display: NodeDisplay, best: _Hit, categories: Categories) -> bool:
+        """Weigh the wording of the request and its best match together: "jabra evolve" needs no question, whereas
+        "Suggest a restaurant" isn't about films, although one is called so."""
+        lookup = self._lookup
+        terms = self._terms
+        intent = min(lookup.intent.lookup, 1 - _MIN_LOOKUP)
+        versions = np.array([best.dense])
+        share = terms.measure_share(best.terms)
+        meaning = lookup.measure_meaning(versions, lookup.corpus.query.vector).item()
+        is_member = bool(categories.list_terms(best.dense))
+        signals = {
+            "bias": 1,
+            "intent": math.log(intent / (1 - intent)),
+            "advice": lookup.intent.advice,
+            "share of the words": share,
+            "rare words in the name": min(terms.measure_rarity(best.name_terms), _MAX_RARITY),
+            "meaning": meaning or _USUAL_MEANING * share,
+            "list of a type or category": lookup.intent.several * (is_member or display in terms.named_types),
+            "description": is_prose(self._lookup.read_texts(versions)[0]),
+            "size of the type": math.log(min(max(lookup.count_nodes(display), _SMALL_TYPE), _LARGE_TYPE)),
+        }
+        return sum(CATALOG_WEIGHTS[name] * value for name, value in signals.items()) >= 0
 
     def _find_candidates(self, mask: Mask) -> Numbers:
         view = self._view
-        by_words, _ = view.word_query(" ".join(self._words.values())).search(mask=mask, limit=_CANDIDATES)
+        by_words, _ = view.word_query(self._terms.text).search(mask=mask, limit=_CANDIDATES)
         # A member of a category needs neither a word nor a vector.
         parts = [by_words, view.scope.list_versions(mask)[-MAX_LISTED:]]
-        if self._vector is not None:
+        if self._terms.vector is not None:
             model = self._lookup.corpus.query.model
-            hits = view.stores.vectors.search(model, self._vector, mask=mask, limit=_CANDIDATES, within=view.scope.rows)
+            hits = view.stores.vectors.search(
+                model, self._terms.vector, mask=mask, limit=_CANDIDATES, within=view.scope.rows
+            )
             parts.append(unwrap(hits)[0])
         return np.unique(np.concatenate(parts))
 
     def _rank(self, versions: Numbers, categories: Categories) -> list[_Hit]:
-        view = self._view
-        meanings = self._lookup.measure_meaning(versions, self._vector).tolist()
+        words = self._terms.words.keys()
+        share = self._terms.measure_share
+        meanings = self._lookup.measure_meaning(versions, self._terms.vector).tolist()
         hits = []
-        for node, meaning in zip(view.items(versions), meanings, strict=True):
-            text = view.catalog.text_of(node.kind, node.properties)
-            of_neighbours = {term for term, members in categories.members.items() if members[node.dense]}
-            terms = frozenset(self._words.keys() & tokenize_query(text).keys() | of_neighbours)
-            name_terms = terms & tokenize_query(text.partition("\n")[0]).keys() | of_neighbours
-            coverage = len(terms) / len(self._words)
-            score = meaning + _WORDS_WEIGHT * coverage + _NAME_WEIGHT * len(name_terms) / len(self._words)
-            hits.append(_Hit(node.dense, terms, coverage, meaning, score))
-        return sorted(hits, key=lambda hit: (-hit.score, -hit.dense))
+        for dense, text, meaning in zip(versions.tolist(), self._lookup.read_texts(versions), meanings, strict=True):
+            of_neighbours = categories.list_terms(dense)
+            terms = of_neighbours.union(words & tokenize_query(text))
+            name, *values = text.split("\n")
+            names = " ".join([name, *filterfalse(is_prose, values)])
+            name_terms = of_neighbours.union(terms.intersection(tokenize_query(names)))
+            score = meaning + _WORDS_WEIGHT * share(terms) + _NAME_WEIGHT * share(name_terms)
+            hits.append(_Hit(dense, terms, name_terms, meaning, score))
+        return sorted(hits, key=_order_hit)
 
     def _list_matches(self, display: NodeDisplay, mask: Mask, best: _Hit, categories: Categories) -> RecordList:
         """Return all nodes that have the categories and the other words of the best one."""
@@ -164,7 +196,8 @@ class CatalogSearch:
                 terms -= category.terms
                 conditions.append(category.text)
 
-        words = {term: word for term, word in self._words.items() if term in terms}
+        words = {term: word.text for term, word in self._terms.words.items() if term in terms}
+        has_other_texts = lookup.has_other_texts(display)
         queries = {term: self._view.word_query(word) for term, word in words.items()}
         is_counted = not terms or (
             categories.is_complete and self._view.catalog.types.by_label[display.label].has_words
@@ -172,13 +205,21 @@ class CatalogSearch:
         for term in sorted(words, key=lambda term: -queries[term].full_score):  # The rarest word narrows most.
             hits, _ = queries[term].search(mask=mask, limit=_MAX_COUNTED)
             is_counted &= len(hits) < _MAX_COUNTED
+            if has_other_texts:  # The index also has the properties that the type doesn't offer.
+                hits = hits[[term in tokenize_query(text) for text in lookup.read_texts(hits)]]
             mask = lookup.to_mask(np.append(hits, best.dense)) | (mask & categories.members.get(term, False))
         if words:
             conditions.append(f"the word{'s' * (len(words) > 1)} {format_name(' '.join(words.values()))}")
 
         versions, bounds = filter_by_numbers(lookup, display, self._view.scope.list_versions(mask))
         candidates = versions if len(versions) <= _CANDIDATES else self._find_candidates(lookup.to_mask(versions))
-        ranked = [hit.dense for hit in self._rank(candidates, categories)]
+        hits = self._rank(candidates, categories)
+        # A word in a description says less: "print" is also on a case, and not only on a printer.
+        ranked = [
+            hit.dense
+            for hit in hits
+            if hit.name_terms >= self._terms.words.keys() or hit.score >= hits[0].score - _SCORE_MARGIN
+        ]
         return RecordList(display, ranked, len(versions), _join_conditions([*conditions, *bounds]), is_counted)
 
     def _list_similar(self, display: NodeDisplay, mask: Mask, hits: Sequence[_Hit]) -> RecordList:
@@ -186,31 +227,9 @@ class CatalogSearch:
         selection = "(those most similar to the request, which may not fit it)"
         return RecordList(display, versions[:SAMPLE_SIZE], self._lookup.count_nodes(display), selection)
 
-    def _is_about(self, display: NodeDisplay) -> bool:
-        """ "Suggest a restaurant" isn't about films, although one is called so."""
-        lookup = self._lookup
-        if lookup.intent.catalog >= max(LIKELY, lookup.intent.advice) or display in self._named_types:
-            return True
-        vectors = lookup.embed_types(list(map(describe_type, lookup.displays)))
-        if vectors is None or lookup.corpus.query.vector is None:
-            return False
-        similarities = lookup.corpus.calibration.convert_matches(vectors @ lookup.corpus.query.vector)
-        return bool(similarities[lookup.displays.index(display)] >= _RELATED_TYPE)
 
-
-def _find_words(lookup: Lookup) -> dict[str, str]:
-    """Return the search words by their terms, without bounds of numbers and the names of types and their fields."""
-    names = [display.title for display in lookup.named_types]
-    names += [field.field for display in lookup.displays for field in (*display.properties, *display.relations)]
-    schema_terms = {terms[-1] for terms in map(find_identifier_terms, names) if terms}
-    bounds = [range(*match.span()) for match in BOUND.finditer(lookup.text)]
-    return {
-        term: word.text
-        for word in lookup.search_words
-        if word.text.lower() not in STOP_WORDS and not any(word.start in bound for bound in bounds)
-        for term in list(tokenize_query(word.text))[:1]
-        if term not in schema_terms
-    }
+def _order_hit(hit: _Hit) -> tuple[float, int]:
+    return -hit.score, -hit.dense
 
 
 def _join_conditions(conditions: Sequence[str]) -> str:

@@ -1,15 +1,15 @@
 """Find the nodes that match a word through a neighbour, such as their genre, brand or author."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 import numpy as np
 
 from engine.database.projections.columns.visibility import Mask
 from engine.database.projections.texts.terms import tokenize_query
-from engine.database.search.signals import Vector
 from engine.memory.context.records.lookup import Lookup, Path
 from engine.memory.context.records.node_lines import format_name
+from engine.memory.context.records.search_terms import SearchTerms
 from engine.model.state import ItemState
 from memql.catalog.prompt_rules import NodeDisplay
 
@@ -30,15 +30,13 @@ class Category(NamedTuple):
 
 
 class Categories:
-    """The neighbours of the `targets` that match some words, which are given by their terms."""
+    """The neighbours of the `targets` that match some terms."""
 
-    def __init__(
-        self, lookup: Lookup, targets: Sequence[NodeDisplay], words: Mapping[str, str], vectors: Mapping[str, Vector]
-    ) -> None:
+    def __init__(self, lookup: Lookup, targets: Sequence[NodeDisplay], terms: SearchTerms) -> None:
         self._lookup = lookup
-        self._words = words
-        self._vectors = vectors
-        self._query = lookup.view.word_query(" ".join(words.values()))
+        self._words = terms.words
+        self._vectors = terms.word_vectors
+        self._query = lookup.view.word_query(terms.text)
         self.named: list[Category] = []
         """Those with the longest names first."""
         self.members: dict[str, Mask] = {}
@@ -49,9 +47,25 @@ class Categories:
 
         for target in targets:
             for path in lookup.list_paths(target):
-                if self._is_grouping(path, is_wanted=len(targets) == 1):
+                if self._is_grouping(path, is_wanted=target in terms.named_types):
                     self._add_neighbours(path)
         self.named.sort(key=lambda category: (-len(category.terms), -np.count_nonzero(category.members)))
+
+    def list_terms(self, dense: int) -> frozenset[str]:
+        """Return the terms that a node matches through its neighbours."""
+        terms = frozenset(term for term, members in self.members.items() if members[dense])
+        return terms.union(*(category.terms for category in self.named if category.members[dense]))
+
+    def narrow(self, mask: Mask) -> Mask:
+        """Return those of some nodes that match as many terms as possible through their neighbours."""
+        covered: set[str] = set()
+        groups = [(category.terms, category.members) for category in self.named]
+        groups += [(frozenset({term}), self.members[term]) for term in sorted(self.members)]
+        for terms, members in groups:
+            if not terms <= covered and (narrowed := mask & members).any():
+                mask = narrowed
+                covered |= terms
+        return mask
 
     def _is_grouping(self, path: Path, *, is_wanted: bool) -> bool:
         """A genre groups films, but a film doesn't group genres, and a product doesn't group nameless orders."""
@@ -76,7 +90,7 @@ class Categories:
                 by_term.setdefault(term, []).append(node.dense)
         for term, node in self._find_synonyms(path.origin, sorted(self._vectors.keys() - by_term.keys())):
             by_name[frozenset({term})] = [node]
-            by_term[term] = [node.dense]
+            self.versions.append(node.dense)
 
         for terms, nodes in by_name.items():
             name = format_name(nodes[0].properties.get(path.origin.caption))

@@ -13,6 +13,7 @@ from engine.database.projections.texts.terms import tokenize_query
 from engine.database.query.columns.labels import find_label_mask
 from engine.database.query.item_queries.typed_nodes import TypedNodes
 from engine.database.query.lazy_values import LazyGraph
+from engine.database.read.node_sources import find_displays
 from engine.database.search.signals import Vector
 from engine.embedding.openai_compatible import embed_for_read
 from engine.memory.context.corpus import Corpus
@@ -24,10 +25,12 @@ from engine.text.analyzer import compose, split_identifier
 from memql.catalog.prompt_rules import NodeDisplay
 from memql.errors import Refusal
 from memql.types.graph_values import Datum
+from memql.types.plain_nodes import join_texts
 
 MAX_LISTED = 10
 """So many nodes are listed if there are no others. Of more, a list has `SAMPLE_SIZE`."""
 SAMPLE_SIZE = 5
+_PROSE_WORDS = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,8 +63,9 @@ def find_identifier_terms(name: str) -> tuple[str, ...]:
     return tuple(tokenize_query(split_identifier(name)))
 
 
-def describe_type(display: NodeDisplay) -> str:
-    return f"{split_identifier(display.title)}. {display.description}".strip(". ")
+def is_prose(value: object) -> bool:
+    """Return whether a value describes something. A shorter text is a name, which resembles requests by chance."""
+    return isinstance(value, str) and value.count(" ") >= _PROSE_WORDS
 
 
 class Lookup:
@@ -140,6 +144,23 @@ class Lookup:
         codes = scope.columns.find_codes({scope.principal.id, *scope.principal.owners})
         return scope.select(self.find_nodes(display), lambda rows: np.isin(scope.columns.column("owner")[rows], codes))
 
+    @cached_property
+    def searched_nodes(self) -> Mask:
+        """What other users have written comes only if its type is asked for: they could fill it with any words."""
+        mask = np.zeros(self.view.scope.count, np.bool_)
+        for display in self.displays:
+            if not self.is_by_users(display):
+                mask |= self.find_nodes(display)
+            elif display.has_name:
+                mask |= self.find_own_nodes(display)
+        return mask
+
+    @cached_property
+    def word_hits(self) -> dict[int, float]:
+        """The few nodes that match the words of the request best, each with its similarity to it."""
+        hits, _ = self.corpus.words.search(mask=self.searched_nodes, limit=SAMPLE_SIZE)
+        return dict(zip(hits.tolist(), self.measure_meaning(hits, self.corpus.query.vector).tolist(), strict=True))
+
     def is_by_users(self, display: NodeDisplay) -> bool:
         return display.is_private or self.view.catalog.types.by_label[display.label].has_authors
 
@@ -150,6 +171,23 @@ class Lookup:
 
     def read_property(self, display: NodeDisplay, name: str, versions: Numbers) -> Sequence[Datum]:
         return TypedNodes(self._graph, display.label).read_property(name, versions).datums(self._graph)
+
+    def read_texts(self, versions: Numbers) -> list[str]:
+        """Return the names and the offered texts of each node, one on a line."""
+        texts = []
+        for node in self.view.items(versions):
+            names = [name for display in find_displays(self.view, node) for name in self._list_offered(display)]
+            texts.append(join_texts({name: node.properties.get(name) for name in names}))
+        return texts
+
+    def has_other_texts(self, display: NodeDisplay) -> bool:
+        fields = self.view.catalog.types.by_label[display.label].properties
+        offered = self._list_offered(display)
+        return any(field.value.scalar in ("string", "any") and field.name not in offered for field in fields)
+
+    def _list_offered(self, display: NodeDisplay) -> list[str]:
+        names = (source.name for source in self.view.catalog.types.name_properties if source.label == display.label)
+        return [display.caption, *names, *(field.name for field in display.properties)]
 
     def to_mask(self, versions: Numbers) -> Mask:
         mask = np.zeros(self.view.scope.count, np.bool_)

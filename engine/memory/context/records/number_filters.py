@@ -7,7 +7,7 @@ import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.memory.context.records.lookup import Lookup, find_identifier_terms
-from engine.text.english.records import BOUND
+from engine.text.english.records import BOUND, YEAR
 from memql.catalog.prompt_rules import NodeDisplay, ShownProperty
 
 _MAX_NODES = 20_000
@@ -18,16 +18,21 @@ _MAX_DISTANCE = 3
 """A field is meant only if the logarithm of its typical value is so near to that of the bound."""
 
 
+def list_bounds(text: str) -> list[re.Match[str]]:
+    return [*BOUND.finditer(text), *YEAR.finditer(text)][:_MAX_BOUNDS]
+
+
 def filter_by_numbers(lookup: Lookup, display: NodeDisplay, versions: Numbers) -> tuple[Numbers, list[str]]:
     """Return the nodes within the bounds, and these as texts. A bound that no node meets is left out."""
     conditions = []
-    for bound in list(BOUND.finditer(lookup.text))[:_MAX_BOUNDS] if len(versions) <= _MAX_NODES else ():
+    for bound in list_bounds(lookup.text) if len(versions) <= _MAX_NODES else ():
         if field := _choose_field(lookup, display, versions, bound):
             values = _read_numbers(lookup, display, field, versions)
-            is_within = values <= _parse_number(bound) if bound["upper"] else values >= _parse_number(bound)
+            minimum, maximum, text = _parse_range(bound)
+            is_within = (values >= minimum) & (values <= maximum)
             if is_within.any():
                 versions = versions[is_within]
-                conditions.append(f"{field.field} {'at most' if bound['upper'] else 'at least'} {bound['number']}")
+                conditions.append(f"{field.field} {text}")
     return versions, conditions
 
 
@@ -51,6 +56,14 @@ def _choose_field(
 def _read_numbers(lookup: Lookup, display: NodeDisplay, field: ShownProperty, versions: Numbers) -> np.ndarray:
     values = lookup.read_property(display, field.name, versions)
     return np.array([value if isinstance(value, int | float) else np.nan for value in values], np.float64)
+
+
+def _parse_range(bound: re.Match[str]) -> tuple[float, float, str]:
+    number = _parse_number(bound)
+    text = bound["number"]
+    if bound.re is YEAR:
+        return (number, number + 9, f"{text} to {number + 9:.0f}") if bound["decade"] else (number, number, text)
+    return (-math.inf, number, f"at most {text}") if bound["upper"] else (number, math.inf, f"at least {text}")
 
 
 def _parse_number(bound: re.Match[str]) -> float:

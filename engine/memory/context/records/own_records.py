@@ -1,21 +1,23 @@
 """Find the user's own nodes of the types that a request asks for: "Where is my parcel?"."""
 
 from collections.abc import Iterator
+from itertools import repeat
 
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
-from engine.memory.context.records.intent import LIKELY, classify_intent
-from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, RecordList, describe_type
+from engine.memory.context.records.intent import classify_intent
+from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, RecordList
 from engine.memory.reads.user_fields import find_user_fields
+from engine.text.analyzer import split_identifier
 from memql.catalog.prompt_rules import NodeDisplay
 from memql.types.comparison import as_time, sort_key
 
-_MIN_INTENT = 0.1
+_MIN_INTENT = 0.4
 """Below it, not even the name of a type makes a request one for own records."""
-_MIN_FIT = 0.25
+_MIN_FIT = 0.28
 _SHARE_OF_BEST = 0.6
-_SIMILAR_TYPE = 0.4
+_SIMILAR_TYPE = 0.45
 _MAX_COMPARED = 1_000
 """Of more nodes, only the latest are compared with the words of the request."""
 
@@ -23,7 +25,7 @@ _MAX_COMPARED = 1_000
 def find_own_records(lookup: Lookup) -> Iterator[RecordList]:
     if lookup.intent.own < _MIN_INTENT:
         return
-    fits = _measure_fits(lookup)
+    fits = [_measure_fit(lookup, display) if _may_be_own(lookup, display) else 0 for display in lookup.displays]
     lists = [
         (fit, records)
         for fit, display in zip(fits, lookup.displays, strict=True)
@@ -34,26 +36,28 @@ def find_own_records(lookup: Lookup) -> Iterator[RecordList]:
     yield from (records for fit, records in lists if fit >= _SHARE_OF_BEST * lists[0][0])
 
 
-def _measure_fits(lookup: Lookup) -> list[float]:
-    """Return how much the request asks for the user's nodes of each type: by its name, its sort or its description."""
-    intent = lookup.intent
+def _may_be_own(lookup: Lookup, display: NodeDisplay) -> bool:
+    nearby_types = [display, *(path.origin for path in lookup.list_paths(display))]
+    return lookup.is_by_users(display) or any(nearby.user_property for nearby in nearby_types)
+
+
+def _measure_fit(lookup: Lookup, display: NodeDisplay) -> float:
+    """Return how much the request asks for the user's nodes of a type: by its sort, its name or its description."""
     query = lookup.corpus.query
-    texts = list(map(describe_type, lookup.displays))
+    title = split_identifier(display.title)
+    texts = [title, f"{title}. {display.description}"] if display.description else [title]
     vectors = lookup.embed_types(texts)
 
-    fits = []
-    for index, display in enumerate(lookup.displays):
-        vector = None if vectors is None else vectors[index]
-        sorts = classify_intent(texts[index], query.model, vector).sorts
-        # The sorts compete: a request for own records is about one of them, even if none is certain.
-        fit = float(np.dot(intent.sorts, sorts)) / max(sum(intent.sorts), LIKELY) * min(1, intent.own / LIKELY) ** 2
-        if display in lookup.named_types:
-            fit += intent.own
-        elif vector is not None and query.vector is not None:
-            similarity = lookup.corpus.calibration.convert_matches(vector @ query.vector)
-            fit += intent.own / 2 * bool(similarity >= _SIMILAR_TYPE)
-        fits.append(fit)
-    return fits
+    pairs = zip(texts, repeat(None) if vectors is None else vectors, strict=False)
+    sorts = np.max([classify_intent(text, query.model, vector).sorts for text, vector in pairs], axis=0)
+    fit = float(np.dot(lookup.intent.sorts, sorts))
+    if display.user_property:
+        fit = lookup.intent.account
+    if display in lookup.named_types:
+        fit += 1
+    elif vectors is not None and query.vector is not None:
+        fit += bool(lookup.corpus.calibration.convert_matches(vectors @ query.vector).max() >= _SIMILAR_TYPE) / 2
+    return lookup.intent.own * fit
 
 
 def _list_nodes(lookup: Lookup, display: NodeDisplay) -> Iterator[RecordList]:

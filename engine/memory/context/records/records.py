@@ -70,6 +70,8 @@ class Records:
         if records.is_named:
             return self._add_node(nodes[0], records.display)
 
+        if self._may_lack_nodes(records.display):
+            records = replace(records, is_counted=False)
         forms = list(zip(*(self._writer.write_member(node, records.display) for node in nodes), strict=True))
         for count in range(len(nodes), 0, -1):
             heading = _format_heading(records, count)
@@ -92,6 +94,12 @@ class Records:
         for neighbour in further if follows else ():
             self._add_node(neighbour.item, neighbour.display, node.root, follows=False)
         return True
+
+    def _may_lack_nodes(self, display: NodeDisplay) -> bool:
+        """Return whether the principal may have more nodes than this view: unscreened ones, or in other partitions."""
+        principal = self._view.scope.principal
+        reads_others = principal.admin or principal.reach.has_node(display.label, [display.label])
+        return self._view.has_unscreened or bool(self._view.catalog.partitions and display.is_private and reads_others)
 
     def _has_room(self, root: int) -> bool:
         return root not in self._described_roots and self._single_count < _MAX_SINGLE_LINES

@@ -3,22 +3,17 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-import numpy as np
-
-from engine.memory.context.records.catalog_search import CatalogSearch
+from engine.memory.context.records.catalog_search import search_catalog
 from engine.memory.context.records.intent import LIKELY
 from engine.memory.context.records.keys import find_by_keys
-from engine.memory.context.records.lookup import Lookup, RecordList
+from engine.memory.context.records.lookup import Lookup, RecordList, is_prose
 from engine.memory.context.records.node_lines import NodeWriter, format_name
 from engine.memory.context.records.own_records import find_own_records
 from engine.memory.reads.named_nodes import NodeFinder, NodeMention
 
-_MIN_LOOKUP = 0.35
 _MOST_WORDS = 0.6
+_SURE_NAME = 0.9
 _MAX_NAMES = 4
-_PROSE_HITS = 3
-_PROSE_WORDS = 10
-"""A shorter text is a name, which resembles many a request by chance."""
 _ANSWERING_PROSE = 0.55
 
 
@@ -34,18 +29,17 @@ def find_requested(lookup: Lookup, finder: NodeFinder | None, writer: NodeWriter
     own = list(find_own_records(lookup))
     if own and intent.own >= intent.lookup:
         return [*own, *certain]
-    if intent.lookup < _MIN_LOOKUP:
-        return named or list(_find_prose(lookup))
 
     decided = [mention for mention in mentions if mention.is_whole or mention.count == 1]
-    if _measure_coverage(lookup, decided) >= _MOST_WORDS and intent.several < LIKELY:
-        return named
-    searched = CatalogSearch(lookup).find()
-    if not searched:
-        return named or own
-    # The name of a listed type is rather one of the words, as "Tent" is in "tent pegs".
     is_covered = _measure_coverage(lookup, decided) >= _MOST_WORDS
-    return [searched, *(records for records in certain if is_covered and records.display is searched.display)]
+    if named and is_covered and intent.several < LIKELY:
+        return named
+    searched = search_catalog(lookup)
+    if searched and not any(searched.count == 1 and searched.versions == records.versions for records in certain):
+        # Another name is rather one of the search words, as the brand is in "Korvo headphones".
+        is_meant = is_covered and all(mention.is_whole and mention.probability >= _SURE_NAME for mention in decided)
+        return [searched, *(records for records in certain if is_meant and records.display is searched.display)]
+    return named or own or list(_find_prose(lookup))
 
 
 def _find_mentions(lookup: Lookup, finder: NodeFinder, writer: NodeWriter) -> list[NodeMention]:
@@ -55,11 +49,16 @@ def _find_mentions(lookup: Lookup, finder: NodeFinder, writer: NodeWriter) -> li
     displays = lookup.view.prompt_rules.displays
 
     def is_meant(mention: NodeMention) -> bool:
-        """A doubtful name counts if it is what the request asks about: "Is tofu in stock?"."""
-        if mention.probability >= LIKELY:
+        """A doubtful name counts if it is what the request asks about: "Is tofu in stock?". In a request about
+        something else, even a likely one is mostly a namesake."""
+        display = displays[mention.nodes[0].label]
+        is_asked = lookup.intent.catalog >= LIKELY or writer.asks_about(display)
+        if mention.probability >= _SURE_NAME:
             return True
-        is_asked = lookup.intent.catalog >= LIKELY or writer.asks_about(displays[mention.nodes[0].label])
-        return is_asked and _measure_coverage(lookup, [mention]) >= _MOST_WORDS
+        if mention.probability >= LIKELY and (is_asked or display.is_private):
+            return True
+        is_subject = _measure_coverage(lookup, [mention]) >= _MOST_WORDS
+        return is_subject and (is_asked or mention.probability >= LIKELY)
 
     mentions = finder.find_mentions(lookup.text, owners, earlier=lookup.request.recent_turns)
     return list(filter(is_meant, mentions))[:_MAX_NAMES]
@@ -74,22 +73,19 @@ def _measure_coverage(lookup: Lookup, mentions: Sequence[NodeMention]) -> float:
 
 def _list_candidates(lookup: Lookup, mention: NodeMention) -> Iterator[RecordList]:
     name = format_name(lookup.text[mention.start : mention.end])
+    named_labels = {source.label for source in lookup.view.catalog.types.name_properties}
     for display in lookup.displays:
         if versions := [node.dense for node in mention.nodes if node.label == display.label]:
-            is_counted = len(mention.nodes) == mention.count
+            count = mention.count if len(named_labels) == 1 else len(versions)
+            is_counted = mention.count in (count, len(mention.nodes))
             selection = f"that {name} may mean"
-            yield RecordList(display, versions, len(versions), selection, is_counted, is_named=mention.count == 1)
+            yield RecordList(display, versions, count, selection, is_counted, is_named=mention.count == 1)
 
 
 def _find_prose(lookup: Lookup) -> Iterator[RecordList]:
     """Yield a node whose text answers a request of any kind, as a team's article may."""
-    view = lookup.view
-    displays = [display for display in lookup.displays if display.has_texts and not lookup.is_by_users(display)]
-    if not displays or lookup.corpus.query.vector is None:
-        return
-    mask = np.logical_or.reduce(list(map(lookup.find_nodes, displays)))
-    hits, _ = lookup.corpus.words.search(mask=mask, limit=_PROSE_HITS)
-    for node in view.items(hits[lookup.measure_meaning(hits, lookup.corpus.query.vector) >= _ANSWERING_PROSE]):
-        display = next(display for display in displays if lookup.find_nodes(display)[node.dense])
-        if any(str(node.properties.get(field.name)).count(" ") >= _PROSE_WORDS for field in display.properties):
-            yield RecordList(display, [node.dense], 1, "", is_named=True)
+    for display in (display for display in lookup.displays if display.has_texts):
+        versions = [dense for dense, meaning in lookup.word_hits.items() if meaning >= _ANSWERING_PROSE]
+        for node in lookup.view.items(dense for dense in versions if lookup.find_nodes(display)[dense]):
+            if any(is_prose(node.properties.get(field.name)) for field in display.properties):
+                yield RecordList(display, [node.dense], 1, "", is_named=True)

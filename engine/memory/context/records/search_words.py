@@ -11,11 +11,13 @@ from typing import NamedTuple
 
 import orjson
 
-from engine.memory.context.records.intent import LIKELY, WEIGHTS_FOLDER
+from engine.memory.context.records.intent import WEIGHTS_FOLDER
+from engine.text.names.usage import measure_frequency
 
 WORD_WEIGHTS_PATH = WEIGHTS_FOLDER / "search-words.json"
 TOKEN = re.compile(r"\w+(?:['’]\w+)?|[.,?!:$€£#]")
 _MAX_WORDS = 10
+_MIN_PROBABILITY = 0.35
 _COMMON_ZIPF = 4.8
 """A rarer neighbour counts only by its frequency, so that the weights hold for any catalog."""
 
@@ -24,6 +26,8 @@ class SearchWord(NamedTuple):
     text: str
     start: int
     probability: float
+    rarity: float
+    """From 0.5 for the most common words to 4 for those that are rarer than one in a million."""
 
 
 def find_search_words(text: str) -> list[SearchWord]:
@@ -33,8 +37,9 @@ def find_search_words(text: str) -> list[SearchWord]:
     words = []
     for token, features in zip(tokens, list_features([token[0] for token in tokens]), strict=True):
         probability = 1 / (1 + math.exp(-sum(weights.get(feature, 0) for feature in features)))
-        if probability >= LIKELY and token[0][0].isalnum():
-            words.append(SearchWord(token[0], token.start(), probability))
+        if probability >= _MIN_PROBABILITY and token[0][0].isalnum():
+            rarity = min(max(7 - measure_frequency(token[0].lower()), 0.5), 4)
+            words.append(SearchWord(token[0], token.start(), probability, rarity))
 
     best = sorted(words, key=lambda word: -word.probability)[:_MAX_WORDS]
     return sorted(best, key=lambda word: word.start)
@@ -51,7 +56,7 @@ def list_features(tokens: Sequence[str]) -> Iterator[list[str]]:
             "bias",
             f"word {word}",
             f"shape {shape}",
-            f"frequency {round(2 * _measure_frequency(word))}",
+            f"frequency {round(2 * measure_frequency(word))}",
             f"capital {is_marked}",
             f"after {before}",
             f"after {second_before} {before}",
@@ -65,13 +70,7 @@ def list_features(tokens: Sequence[str]) -> Iterator[list[str]]:
 def _find_shape(word: str) -> str:
     if any(map(str.isdigit, word)):
         return "NUMBER" if word.isdigit() else "CODE"
-    return word if not word[0].isalpha() or _measure_frequency(word) >= _COMMON_ZIPF else "RARE"
-
-
-def _measure_frequency(word: str) -> float:
-    from wordfreq import zipf_frequency
-
-    return zipf_frequency(word, "en", "small")
+    return word if not word[0].isalpha() or measure_frequency(word) >= _COMMON_ZIPF else "RARE"
 
 
 @cache
