@@ -100,6 +100,7 @@ def read_records(shop, request, user="ann", **options):
         ("Status of order 1001?", 1, "Order 1001"),
         ("What did I order?", 2, "all 2 of the type Order of the user, the latest first\n[S1] Order 1001"),
         ("has my package been sent yet", 2, "film: “Paper Lanterns”"),
+        ("what year is the lanterns film that I bought from?", 3, "[S3] Film “Paper Lanterns”: year 2004"),
         ("how many points have I got?", 1, "points 40"),
         ("what did I reserve?", 1, "Booking “F12”"),
     ],

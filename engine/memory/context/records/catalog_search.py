@@ -41,7 +41,7 @@ _WORDS_WEIGHT = 0.4
 _NAME_WEIGHT = 0.2
 _SCORE_MARGIN = 0.1
 _MIN_SEVERAL = 0.3
-_SURE_WORD = 0.7
+_SURE = 0.7
 _MAX_RARITY = 10
 _USUAL_MEANING = 0.45
 """Without vectors, a node that has all words counts as so similar."""
@@ -100,9 +100,13 @@ class _CatalogSearch:
             mask = mask & ~lookup.find_nodes(display)
         if terms.words and mask.any() and (records := self._search(lookup.displays, mask)):
             return records
-        if wanted_types and all(word.probability < _SURE_WORD for word in terms.words.values()):
-            return self._list_all(wanted_types[0], lookup.find_nodes(wanted_types[0]))
-        return None
+        if any(word.probability >= _SURE for word in terms.words.values()):
+            return None
+
+        if not wanted_types and min(lookup.intent.catalog, lookup.intent.several) >= _SURE:  # "What do you sell?"
+            shared_types = [display for display in lookup.displays if display.has_name]
+            wanted_types = sorted(filterfalse(lookup.is_by_users, shared_types), key=lookup.count_nodes, reverse=True)
+        return self._list_all(wanted_types[0], lookup.find_nodes(wanted_types[0])) if wanted_types else None
 
     def _list_all(self, display: NodeDisplay, mask: Mask) -> RecordList | None:
         versions, conditions = filter_by_numbers(self._lookup, display, self._view.scope.list_versions(mask))
@@ -132,7 +136,7 @@ class _CatalogSearch:
             return None
         if self._terms.measure_share(best.terms) >= _MIN_COVERAGE:
             return self._list_matches(display, mask, best, categories)
-        return self._list_similar(display, mask, hits)
+        return self._list_similar(display, mask, hits) if lookup.intent.lookup >= _LIKELY_LOOKUP else None
 
     def _is_asked_for(self, display: NodeDisplay, best: _Hit, categories: Categories) -> bool:
         """Weigh the wording of the request and its best match together: "jabra evolve" needs no question, whereas

@@ -1,5 +1,6 @@
 """Find the nodes that match a word through a neighbour, such as their genre, brand or author."""
 
+import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -19,6 +20,7 @@ _MAX_VALUE_TERMS = 4
 _MAX_COMPARED = 300
 """Up to this many nodes of a type are compared with words by their meaning. More are rather names than categories."""
 _SYNONYM = 0.6
+_USUAL_SHARE = 0.01
 
 
 class Category(NamedTuple):
@@ -88,7 +90,7 @@ class Categories:
                 by_name.setdefault(name_terms, []).append(node)
             for term in self._words.keys() & {*name_terms, *_list_value_terms(node, path.origin)}:
                 by_term.setdefault(term, []).append(node.dense)
-        for term, node in self._find_synonyms(path.origin, sorted(self._vectors.keys() - by_term.keys())):
+        for term, node in self._find_synonyms(path, sorted(self._vectors.keys() - by_term.keys())):
             by_name[frozenset({term})] = [node]
             self.versions.append(node.dense)
 
@@ -101,16 +103,23 @@ class Categories:
             self.members[term] = members | self.members.get(term, False)
             self.versions += versions if members.any() else ()
 
-    def _find_synonyms(self, display: NodeDisplay, terms: Sequence[str]) -> Iterator[tuple[str, ItemState]]:
+    def _find_synonyms(self, path: Path, terms: Sequence[str]) -> Iterator[tuple[str, ItemState]]:
         """Yield the category that each word means in other words: "romantic" for "Romance"."""
         lookup = self._lookup
+        display = path.origin
         if not (display.caption and 0 < lookup.count_nodes(display) <= _MAX_COMPARED):
             return
         versions = lookup.view.scope.list_versions(lookup.find_nodes(display))
         for term in terms:
             similarities = lookup.measure_meaning(versions, self._vectors[term])
-            if similarities.max() >= _SYNONYM:
+            if similarities.max() >= _SYNONYM and not self._is_usual(term, path.target):
                 yield term, lookup.view.items([versions[similarities.argmax()]])[0]
+
+    def _is_usual(self, term: str, display: NodeDisplay) -> bool:
+        """Return whether many nodes have a word themselves. Then "tent" means those, and not all of "Shelter"."""
+        count = min(math.ceil(_USUAL_SHARE * self._lookup.count_nodes(display)), _MAX_HITS)
+        query = self._lookup.view.word_query(self._words[term].text)
+        return len(query.search(mask=self._lookup.find_nodes(display), limit=count)[0]) == count
 
 
 def _list_value_terms(node: ItemState, display: NodeDisplay) -> Iterator[str]:

@@ -81,6 +81,12 @@ class NodeWriter:
         fields: tuple[ShownProperty | ShownRelation, ...] = (*display.properties, *display.relations)
         return self._has_words(display.title) or any(map(self._is_asked, fields))
 
+    def asks_beyond(self, display: NodeDisplay, listed: Sequence[NodeDisplay]) -> bool:
+        """Return whether the request names a field of a type, other than the way back to the `listed` types."""
+        labels = {other.label for other in listed}
+        relations = (field for field in display.relations if field.label not in labels)
+        return any(map(self._is_asked, display.properties)) or any(map(self._is_asked, relations))
+
     def write(self, node: ItemState, display: NodeDisplay) -> tuple[list[StateLine], list[Neighbour]]:
         """Return the line of a node in ever shorter forms, and the neighbours whose own relations are asked for."""
         rows = sorted(self._find_rows(node, display), key=lambda row: (not row.is_asked, row.count))[:_MAX_RELATIONS]

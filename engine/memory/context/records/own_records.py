@@ -6,8 +6,9 @@ from itertools import repeat
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.texts.terms import tokenize_query
 from engine.memory.context.records.intent import classify_intent
-from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, RecordList
+from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, Path, RecordList
 from engine.memory.reads.user_fields import find_user_fields
 from engine.text.analyzer import split_identifier
 from memql.catalog.prompt_rules import NodeDisplay
@@ -16,6 +17,10 @@ from memql.types.comparison import as_time, sort_key
 _MIN_INTENT = 0.4
 """Below it, not even the name of a type makes a request one for own records."""
 _MIN_FIT = 0.28
+_MIN_FIT_WITH_NAME = 0.08
+"""This suffices if the request names what was ordered: "cancel the kettle"."""
+_MIN_RARITY = 2
+_MAX_NEIGHBOURS = 50
 _SHARE_OF_BEST = 0.6
 _SIMILAR_TYPE = 0.45
 _MAX_COMPARED = 1_000
@@ -25,15 +30,27 @@ _MAX_COMPARED = 1_000
 def find_own_records(lookup: Lookup) -> Iterator[RecordList]:
     if lookup.intent.own < _MIN_INTENT:
         return
-    fits = [_measure_fit(lookup, display) if _may_be_own(lookup, display) else 0 for display in lookup.displays]
-    lists = [
-        (fit, records)
-        for fit, display in zip(fits, lookup.displays, strict=True)
-        if fit >= _MIN_FIT
-        for records in _list_nodes(lookup, display)
-    ]
+    lists = []
+    for display in lookup.displays:
+        fit = _measure_fit(lookup, display) if _may_be_own(lookup, display) else 0
+        for records in _list_nodes(lookup, display) if fit >= _MIN_FIT_WITH_NAME else ():
+            if fit >= _MIN_FIT or any(find_named_neighbours(lookup, records)):
+                lists.append((fit, records))
     lists.sort(key=lambda pair: -pair[0])
     yield from (records for fit, records in lists if fit >= _SHARE_OF_BEST * lists[0][0])
+
+
+def find_named_neighbours(lookup: Lookup, records: RecordList) -> Iterator[RecordList]:
+    """Yield the neighbours of own nodes whose names have a search word: "the mat that I bought"."""
+    view = lookup.view
+    terms = tokenize_query(" ".join(word.text for word in lookup.search_words if word.rarity >= _MIN_RARITY))
+    for field in records.display.relations if terms else ():
+        display = view.prompt_rules.displays[field.label]
+        path = Path(records.display, field.type, field.direction, display, field.field)
+        versions = view.scope.list_versions(lookup.follow(path, records.versions))
+        for node in view.items(versions[-_MAX_NEIGHBOURS:]):
+            if terms.keys() & tokenize_query(str(node.properties.get(display.caption, ""))):
+                yield RecordList(display, [node.dense], 1, "", is_named=True)
 
 
 def _may_be_own(lookup: Lookup, display: NodeDisplay) -> bool:

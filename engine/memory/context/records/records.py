@@ -49,12 +49,12 @@ class Records:
         self._missing = [records for records in self._missing if not self._add_records(records)]
 
     def add_mentioned(self, candidates: Sequence[Candidate], selection: Selection) -> None:
-        """Add the sentences whose nodes bear on the request, each with its node. Beside a list, a model would take
-        these for further members."""
-        if not self._finder or not all(records.is_named for records in self._requested):
+        """Add the sentences whose nodes bear on the request, each with its node."""
+        if not self._finder:
             return
         finder = MentionFinder(self._corpus, self._request, self._finder, self._writer, candidates)
         mentions = finder.find({records.display.label for records in self._requested})
+        mentions = [mention for mention in mentions if self._is_wanted_beside_lists(mention.node.label)]
         self._named_roots.update(mention.node.root for mention in mentions)
 
         for sentence, node, _ in mentions:
@@ -63,6 +63,14 @@ class Records:
             if selection.add_sentence(sentence):
                 display = self._view.prompt_rules.displays[node.label]
                 self._add_node(self._view.items([node.dense])[0], display, sentence.message.item.root)
+
+    def _is_wanted_beside_lists(self, label: str) -> bool:
+        """A model would take another node for a further member of a list, so its type has to be asked for."""
+        listed = [records.display for records in self._requested if not records.is_named]
+        if not listed:
+            return True
+        is_answered = any(records.display.label == label for records in self._requested)
+        return not is_answered and self._writer.asks_beyond(self._view.prompt_rules.displays[label], listed)
 
     def _add_records(self, records: RecordList) -> bool:
         """Add as many nodes of a list as fit, and rather all briefly than some at length."""
@@ -73,6 +81,8 @@ class Records:
         if self._may_lack_nodes(records.display):
             records = replace(records, is_counted=False)
         forms = list(zip(*(self._writer.write_member(node, records.display) for node in nodes), strict=True))
+        if len(nodes) == 1:
+            forms[:0] = [(line,) for line in self._writer.write(nodes[0], records.display)[0]]
         for count in range(len(nodes), 0, -1):
             heading = _format_heading(records, count)
             for lines in forms:
@@ -86,6 +96,7 @@ class Records:
         if not self._has_room(node.root):
             return False
         lines, further = self._writer.write(node, display)
+        lines = lines or self._writer.write_member(node, display)  # Its name alone says that it exists.
         if not any(self._draft.add_state([replace(line, origin=origin)], self._draft.limit) for line in lines):
             return False
 

@@ -8,7 +8,7 @@ from engine.memory.context.records.intent import LIKELY
 from engine.memory.context.records.keys import find_by_keys
 from engine.memory.context.records.lookup import Lookup, RecordList, is_prose
 from engine.memory.context.records.node_lines import NodeWriter, format_name
-from engine.memory.context.records.own_records import find_own_records
+from engine.memory.context.records.own_records import find_named_neighbours, find_own_records
 from engine.memory.reads.named_nodes import NodeFinder, NodeMention
 
 _MOST_WORDS = 0.6
@@ -28,7 +28,9 @@ def find_requested(lookup: Lookup, finder: NodeFinder | None, writer: NodeWriter
 
     own = list(find_own_records(lookup))
     if own and intent.own >= intent.lookup:
-        return [*own, *certain]
+        neighbours = find_named_neighbours(lookup, own[0])
+        asked = [records for records in neighbours if writer.asks_beyond(records.display, [own[0].display])]
+        return [*own, *certain, *asked]
 
     decided = [mention for mention in mentions if mention.is_whole or mention.count == 1]
     is_covered = _measure_coverage(lookup, decided) >= _MOST_WORDS
