@@ -152,6 +152,8 @@ _WORD_EDGES = (
 WORD_START = re.compile(rf"[{_UNSPACED}]|[^\W_{_UNSPACED}]+")
 """Finds the places in a folded text where a word can begin: each character of a script without spaces, and each word of
 others."""
+WHOLE_WORD = f"[{_INDIC}]+|{WORD_START.pattern}"
+"""A pattern for the same, but it doesn't split an Indic word at its vowels."""
 
 
 def whole_words_pattern(words: str) -> str:
@@ -175,17 +177,8 @@ def _adjacent_words_pattern(words: str) -> str:
 _compile_edge: Callable[[str], re.Pattern[str]] = cache(re.compile)
 
 
-class WholeWords:
-    """Finds the same as `whole_words_pattern`, at a given place. Such a pattern takes milliseconds to compile, since it
-    lists the letters of many scripts at its edges. Here, all words share the patterns of the edges."""
-
-    def __init__(self, words: str) -> None:
-        self._before, self._after = map(_compile_edge, _find_edges(words))
-        self._words = re.compile(_adjacent_words_pattern(words))
-
-    def match(self, text: str, start: int) -> tuple[int, int] | None:
-        """Return the start and the end of the words if they are at `start` of the folded text."""
-        match = self._words.match(text, start)
-        if match and self._before.match(text, match.start()) and self._after.match(text, match.end()):
-            return match.span()
-        return None
+def has_word_edges(text: str, start: int, end: int) -> bool:
+    """Return whether some characters of a text are whole words, as for `whole_words_pattern`. Such a pattern takes
+    milliseconds to compile, since it lists the letters of many scripts. Here, all words share those of the edges."""
+    before, after = map(_compile_edge, _find_edges(text[start:end]))
+    return bool(before.match(text, start) and after.match(text, end))

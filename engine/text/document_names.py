@@ -5,18 +5,12 @@ entity called Film. Nor do the words in an address.
 """
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
-from engine.text.analyzer import STOP_WORDS
 from engine.text.entity_patterns import blank_urls
 from engine.text.gazetteer import EntityRef, Lexicon, find_entities
+from engine.text.names.features import Dictionary
 
-Dictionary = Callable[[str], bool]
-"""Returns whether a word in lower case is in a dictionary. That also has some names, such as "paris"."""
-
-_MIN_UNLISTED_LETTERS = 4
-"""A shorter word that the dictionary lacks is usually a clipped one, such as "app"."""
-_NAMED_CATEGORIES = ("person", "place", "organization", "product")
 _SHADOW = EntityRef("", key="")
 """Stands for a name that has no entity yet."""
 _LINK_TARGET = re.compile(r"(?<=\])\([^()\s]{1,2000}\)|^ {0,3}\[[^\]\n]{1,300}\]:[ \t]*\S+[ \t]*$", re.MULTILINE)
@@ -36,13 +30,14 @@ def find_document_names(
     prose, shadows = blank_addresses(text), Lexicon()
     for name in new_names:
         shadows.add(name, _SHADOW)
-    for start, end, entity in find_entities(prose, [*lexicons, shadows]):
-        if entity is not _SHADOW and _is_name(prose, start, end, entity, dictionary):
+    for start, end, entity in find_entities(prose, [*lexicons, shadows], dictionary, is_edited=True):
+        if entity is not _SHADOW:
             yield start, end, entity
         for space in re.finditer(r"\s+(?=\S+\s)", prose[start:end]):
             first = start + space.end()
-            inner_start, inner_end, inner = next(find_entities(prose[first:end], lexicons), (0, 0, _SHADOW))
-            if (inner_start, inner_end) == (0, end - first) and _is_name(prose, first, end, inner, dictionary):
+            endings = find_entities(prose[first:end], lexicons, dictionary, is_edited=True)
+            inner_start, inner_end, inner = next(endings, (0, 0, _SHADOW))
+            if (inner_start, inner_end) == (0, end - first):
                 yield first, end, inner
 
 
@@ -66,26 +61,3 @@ def is_in_capitalized_run(text: str, start: int, end: int) -> bool:
 def count_lower_case(text: str, word: str) -> int:
     """Return how often a text uses a word in lower case, in the singular or the plural, outside of paths and code."""
     return len(re.findall(rf"(?<![\w/.@`-]){re.escape(word.lower().removesuffix('s'))}s?(?![\w/`-]|\.\w)", text))
-
-
-def find_only_word(name: str) -> str | None:
-    """Return the word of a name that has only one besides stop words, such as "The Office", in lower case. Return None
-    for others, and for a word that can't be a common one: "S3", "docs.rs", or one in a script without capitals."""
-    words = [word for word in name.lower().split() if word not in STOP_WORDS] or name.lower().split()
-    return words[0] if len(words) == 1 and words[0].isalpha() and words[0].islower() else None
-
-
-def _is_name(text: str, start: int, end: int, entity: EntityRef, dictionary: Dictionary | None) -> bool:
-    written = text[start:end]
-    if (word := find_only_word(written)) is None:
-        return True
-    is_common = dictionary is not None and dictionary(word)
-    if written.split()[-1].islower():
-        return dictionary is not None and not is_common and len(word) >= _MIN_UNLISTED_LETTERS
-    if not is_common:
-        return True
-    names = (entity.name, *entity.aliases)
-    if not any(written.split() == name.split() for name in names) or is_in_capitalized_run(text, start, end):
-        return False
-    has_telling_capital = not written.istitle() or " " in written or not is_sentence_opening(text, start)
-    return has_telling_capital or (entity.category in _NAMED_CATEGORIES and not count_lower_case(text, word))

@@ -1,17 +1,23 @@
 """The known names of a tenant: its entities and their aliases, found in a text as whole words, the longest first.
 
-Names are separate for each owner and domain; those of the organization are shared. A name that is also an ordinary word
-("Will", "Slack") counts only as written, and not where any word would be capitalized.
+Names are separate for each owner and domain; those of the organization are shared. They are compared and scored like
+those of typed nodes (`engine.text.names`), but never shortened or corrected: a similar name is usually a new entity.
 """
 
-import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
-from engine.text.analyzer import STOP_WORDS, WORD_START, FoldedText, WholeWords, compose, fold
+from engine.text.analyzer import STOP_WORDS, compose, fold
 from engine.text.english import read_words
+from engine.text.english.names import SORTS
+from engine.text.names.features import Dictionary, NameType, read_case
+from engine.text.names.forms import Form, Name, Part
+from engine.text.names.places import NamingText, Place, Spelling
+from engine.text.names.scoring import score_place
+from engine.text.names.words import split_words
 from engine.text.nicknames import strip_title
 from engine.text.speakers import is_unnamed_speaker
 from engine.text.spellings import fold_spelling
@@ -19,7 +25,11 @@ from engine.text.spellings import fold_spelling
 ORGANIZATION = "organization"
 
 _ORDINARY_WORDS = read_words("words.gazetteer.ordinary_words")
-_SENTENCE_START = re.compile(r"(?:\A|[.!?…:;\n\r\"“”«»()\[\]{}*•|>—])\s*\Z")
+_GIVEN_NAMES = read_words("given_names.common")
+_FAMILIAR = 2.0
+"""The log odds that a name gains in a chat: unlike most of a catalog, an entity is what its owner talks about."""
+_MIN_UNLISTED_LETTERS = 4
+"""A shorter word that the dictionary lacks is usually a clipped one, such as "app"."""
 _MAX_ACRONYM_LENGTH = 3
 """Letters of a name in capitals that counts only as written: "IT", "WHO"."""
 
@@ -53,29 +63,88 @@ BLOCKED = EntityRef("")
 
 @dataclass(slots=True)
 class _SurfaceForm:
-    """One name of an entity, as written and folded, and what finds it, created when first needed."""
+    """One name of an entity, with the keys of its words."""
 
     name: str
-    folded: str
+    keys: list[str]
     entity: EntityRef
-    words: WholeWords | None = None
 
-    def match_end(self, text: str, folded: FoldedText, start: int) -> int:
-        """Return where the name ends in the folded text if it occurs at `start`, else 0."""
-        if self.words is None:
-            self.words = WholeWords(self.folded)
-        first_word = WORD_START.search(self.folded)
-        span = self.words.match(folded.text, start - (first_word.start() if first_word else 0))
-        if span is None or folded.text.startswith(("+", "#"), span[1]):  # "C" isn't a part of "C++" and "C#".
-            return 0
-        return span[1] if self._is_name(text, *map(folded.offsets.__getitem__, span)) else 0
+    def locate(self, text: NamingText, first: int) -> "_Occurrence | None":
+        """Return the occurrence of the name from the word with the index `first` on, if there is one."""
+        end = first + len(self.keys)
+        if text.keys[first:end] != self.keys:
+            return None
+        name = Name(self.name)
+        place = text.compare(first, end, name, Part(0, len(self.keys), Form.WHOLE))
+        if place is None or place.spelling > (
+            Spelling.PLURAL if _has_plural(self.name, self.entity) else Spelling.SAME
+        ):
+            return None
 
-    def _is_name(self, text: str, start: int, end: int) -> bool:
-        occurrence = text[start:end]
-        if self.folded in STOP_WORDS or self.folded in _ORDINARY_WORDS:
-            is_as_written = occurrence == self.name and any(map(str.isupper, occurrence))
-            return is_as_written and not _SENTENCE_START.search(text, max(0, start - 8), start)
-        return not (self.name.isupper() and len(self.name) <= _MAX_ACRONYM_LENGTH) or occurrence == self.name
+        # Signs tell ".NET" from "net", and a possessive tells "Ann's" from "Ann".
+        last = text.words[end - 1]
+        own_last = name.words[-1]
+        start = text.words[first].start
+        stop = last.end - len("'s") * (last.is_possessive and not own_last.is_possessive)
+        if not text.text.endswith(name.text[: name.words[0].start].lstrip(), 0, start):
+            return None
+        if own_last.is_possessive and not last.is_possessive:
+            return None
+        if place.spelling is Spelling.SAME and last.folded != own_last.folded:
+            return None
+        signs = name.text[own_last.end :].rstrip()
+        stop += len(signs) * text.text.startswith(signs, stop)
+        is_literal = fold_for_lookup(text.text[start:stop]) == fold_for_lookup(self.name)
+        return _Occurrence(start, stop, is_literal, place, self.entity)
+
+
+class _Occurrence(NamedTuple):
+    """Some characters of a text with the name of an entity. `is_literal`: they differ at most in case and accents."""
+
+    start: int
+    end: int
+    is_literal: bool
+    place: Place
+    entity: EntityRef
+
+
+def _has_plural(name: str, entity: EntityRef) -> bool:
+    """Roberts isn't Robert, and Windows isn't a window. But Ridge Tents are the Ridge Tent."""
+    return " " in name and name.rpartition(" ")[2][:1].isupper() and entity.category != "person"
+
+
+def _is_meant(text: NamingText, occurrence: _Occurrence, dictionary: Dictionary | None, *, is_edited: bool) -> bool:
+    """Return whether an occurrence is the name, and not an ordinary word."""
+    place = occurrence.place
+    name = place.expected
+    written = text.text[occurrence.start : occurrence.end]
+    if name.isupper() and len(name) <= _MAX_ACRONYM_LENGTH and not written.startswith(name):
+        return False
+    if (word := find_only_word(written)) is None:
+        return True
+
+    case = read_case(text, place)
+    is_common = dictionary is not None and dictionary(word)
+    if is_ordinary_word(name) and (case != "capital" or written != name):
+        return False
+    if is_edited and written.split()[-1].islower():
+        return dictionary is not None and not is_common and len(word) >= _MIN_UNLISTED_LETTERS
+    if dictionary is None or not is_common:
+        return True
+    if is_edited and written.split() != name.split():
+        return False
+    if not is_edited and (case != "lower" or name.islower() or word in _GIVEN_NAMES):
+        return True
+    category = occurrence.entity.category or ""
+    type_ = NameType(category if category in SORTS else "")
+    return score_place(text, place, type_, dictionary) + _FAMILIAR * (not is_edited or bool(type_.sort)) >= 0
+
+
+def find_only_word(name: str) -> str | None:
+    """Return the word of a name that has only one besides stop words, such as "The Office", in lower case. Return None
+    for others, and for a word that can't be a common one: "S3", "docs.rs", or one in a script without capitals."""
+    words = [word for word in name.lower().split() if word not in STOP_WORDS] or name.lower().split()
+    return words[0] if len(words) == 1 and words[0].isalpha() and words[0].islower() else None
 
 
 @dataclass(slots=True)
@@ -102,12 +171,10 @@ class Lexicon:
             return
         self._by_name[folded] = [entity]
         # In a text, "the user" is anybody who uses something.
-        first = None if is_unnamed_speaker(folded) else WORD_START.search(folded)
+        keys = [] if is_unnamed_speaker(folded) else _list_keys(name)
         # A single Chinese character is a part of too many words to be found in a text.
-        if entity is not BLOCKED and first and (len(folded) > 1 or folded.isascii()):
-            surfaces = self._by_word.setdefault(first[0], [])
-            surfaces.append(_SurfaceForm(compose(name), folded, entity))
-            surfaces.sort(key=lambda surface: -len(surface.folded))
+        if entity is not BLOCKED and keys and (len(folded) > 1 or folded.isascii()):
+            self._by_word.setdefault(keys[0], []).append(_SurfaceForm(compose(name), keys, entity))
 
     def get(self, name: str) -> EntityRef | None:
         return next(iter(self.get_all(name)), None)
@@ -116,24 +183,27 @@ class Lexicon:
         return self._by_name.get(fold_for_lookup(name), ())
 
     def get_by_spelling(self, name: str) -> EntityRef | None:
-        """Return an entity whose name differs from this one only in punctuation."""
-        return self.get(spelling := fold_spelling(name)) or self._by_spelling.get(spelling)
+        """Return an entity whose name differs from this one only in punctuation, or by a plural."""
+        if entity := self.get(spelling := fold_spelling(name)) or self._by_spelling.get(spelling):
+            return entity
+        text = NamingText(name)
+        occurrences = self.find_at(text, 0) if text.words else ()
+        whole = (0, len(text.text))
+        return next((occurrence.entity for occurrence in occurrences if occurrence[:2] == whole), None)
 
     def get_by_part(self, word: str) -> Sequence[EntityRef]:
         """Return the entities with a name of several words, of which this is one."""
         return self._by_part.get(fold_for_lookup(word), ())
 
-    def has_first_word(self, word: str) -> bool:
-        """Return whether a name begins with that word."""
-        return word in self._by_word
+    def find_at(self, text: NamingText, first: int) -> Sequence[_Occurrence]:
+        """Return the names that a text has from the word with an index on."""
+        if (surfaces := self._by_word.get(text.keys[first])) is None:
+            return ()
+        return [occurrence for surface in surfaces if (occurrence := surface.locate(text, first))]
 
-    def longest_match(self, word: str, text: str, folded: FoldedText, start: int) -> tuple[int, EntityRef | None]:
-        """Return the end and the entity of the longest name that occurs at `start` of the folded text and begins with
-        `word`, or 0 and None."""
-        for surface in self._by_word.get(word, ()):
-            if end := surface.match_end(text, folded, start):
-                return end, surface.entity
-        return 0, None
+
+def _list_keys(name: str) -> list[str]:
+    return [word.key for word in split_words(compose(name))]
 
 
 def fold_name(name: str) -> str:
@@ -147,19 +217,36 @@ def fold_for_lookup(name: str) -> str:
     return " ".join(fold(compose(name)).text.split())
 
 
-def find_entities(text: str, lexicons: Sequence[Lexicon]) -> Iterator[tuple[int, int, EntityRef]]:
+def find_entities(
+    text: str, lexicons: Sequence[Lexicon], dictionary: Dictionary | None = None, *, is_edited: bool = False
+) -> Iterator[tuple[int, int, EntityRef]]:
     """Iterate over the known names in a composed text as start, end and entity. Of equally long names, the first
-    lexicon's wins."""
-    folded, covered_end = fold(text), 0
-    for match in WORD_START.finditer(folded.text):
-        word, start = match[0], match.start()
-        if start < covered_end or not (candidates := [lexicon for lexicon in lexicons if lexicon.has_first_word(word)]):
-            continue
-        matches = [lexicon.longest_match(word, text, folded, start) for lexicon in candidates]
-        end, entity = max(matches, key=lambda candidate: candidate[0])
-        if entity is not None:
-            covered_end = end
-            yield folded.offsets[start], folded.offsets[end], entity
+    lexicon's wins. In a text that `is_edited`, names have their capitals."""
+    naming = NamingText(text)
+    outer = None
+    for first in range(len(naming.words)):
+        occurrences = [occurrence for lexicon in lexicons for occurrence in lexicon.find_at(naming, first)]
+        occurrences.sort(key=lambda occurrence: (-occurrence.end, not occurrence.is_literal))
+        for occurrence in occurrences:
+            is_covered = outer is not None and _covers(outer, occurrence)
+            if not is_covered and _is_meant(naming, occurrence, dictionary, is_edited=is_edited):
+                outer = occurrence._replace(end=max(occurrence.end, outer.end if outer else 0))
+                yield occurrence.start, occurrence.end, occurrence.entity
+
+
+def _covers(outer: _Occurrence, inner: _Occurrence) -> bool:
+    """A name takes its words. But a fact's object such as "cafe lumo beans" leaves them to the Café Lumo."""
+    name = inner.place.expected
+    is_shorter = inner.end <= outer.end and inner[:2] != outer[:2]
+    is_described = is_shorter and outer.place.expected.islower() and " " in name and name.istitle()
+    return inner.start < outer.end and not is_described
+
+
+def has_name(text: str, name: str) -> bool:
+    """Return whether a text has a name in any spelling by which an entity is found."""
+    surface = _SurfaceForm(compose(name), _list_keys(name), EntityRef(name))
+    naming = NamingText(text)
+    return bool(surface.keys) and any(surface.locate(naming, first) for first in range(len(naming.words)))
 
 
 @dataclass(slots=True)

@@ -11,12 +11,12 @@ from engine.text.analyzer import STOP_WORDS, compose
 from engine.text.document_names import (
     blank_addresses,
     count_lower_case,
-    find_only_word,
     is_in_capitalized_run,
     is_sentence_opening,
 )
 from engine.text.english.names import INFLECTED_VERB, LEADING_ARTICLE
 from engine.text.entity_patterns import MAX_NAME_LENGTH, can_be_name, is_title
+from engine.text.gazetteer import find_only_word
 from engine.text.parsing.parser import Parser
 from engine.text.time_expressions import find_time_expressions
 from memql.text.secrets import MASK

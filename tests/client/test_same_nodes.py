@@ -101,3 +101,29 @@ def test_node_of_another_user_changes_nothing(films, ann):
     films.user("bob").execute("CREATE (:Pet {title: 'Midsommar', year: 1}), (:Pet {title: 'Zorblat', year: 2})")
     ann.add("I love Midsommar. I fed Zorblat.")
     assert list_same(films) == [("Midsommar", 2019)]
+
+
+@pytest.mark.parametrize("is_document", [False, True])
+def test_entities_and_nodes_are_found_alike(memql_db, ann, is_document):
+    names = {
+        "Both of my Ridge Tents leaked.": "Ridge Tent",
+        "The ridge-tent leaked.": "Ridge Tent",
+        "I bought the Salt and Stone.": "Salt & Stone",
+        "I ordered the cafe lumo beans.": "Café Lumo",
+    }
+    memql_db.apply_typedefs("type Product @node(domain: ORGANIZATION) { name: String! @name }")
+    statement = "UNWIND $names AS name CREATE (:Product {name: name}), (:Entity {name: name, domain: 'organization'})"
+    memql_db.execute(statement, names=sorted({*names.values(), "Sentry"}))
+    for number, text in enumerate([*names, "A sentry stood at the gate.", "See https://example.org/Sentry/ for it."]):
+        if is_document:
+            memql_db.put_document(str(number), text)
+        else:
+            ann.add(text)
+    for path in (
+        "(n:Product)",
+        "(:Entity)-[:SAME_AS]->(n:Product)",
+        "(:Entity)-[:SAME_AS*0..1]->(n:Entity {domain: 'organization'})",
+    ):
+        query = f"MATCH (m:Memory)-[:MENTIONS]->{path} WHERE NOT n.name CONTAINS 'example' RETURN m.text, n.name"
+        rows = [(text.splitlines()[-1], name) for text, name in read_rows(memql_db, query)]
+        assert sorted(rows) == sorted(names.items()), path

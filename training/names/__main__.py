@@ -16,7 +16,8 @@ from sklearn.feature_extraction import DictVectorizer
 from sklearn.linear_model import LogisticRegression
 
 from engine.runtime.refusals import unwrap
-from engine.text.names.features import CUE_COUNT, SORTS, Dictionary, NameType, list_cues, list_features
+from engine.text.english.names import SORTS
+from engine.text.names.features import CUE_COUNT, Dictionary, NameType, list_cues, list_features, read_case
 from engine.text.names.forms import Name
 from engine.text.names.places import NamingText
 from engine.text.names.scoring import read_surroundings
@@ -99,7 +100,9 @@ def read_features(example: Example, cues: NDArray[np.float32], dictionary: Dicti
     if part is None or first >= end or not (place := text.compare(first, end, name, part)):
         return None
     type_ = NameType(example.sort, example.sort or "product", _TYPE_KEYS.get(example.sort, frozenset()))
-    return list_features(text, place, type_, read_surroundings(text, place, example.sort, cues), dictionary)
+    features = list_features(text, place, type_, read_surroundings(text, place, example.sort, cues), dictionary)
+    case = read_case(text, place)
+    return features | {f"{case}: {name}": value for name, value in features.items()}
 
 
 def fit_features(

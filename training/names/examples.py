@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from engine.text.analyzer import STOP_WORDS
-from engine.text.names.features import SORTS, Dictionary, is_ordinary
+from engine.text.english.names import SORTS
+from engine.text.names.features import Dictionary, is_ordinary
 from engine.text.names.forms import Form, Name, Part
 from engine.text.names.places import NamingText
 from engine.text.names.usage import count_phrase, is_listed, is_rare

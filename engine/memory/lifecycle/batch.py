@@ -29,10 +29,10 @@ from engine.model.state import ItemState, RelationState
 from engine.runtime.refusals import unwrap
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Annotation
-from engine.text.document_names import Dictionary
 from engine.text.entity_patterns import EntityMention
 from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage
 from engine.text.gazetteer import EntityRef
+from engine.text.names.features import Dictionary
 from engine.text.noise_filter import Noise
 from engine.text.passages import Span
 from memql.errors import Reason, Refusal

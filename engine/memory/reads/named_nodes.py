@@ -1,6 +1,6 @@
 """Find the typed nodes that a text names, among those that a scope shows.
 
-Only visible nodes are scored, counted or compared, so that a hidden one changes no result.
+Each name is scored by itself, and only visible nodes are counted or compared, so that a hidden one changes no result.
 """
 
 import math
@@ -67,10 +67,10 @@ class _Match(NamedTuple):
 
     place: Place
     name: NodeName
+    score: float
     root: int
     dense: int
     was_named: bool
-    score: float
     crowd: Numbers | None
 
 
@@ -125,25 +125,32 @@ class NodeFinder:
     # Candidates
 
     def _match(self, text: NamingText, hit: Hit, recorded: int) -> Iterator[_Match]:
+        scores: dict[tuple[object, ...], float] = {}
+
+        def judge(number: int) -> tuple[Place, NodeName, float] | None:
+            name = self._table.read(number)
+            parsed = self._table.parse(name.text)
+            part = parsed.parts.get(hit.key)
+            if not part or not (place := text.compare(hit.first, hit.end, parsed, part)):
+                return None
+            if (score := scores.get((place, name.source))) is None:
+                score = scores[place, name.source] = self._score(text, place, name)
+            return (place, name, score) if score > _HOPELESS else None
+
+        # Most hits are ordinary words, for which the visibility needn't be looked up.
+        if len(hit.numbers) <= _PROBED_CANDIDATES and not any(map(judge, hit.numbers)):
+            return
         numbers = np.asarray(hit.numbers)
         size = 2 * MAX_CANDIDATES
         while len(rows := self._select_visible(numbers[:size], recorded)) <= MAX_CANDIDATES and size < len(numbers):
             size *= 16
         crowd = numbers if len(rows) > MAX_CANDIDATES else None
 
-        scores: dict[tuple[object, ...], float] = {}
         for rank, (number, root, dense, was_named) in enumerate(rows[:MAX_CANDIDATES].tolist()):
             if crowd is not None and rank == _PROBED_CANDIDATES and max(scores.values(), default=-math.inf) < _DOUBTFUL:
                 return
-            name = self._table.read(number)
-            parsed = self._table.parse(name.text)
-            part = parsed.parts.get(hit.key)
-            if not part or not (place := text.compare(hit.first, hit.end, parsed, part)):
-                continue
-            if (score := scores.get((place, name.source))) is None:
-                score = scores[place, name.source] = self._score(text, place, name)
-            if score > _HOPELESS:
-                yield _Match(place, name, root, dense, bool(was_named), score, crowd)
+            if judgement := judge(number):
+                yield _Match(*judgement, root, dense, bool(was_named), crowd)
 
     def _select_visible(self, numbers: Numbers, recorded: int) -> Numbers:
         """Return a row for each name of a visible node: its number, the root, the version, and whether it had the name

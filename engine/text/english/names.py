@@ -44,6 +44,8 @@ PLACE_ADJECTIVE, PLACE_ENDINGS = (
 """How the adjective of a place is made of its name: "Italian" of "Italy"."""
 CONJUNCTION = "and"
 """The word for which a name may have "&"."""
+SORTS = ("work", "product", "person", "place", "organization")
+"""Sorts of named things, about which people talk in different words."""
 ARTICLES = ("the", "a", "an")
 NEGATION_ENDING = compile_lazily(r"(?i)['’]t\b")
 """What makes a verb of "Don" and "Won"."""

@@ -16,8 +16,6 @@ from engine.text.names.words import create_key, split_words
 Dictionary: TypeAlias = Callable[[str], bool]
 """Returns whether a word in lower case is in a dictionary. That also has some names, such as "paris"."""
 
-SORTS = ("work", "product", "person", "place", "organization")
-"""Sorts of things, about which people talk in different words."""
 CUE_COUNT = 2**15
 
 _KNOWN_NAMES = {
@@ -107,13 +105,12 @@ def has_word_beside(text: NamingText, place: Place, key: str) -> bool:
 def list_features(
     text: NamingText, place: Place, type_: NameType, surroundings: Surroundings, dictionary: Dictionary
 ) -> dict[str, float]:
-    """Return the values of the features of a place. Each signal counts by itself, and with the case of the words."""
+    """Return the values of the features of a place. Each has a weight of its own, and one for each case."""
     written = text.words[place.first : place.end]
     # A mistyped word is rare, whatever it stands for.
     is_slip = place.spelling is Spelling.TYPO and not all(_is_known(word.folded, dictionary) for word in written)
     words = [word.folded for word in (split_words(place.expected) if is_slip else written)]
     telling = [word for word in words if word not in STOP_WORDS]
-    case = read_case(text, place)
     size = "single" if len(words) == 1 else f"phrase{min(len(telling), 3)}"
     vocabulary = _classify_words(telling or words, dictionary)
     form = place.form.name.lower()
@@ -145,7 +142,7 @@ def list_features(
     }
     if len(words) > 1:
         signals[f"{length} bond"] = min(_measure_bond(text, index) for index in range(place.first + 1, place.end))
-    return signals | {f"{case}: {name}": value for name, value in signals.items()}
+    return signals
 
 
 def _classify_words(telling: list[str], dictionary: Dictionary) -> str:

@@ -58,19 +58,21 @@ class NameIndex:
     def find(self, text: NamingText) -> Iterator[Hit]:
         """Yield the runs of words that have the key of a name, with at most one typo."""
         keys = text.keys
-        are_striking = [is_rare(word.folded) or text.has_own_capital(index) for index, word in enumerate(text.words)]
+        striking = {
+            index for index, word in enumerate(text.words) if is_rare(word.folded) or text.has_own_capital(index)
+        }
+        suspects = {index + step for index in striking for step in (-1, 0, 1)}
         corrections = {
             index: self._correct(word.folded)
             for index, word in enumerate(text.words)
-            if _may_be_mistyped(word.folded) and any(are_striking[max(index - 1, 0) : index + 2])
+            if index in suspects and _may_be_mistyped(word.folded)
         }
         for first, word in enumerate(text.words):
             for end, key in self._walk(keys, first, "", corrections):
-                is_striking = any(are_striking[first:end])
                 if end == first + 1 and word.folded in STOP_WORDS and not text.is_capitalized(first):
                     continue
                 # In a large catalog, some name begins with any common word.
-                may_be_part = is_striking or len(text.list_telling(first, end)) > 1
+                may_be_part = not striking.isdisjoint(range(first, end)) or len(text.list_telling(first, end)) > 1
                 for postings in (self._wholes, self._parts) if may_be_part else (self._wholes,):
                     if (numbers := postings.get(hash(key))) is not None:
                         yield Hit(first, end, key, (numbers,) if isinstance(numbers, int) else numbers[:])
@@ -100,12 +102,15 @@ class NameIndex:
 
     def _correct(self, word: str) -> list[str]:
         """Return the keys of the words of names that are one edit away."""
+        edges = (edge for length in range(len(word) - 1, len(word) + 2) for edge in _list_edges(word, length))
+        similar = [other for edge in edges for other in self._words_by_edge.get(edge, ())]
+        if set(similar) <= {word}:
+            return []
+
         from rapidfuzz import process
         from rapidfuzz.distance import OSA
 
-        edges = (edge for length in range(len(word) - 1, len(word) + 2) for edge in _list_edges(word, length))
-        similar = [other for edge in edges for other in self._words_by_edge.get(edge, ())]
-        matches = process.extract(word, similar, scorer=OSA.distance, score_cutoff=1, limit=None) if similar else []
+        matches = process.extract(word, similar, scorer=OSA.distance, score_cutoff=1, limit=None)
         return sorted({create_word_key(match[0]) for match in matches} - {create_word_key(word)})
 
 

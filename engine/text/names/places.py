@@ -6,7 +6,7 @@ from enum import IntEnum
 from itertools import pairwise
 from typing import NamedTuple
 
-from engine.text.analyzer import STOP_WORDS, compose, fold
+from engine.text.analyzer import STOP_WORDS, compose, fold, has_word_edges
 from engine.text.english.names import NEGATION_ENDING, list_plurals
 from engine.text.names.forms import Form, Name, Part
 from engine.text.names.usage import is_frequent
@@ -65,7 +65,12 @@ class NamingText:
         is_exact = form is Form.WHOLE and spelling in (Spelling.SAME, Spelling.PLURAL)
         if not is_exact and len(words) == 1 and is_frequent(words[0].folded) and not self.is_capitalized(first):
             return None  # Most candidates are of this kind, and none would be likely.
-        if spelling is None or not self._has_fitting_gaps(words, expected) or self._is_in_other_word(words):
+        if spelling is None or not self._has_fitting_gaps(words, expected):
+            return None
+        # A name may be an address itself: "/etc/hosts".
+        signs = name.text[: name.words[0].start]
+        start = words[0].start - len(signs) * self.text.endswith(signs, 0, words[0].start)
+        if self._is_in_other_word(start, words[-1].end):
             return None
         return Place(first, end, expected, form, spelling)
 
@@ -108,9 +113,9 @@ class NamingText:
                 return False
         return True
 
-    def _is_in_other_word(self, words: Sequence[Word]) -> bool:
-        start = words[0].start
-        end = words[-1].end
+    def _is_in_other_word(self, start: int, end: int) -> bool:
+        if not self.text[start:end].isascii() and not has_word_edges(self.text, start, end):
+            return True
         before = f"{self.text[max(0, start - NEARBY_CHARACTERS) : start]}x".rsplit(None, 1)[-1]
         after = f"x{self.text[end : end + NEARBY_CHARACTERS]}".split(None, 1)[0]
         return bool(_ADDRESS.search(before + after) or NEGATION_ENDING.match(self.text, end))

@@ -13,13 +13,15 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.text.analyzer import STOP_WORDS, split_identifier
-from engine.text.names.features import SORTS, Dictionary, NameType, Surroundings, list_cues, list_features, read_case
+from engine.text.english.names import SORTS
+from engine.text.names.features import Dictionary, NameType, Surroundings, list_cues, list_features, read_case
 from engine.text.names.forms import Form
 from engine.text.names.places import NamingText, Place, Spelling
-from engine.text.names.usage import WEIGHTS_FOLDER
+from engine.text.names.usage import WEIGHTS_FOLDER, count_phrase, is_frequent
 from engine.text.names.words import split_words
 
 _MAX_LOG_ODDS = 5.0
+_UNLIKELY_SLOT = -1.0
 _SHORT_TEXT_WORDS = 30
 _TOPIC_REACH = 40
 _OFF_TOPIC = -2.0
@@ -30,6 +32,12 @@ _OFF_TOPIC = -2.0
 def _load_tables() -> dict[str, dict[str, float]]:
     tables: dict[str, dict[str, float]] = json.loads((WEIGHTS_FOLDER / "names.json").read_text("utf-8"))
     return tables
+
+
+@cache
+def _load_weights(case: str) -> dict[str, float]:
+    weights = _load_tables()["features"]
+    return {name: weight + weights.get(f"{case}: {name}", 0) for name, weight in weights.items() if ":" not in name}
 
 
 @cache
@@ -69,14 +77,26 @@ def read_surroundings(text: NamingText, place: Place, sort: str, cues: NDArray[n
 
 def score_place(text: NamingText, place: Place, type_: NameType, dictionary: Dictionary) -> float:
     """Return the log odds that a place means a name of a type."""
-    weights = _load_tables()["features"]
+    case = read_case(text, place)
     surroundings = read_surroundings(text, place, type_.sort, _load_cues())
+    is_plain_word = case == "lower" and place.end == place.first + 1
+    if is_plain_word and surroundings.slot < _UNLIKELY_SLOT and _is_everyday(text.words[place.first].folded):
+        return -math.inf  # Most candidates end here.
+
+    weights = _load_weights(case)
     features = list_features(text, place, type_, surroundings, dictionary)
     score = sum([weights.get(name, 0) * value for name, value in features.items()])
     if type_.sort == "work" and len(text.words) > _SHORT_TEXT_WORDS:
         around = text.keys[max(place.first - _TOPIC_REACH, 0) : place.end + _TOPIC_REACH]
         score += _OFF_TOPIC * type_.keys.isdisjoint(around)
+    if type_.sort != "work" and case == "lower" and "short ordinary" in features:
+        # "I bought a hammer" is about any hammer as often as about the Hammer, so the probability is halved.
+        return -math.log1p(2 * math.exp(-score))
     return score
+
+
+def _is_everyday(word: str) -> bool:
+    return is_frequent(word) and count_phrase(word) > count_phrase(word.capitalize())
 
 
 def is_written_plainly(text: NamingText, place: Place) -> bool:

@@ -7,11 +7,12 @@ import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from engine.text.analyzer import WORD_START, compose, fold
+from engine.text.analyzer import WHOLE_WORD, compose, fold
 from engine.text.english import read_table
 from engine.text.english.names import CONJUNCTION, NUMBER_ENDINGS, PLURAL_ENDING, POSSESSIVE_ENDING
+from memql.text.lazy_pattern import compile_lazily
 
-_WORD = re.compile(rf"({WORD_START.pattern})([+#]+(?!\w))?({POSSESSIVE_ENDING})?|&")
+_WORD = compile_lazily(rf"({WHOLE_WORD})([+#]+(?!\w))?({POSSESSIVE_ENDING})?|&")
 _SENTENCE_START = re.compile(r"(?:\A|[.!?…:;\n\r\"“”«»()\[\]{}*•|>#—–]|\s-)\W*\Z")
 NEARBY_CHARACTERS = 80
 

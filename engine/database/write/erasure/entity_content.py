@@ -17,7 +17,7 @@ from engine.database.write.erasure.stored_items import StoredItems, remaining_ro
 from engine.model.commands import CONSOLIDATION_ID, SupersedeItem
 from engine.model.state import ItemState
 from engine.text.analyzer import compose, fold, whole_words_pattern
-from engine.text.gazetteer import external_key, fold_for_lookup
+from engine.text.gazetteer import external_key, fold_for_lookup, has_name
 from memql.types.values import Value, to_json
 
 EntityValue = tuple[str, str]
@@ -177,6 +177,7 @@ def _texts_of(version: ItemState) -> Iterator[str]:
 
 
 def _contains_name(text: str, name: str) -> bool:
-    """Return whether the text contains the name as separate words, as folded by the gazetteer."""
+    """Return whether the text has the name as separate words, even in an address, or as the gazetteer finds it."""
     words = fold_for_lookup(name)
-    return bool(words) and re.search(whole_words_pattern(words), fold(compose(text)).text) is not None
+    is_literal = bool(words) and re.search(whole_words_pattern(words), fold(compose(text)).text) is not None
+    return is_literal or has_name(text, name)

@@ -15,7 +15,7 @@ from engine.model.commands import Command, Curate, Link, NameEntity, Relate, Rev
 from engine.model.documents import is_section
 from engine.model.local_time import known_from
 from engine.model.state import ItemState
-from engine.text.document_names import Dictionary, find_document_names
+from engine.text.document_names import find_document_names
 from engine.text.english.names import SYSTEM_WORDS
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.entity_patterns import MAX_NAME_LENGTH, EntityMention
@@ -32,6 +32,7 @@ from engine.text.gazetteer import (
     fold_name,
     is_ordinary_word,
 )
+from engine.text.names.features import Dictionary
 from engine.text.nicknames import find_first_name, strip_title
 from engine.text.speakers import (
     find_author_name,
@@ -113,7 +114,7 @@ class EntityLinker:
             longer_names = (mention.name for mention in new_names)
             known_entities = list(find_document_names(text, self._lexicons, self._names.dictionary, longer_names))
         else:
-            known_entities = list(find_entities(text, self._lexicons))
+            known_entities = list(find_entities(text, self._lexicons, self._names.dictionary))
         categories = {mention.name: mention.category for mention in new_names}
         mentions = [
             (start, written, self._name_to_use(entity, written), categories.get(written))
@@ -313,6 +314,9 @@ class EntityLinker:
         entities = (entity for each in holders for entity in self._names.find_all(each + mark + role, self._usable))
         return list(dict.fromkeys(entities))
 
+    def _find_spelled(self, name: str, lexicons: Sequence[Lexicon]) -> list[EntityRef]:
+        return [self._names.update(entity) for lexicon in lexicons if (entity := lexicon.get_by_spelling(name))]
+
     def _find_fitting(self, name: str, category: str | None) -> list[EntityRef]:
         """Return the entities that a name may mean: also the people with it as a surname, or as their first name."""
         namesakes = [each for each in self._find_all(name) if _can_be(each, category)]
@@ -364,7 +368,7 @@ class EntityLinker:
 
     def _create_new(self, name: str, category: str | None) -> EntityRef | None:
         """Plan an entity, also if one of another category has its name. A new spelling of a name becomes an alias."""
-        spelled = (self._names.update(it) for lexicon in self._usable if (it := lexicon.get_by_spelling(name)))
+        spelled = self._find_spelled(name, self._usable)
         entity = next((each for each in spelled if each is not BLOCKED and _can_be(each, category)), None)
         if entity and len(name) <= MAX_NAME_LENGTH and name.isprintable() and not self._find_all(name):
             return self._change(entity, aliases=(*entity.aliases, name))
@@ -377,7 +381,8 @@ class EntityLinker:
         """Plan an entity in the domain of the event. Return None if it can't have this name."""
         event = self._event
         # Whoever forgets a name of the organization doesn't decide that for others.
-        shared = [each for each in self._names.find_all(name, self._lexicons[2:])[:1] if each is not BLOCKED]
+        namesakes = self._names.find_all(name, self._lexicons[2:]) or self._find_spelled(name, self._lexicons[2:])
+        shared = [namesake for namesake in namesakes[:1] if namesake is not BLOCKED]
         shared_entity = shared[0] if shared and event.domain != ORGANIZATION and key_name in (None, name) else None
         if shared_entity and self._may_use_words(shared_entity):
             # It was found by an alias, but is created here under its own name.

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from engine.text.analyzer import WholeWords, compose, fold, separate_words, whole_words_pattern
+from engine.text.analyzer import compose, fold, has_word_edges, separate_words, whole_words_pattern
 
 
 @pytest.mark.parametrize(
@@ -66,10 +66,11 @@ _NAMES = ["ada", "ada b", ".net", "c++", "マリ", "王工", "민수", "रा�
 
 @given(st.sampled_from(_NAMES), st.lists(st.sampled_from([*_NAMES, " ", "\n", "s", "_", "オ", "가", "표", "ी"])))
 def test_whole_words_are_those_of_the_pattern(name: str, parts: list[str]) -> None:
-    pattern, words, text = re.compile(whole_words_pattern(name)), WholeWords(name), "".join(parts)
+    pattern = re.compile(whole_words_pattern(name))
+    text = "".join(parts)
     for start in range(len(text)):
-        match = pattern.match(text, start)
-        assert words.match(text, start) == (match.span() if match else None)
+        is_whole = text.startswith(name, start) and has_word_edges(text, start, start + len(name))
+        assert is_whole == bool(pattern.match(text, start))
 
 
 @given(st.text())
