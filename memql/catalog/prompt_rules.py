@@ -4,6 +4,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal
 
+from memql.catalog.type_summary import NO_TYPE_SUMMARY, TypeSummary
+
 
 @dataclass(frozen=True, slots=True)
 class ShownProperty:
@@ -57,6 +59,7 @@ class PromptRules:
 
     displays: Mapping[str, NodeDisplay]
     unscreened_labels: frozenset[str]
+    summary: TypeSummary = NO_TYPE_SUMMARY
 
 
 NO_PROMPT_RULES = PromptRules({}, frozenset())

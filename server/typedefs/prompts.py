@@ -10,6 +10,7 @@ from memql.catalog.prompt_rules import NO_PROMPT_RULES, NodeDisplay, PromptRules
 from memql.errors import Refusal
 from server.typedefs.definitions import Field, NodeType, PropertiesType, PropertyField, RelationField, TypeDefinitions
 from server.typedefs.parser import parse_typedefs
+from server.typedefs.summary import summarize_types
 
 
 def read_prompt_rules(text: str) -> PromptRules:
@@ -24,6 +25,7 @@ def build_prompt_rules(types: TypeDefinitions) -> PromptRules:
     return PromptRules(
         {node.label: _build_display(types, node) for node in nodes} if has_context else {},
         frozenset(node.label for node in nodes if not node.is_screened),
+        summary=summarize_types(types, {node.label: _find_caption(node) for node in nodes}),
     )
 
 
