@@ -255,6 +255,11 @@ class Limits(BaseModel):
     one megabyte."""
 
     # Queries in MemQL
+    answer_rows: int = Field(100, ge=0)
+    """Rows that the language model of `ask` gets from its query. With 0, it writes no query."""
+    repeated_queries: int = Field(25, ge=1)
+    """Queries of answers that one read repeats, the newest first, to tell whether their rows have changed. They share
+    `query_steps`. The other answers count as outdated after any change of the types that they have read."""
     query_rows: int = Field(10_000, ge=1)
     """Rows in the result of a query. Use LIMIT and SKIP for paging."""
     query_result_characters: int = Field(16_777_216, ge=1)

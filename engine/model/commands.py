@@ -410,6 +410,7 @@ class RecordAnswer(Command):
     model: str | None = None
     input_tokens: int | None = None
     output_tokens: int | None = None
+    executed_query: str | None = None
     answered_at: Time | None = None
     metadata: Values | None = None
     owner: str | None = None

@@ -51,13 +51,16 @@ MENTION_STATE = ("mentions_digest", "mentions_of_memories", "mentions_of_nodes")
 _NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY, MODEL_LABELS)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
+QUERY_PROPERTY = "executed_query"
+"""Of an answer: the JSON of the query that its model has written, with the rows."""
+
 ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Event", "utc_offset"): "integer", ("Memory", "utc_offset"): "integer", ("Insight", "title"): "string",
     ("Fact", "tense"): "string", ("Fact", "exclusivity"): "string", ("Fact", "ends"): "string[]",
     ("DERIVED_FROM", "asserted_at"): "datetime", ("DERIVED_FROM", "essential"): "boolean",
     ("Event", "payload"): "string", ("Event", "consolidate"): "boolean", ("Memory", "payload"): "string",
     ("Memory", "role"): "string", ("ANSWERED_FROM", "left_unused"): "boolean",
-    ("RetentionRule", "erase_after_days"): "integer",
+    ("RetentionRule", "erase_after_days"): "integer", ("AgentAnswer", QUERY_PROPERTY): "string",
     ("Insight", "value"): "float", ("Insight", "unit"): "string", ("Insight", "day"): "date",
     ("Insight", "summary"): "string", ("Task", "category"): "string",
     ("Goal", "target"): "float", ("Goal", "unit"): "string", ("Goal", "period"): "string",
@@ -379,6 +382,7 @@ KINDS = (
             output_tokens="integer",
             feedback="string",
             unknown_citations="string[]",
+            executed_query="string",
             **_SOURCE_PROPERTIES,
         ),
         "what an agent has answered, with relations to the items that it was given",

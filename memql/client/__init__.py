@@ -7,7 +7,7 @@ modules whose names end in `_sync` are generated from the asynchronous ones.
 from typing import TYPE_CHECKING
 
 from .analytics import ActiveUser, ActivityCounts, Analytics
-from .answers import Answer, AnswerSource
+from .answers import Answer, AnswerQuery, AnswerSource
 from .context_lines import ContextLine, ExpectedLine
 from .context_sync import Context
 from .conversation_sync import Conversation
@@ -64,7 +64,8 @@ else:
 
 
 __all__ = [
-    "ActiveUser", "ActivityCounts", "Added", "Amount", "Analytics", "Answer", "AnswerSource", "AsyncContext",
+    "ActiveUser", "ActivityCounts", "Added", "Amount", "Analytics", "Answer", "AnswerQuery", "AnswerSource",
+    "AsyncContext",
     "AsyncConversation", "AsyncDatabase", "AsyncTeam", "AsyncTools", "AsyncUser", "AuthenticationError", "Change",
     "Changes", "ClientError", "ConflictError", "ConnectError", "Context", "ContextLine", "Conversation", "Database",
     "DisconnectedError", "Document", "DocumentChange", "Erased", "ExpectedLine", "ForbiddenError", "Goal", "GoalPeriod",

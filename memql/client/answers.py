@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -58,6 +59,29 @@ class AnswerSource:
 
 
 @dataclass(frozen=True, slots=True)
+class AnswerQuery:
+    """The query that the language model of `ask` has written."""
+
+    text: str
+    label: str
+    """How the answer cites its rows: `S1` for `[S1]`."""
+    rows: list[dict[str, Any]]
+    """As the model got them, by the names of the columns. Times are ISO 8601 texts."""
+    truncated: bool
+    """Whether there were more rows."""
+
+
+def _parse_query(properties: Mapping[str, Any]) -> AnswerQuery | None:
+    """It is read from the properties, since a server before 0.7.0 would refuse the field `executedQuery`."""
+    try:
+        query = json.loads(properties["executed_query"])
+        rows = [dict(zip(query["columns"], row, strict=True)) for row in query["rows"]]
+        return AnswerQuery(query["text"], query["label"], rows, query["truncated"])
+    except (KeyError, TypeError, ValueError):
+        return None  # There is none, or the property is the application's own.
+
+
+@dataclass(frozen=True, slots=True)
 class Answer:
     """What an agent has answered. `str(answer)` is its text."""
 
@@ -69,6 +93,9 @@ class Answer:
     feedback: Feedback | None = field(repr=False)
     sources: tuple[AnswerSource, ...] = field(repr=False)
     """What it cites; all that it was given, if it cites nothing."""
+    query: AnswerQuery | None = field(default=None, repr=False)
+    """The query from whose rows it was written, if there was one."""
+    _is_outdated: bool = field(default=False, repr=False)
 
     @classmethod
     def parse(cls, node: Mapping[str, Any]) -> Answer:
@@ -81,11 +108,12 @@ class Answer:
         return cls(
             node["id"], node["content"] or "", node["question"], datetime.fromisoformat(node["validFrom"]),
             (node["stream"] or {}).get("externalKey"), node["feedback"] and node["feedback"].lower(), sources,
+            _parse_query(node.get("properties", {})), node.get("outdated", False),
         )  # fmt: skip
 
     @property
     def is_outdated(self) -> bool:
-        return any(source.change for source in self.sources)
+        return self._is_outdated or any(source.change for source in self.sources)
 
     @property
     def cites_nothing(self) -> bool:

@@ -16,7 +16,7 @@ _SOURCES = f"sources {{ {_ITEM} }}"
 _HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} {_SOURCES} facts {{ {_VERSION} }}"
 _PROFILE = f"text sections {{ title lines {{ fact {{ {_VERSION} }} }} }}"
 _ANSWER = (
-    "id content question validFrom feedback stream { externalKey } "
+    "id content question validFrom feedback outdated properties stream { externalKey } "
     f"givenItems(reliedOnOnly: true) {{ label cited change item {{ {_VERSION} }} }}"
 )
 _GRANT = "id owner recipient name validTo includesSources awaitsAcceptance sharedItems(first: 0) { totalCount }"

@@ -36,6 +36,31 @@ export interface AnswerSource {
   readonly change: "corrected" | "superseded" | "forgotten" | null;
 }
 
+/** The query that the language model of `ask` has written. */
+export interface AnswerQuery {
+  readonly text: string;
+  /** How the answer cites its rows: `S1` for `[S1]`. */
+  readonly label: string;
+  /** As the model got them, by the names of the columns. Times are ISO 8601 texts. */
+  readonly rows: readonly Readonly<Record<string, Json>>[];
+  /** Whether there were more rows. */
+  readonly truncated: boolean;
+}
+
+type QueryJson = Omit<AnswerQuery, "rows"> & { columns: string[]; rows: Json[][] };
+
+/** It is read from a property, since a server before 0.7.0 would refuse the field `executedQuery`. */
+function parseQuery(value: Json | undefined): AnswerQuery | null {
+  if (typeof value !== "string") return null;
+  try {
+    const { text, label, columns, rows, truncated } = JSON.parse(value) as QueryJson;
+    const toMap = (row: Json[]) => Object.fromEntries(columns.map((name, at) => [name, row[at] ?? null]));
+    return { text, label, rows: rows.map(toMap), truncated };
+  } catch {
+    return null; // The property is the application's own.
+  }
+}
+
 /** What an agent has answered. */
 export interface Answer {
   readonly id: string;
@@ -49,6 +74,8 @@ export interface Answer {
   /** Whether its `sources` were only given to it, so that it may or may not have used them. */
   readonly citesNothing: boolean;
   readonly isOutdated: boolean;
+  /** The query from whose rows it was written, if there was one. */
+  readonly query: AnswerQuery | null;
 }
 
 export interface AnswerJson {
@@ -57,6 +84,8 @@ export interface AnswerJson {
   readonly question: string | null;
   readonly validFrom: DateTime;
   readonly feedback: string | null;
+  readonly outdated: boolean;
+  readonly properties: Readonly<Record<string, Json>> | null;
   readonly stream: { readonly externalKey: string | null } | null;
   readonly givenItems: readonly {
     label: string | null;
@@ -72,6 +101,8 @@ export function parseAnswer({
   question,
   validFrom,
   feedback,
+  outdated,
+  properties,
   stream,
   givenItems,
 }: AnswerJson): Answer {
@@ -90,7 +121,8 @@ export function parseAnswer({
     feedback: (feedback?.toLowerCase() ?? null) as Feedback | null,
     sources,
     citesNothing: !sources.some(({ cited }) => cited),
-    isOutdated: sources.some(({ change }) => change !== null),
+    isOutdated: outdated,
+    query: parseQuery(properties?.["executed_query"]),
   };
 }
 

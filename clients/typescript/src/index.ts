@@ -1,7 +1,7 @@
 /** The client of MemQL for any runtime with `fetch`. In Node.js, `open` is added. */
 
 export type { ActiveUser, ActivityCounts, Analytics, AnalyticsOptions, UsedMemory } from "./analytics.js";
-export type { Answer, AnswerOptions, AnswerSource, Feedback } from "./answers.js";
+export type { Answer, AnswerOptions, AnswerQuery, AnswerSource, Feedback } from "./answers.js";
 export type { ContextLine, ExpectedLine } from "./context_lines.js";
 export { Conversation } from "./conversation.js";
 export type { AddOptions } from "./conversation.js";

@@ -9,7 +9,7 @@ const HIT = `score relevance node { ${ITEM} } passage { text } ${SOURCES} facts 
 const PROFILE = `text sections { title lines { fact { ${VERSION} } } }`;
 const CONTEXT = `text tokens embedder omittedCount notices hits { ${HIT} } profile { ${PROFILE} }
   givenItems { id version label }`;
-const ANSWER = `id content question validFrom feedback stream { externalKey }
+const ANSWER = `id content question validFrom feedback outdated properties stream { externalKey }
   givenItems(reliedOnOnly: true) { label cited change item { ${VERSION} } }`;
 const GRANT =
   "id owner recipient name expiresAt: validTo includesSources pending: awaitsAcceptance sharedItems(first: 0) { totalCount }";

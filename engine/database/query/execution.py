@@ -121,6 +121,8 @@ class QueryExecution:
     """The calls that operators have recorded for PROFILE, by their identity."""
     wants_graph: bool = False
     """Whether an operator has used the graph store, or would have if it had been ready."""
+    observe: Callable[[Batch], Batch] | None = None
+    """Gets and returns each batch from which the query computes values."""
     evaluator: Evaluator = field(init=False)
     _step_budget: StepBudget = field(init=False)
     _time_indexes: dict[ReadTime, int] = field(default_factory=dict)

@@ -132,6 +132,8 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
     ]
     if isinstance(operator, _COPYING) and (variables := execution.required_variables.get(id(operator))) is not None:
         sources = [(batch.select(variables) for batch in source) for source in sources]
+    if execution.observe and isinstance(operator, operators.Project | operators.Aggregate | operators.Unwind):
+        sources = [map(execution.observe, source) for source in sources]
     match operator:
         case operators.Unit():
             return iter((UNIT,))

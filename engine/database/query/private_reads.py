@@ -76,7 +76,7 @@ def find_written_variables(query: ir.Query) -> set[Variable]:
                 targets.append(part.variable)
             case WriteStep():
                 targets += part.used_variables
-    origins = _find_origins(query)
+    origins = find_origins(query)
     variables = (target.variable if isinstance(target, ir.Local) else target for target in targets)
     written = {origins.get(variable, variable) for variable in variables if isinstance(variable, Variable)}
 
@@ -91,7 +91,7 @@ def find_written_variables(query: ir.Query) -> set[Variable]:
     return matched
 
 
-def _find_origins(query: ir.Query) -> dict[Variable, Variable]:
+def find_origins(query: ir.Query) -> dict[Variable, Variable]:
     """Return the first variable for each that WITH or a subquery only passes on."""
     sources: dict[Variable, Variable] = {}
     for part in walk_ir(query):
@@ -107,7 +107,7 @@ def _find_origins(query: ir.Query) -> dict[Variable, Variable]:
 class _EntryFinder:
     def __init__(self, query: ir.Query, local_variables: Set[Variable]) -> None:
         self._parts = list(walk_ir(query))
-        self._origins = _find_origins(query)
+        self._origins = find_origins(query)
         self._local_variables = local_variables
         self._followed: set[Variable] = set()
         self._matches: dict[Variable, NodeMatch] = {}

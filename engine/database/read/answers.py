@@ -2,11 +2,12 @@
 
 An answer relies on what it cites, or on all that it was given if it cites nothing: its relation has the weight 1 then.
 It is outdated if one of these items has changed since the version that it was given, or a relation that the line
-of a typed node has shown.
+of a typed node has shown. For the rows of its query, see engine/database/query/answers/changes.py.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Literal, NamedTuple, TypeAlias
 
 import numpy as np
@@ -22,6 +23,7 @@ from engine.database.read.node_sources import (
     read_shown,
 )
 from engine.database.read.read_view import ReadView
+from engine.model.answer_query import AnswerQuery, read_answer_query
 from engine.model.documents import is_section, read_body
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState, RelationState, create_item_state
@@ -101,13 +103,17 @@ def _load_sources(view: ReadView, rows: Numbers, record: _NextRecord = _NO_RECOR
     of its line."""
     relations = view.relations(rows.tolist())
     items = {item.root: item for item in view.last_known_items({relation.target for relation in relations})}
+    answers = view.last_known_items({relation.source for relation in relations if view.catalog.types.nodes})
+    queries = {answer.root: read_answer_query(answer.properties) for answer in answers}
     sources = []
     first_nodes: dict[tuple[int, str], ItemState] = {}
     for relation in relations:
         given, label = find_version_read(view, items[relation.target], relation), str(relation.properties.get("label"))
         current = record.items.get(relation.target, items[relation.target])
-        if label.startswith(LABEL_PREFIX) and find_displays(view, given):
-            change = _find_node_change(view, given, current)
+        if (query := queries.get(relation.source)) and query.label == label:
+            change = _find_node_change(given, current, partial(_read_queried, query))
+        elif label.startswith(LABEL_PREFIX) and find_displays(view, given):
+            change = _find_node_change(given, current, partial(read_shown, view))
             node = first_nodes.setdefault((relation.source, label), given)
             if not change and node.root != given.root:
                 is_lost = has_lost_relation(view, node, given.root, relation.born, record.events)
@@ -118,11 +124,15 @@ def _load_sources(view: ReadView, rows: Numbers, record: _NextRecord = _NO_RECOR
     return sources
 
 
-def _find_node_change(view: ReadView, before: ItemState, after: ItemState) -> SourceChange | None:
-    """Like `find_change`, for a node of which a context has shown only some properties."""
+def _read_queried(query: AnswerQuery, node: ItemState) -> Sequence[object]:
+    return [node.properties.get(name) for name in query.properties]
+
+
+def _find_node_change(before: ItemState, after: ItemState, read: Callable[[ItemState], object]) -> SourceChange | None:
+    """Like `find_change`, for a node of which a model has got only the properties that `read` returns."""
     if after.retired:
         return "forgotten"
-    if read_shown(view, before) != read_shown(view, after):
+    if read(before) != read(after):
         return "corrected"
     return "superseded" if after.valid_to < before.valid_to else None
 

@@ -5,6 +5,7 @@ from typing import Any
 
 import numpy as np
 
+from engine.database.query.answers.changes import find_changed_queries
 from engine.database.read.answers import find_uses, read_sources
 from engine.model.state import ItemState
 from engine.runtime.refusals import unwrap
@@ -46,7 +47,9 @@ def _load_versions(
 
 def load_outdated(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     sources = read_sources(builder.view, sorted({state.root for state in parents}))
-    return lambda state: any(source.is_relied_on and source.change for source in sources[state.root])
+    outdated = find_changed_queries(builder.view, parents)
+    outdated.update(root for root, own in sources.items() for source in own if source.is_relied_on and source.change)
+    return lambda state: state.root in outdated
 
 
 def load_cites_nothing(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:

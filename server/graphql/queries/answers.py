@@ -7,6 +7,7 @@ import numpy as np
 import strawberry
 
 from engine.database.projections.columns.visibility import Numbers
+from engine.database.query.answers.changes import find_changed_queries, list_query_answers
 from engine.database.read import lookup
 from engine.database.read.answers import find_outdated_answers, find_uses
 from engine.database.read.read_view import ReadView
@@ -57,7 +58,8 @@ def _select_answers(view: ReadView, outdated: bool | None, relied_on: list[straw
         answers = view.last_known_items(roots.tolist())
         roots = np.array([each.root for each in answers if not is_lookalike(each.kind, each.id)], np.int64)
     if outdated is not None:
-        roots = roots[np.isin(roots, find_outdated_answers(view), invert=not outdated)]
+        outdated_roots = [*find_outdated_answers(view), *find_changed_queries(view, list_query_answers(view))]
+        roots = roots[np.isin(roots, outdated_roots, invert=not outdated)]
     if relied_on is not None:
         items = lookup.find_last_items(view, relied_on).values()
         roots = roots[np.isin(roots, find_uses(view, [item.root for item in items]).ends)]

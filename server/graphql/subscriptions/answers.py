@@ -6,6 +6,7 @@ from typing import Any
 
 import strawberry
 
+from engine.database.query.answers.changes import find_changed_queries, list_query_answers
 from engine.database.read.answers import find_consequences
 from engine.database.read.authors import find_actor
 from engine.database.read.read_options import ReadOptions
@@ -14,7 +15,7 @@ from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded, Rel
 from engine.model.partitions import is_shared
 from engine.model.record_format import Record
 from engine.tenant.tenant import Tenant
-from memql.catalog.catalog import ANSWERED_FROM
+from memql.catalog.catalog import ANSWER_KIND
 from memql.errors import Refusal
 from server.graphql.connections.cursors import ChangeCursor, format_cursor
 from server.graphql.connections.listing import vector_stores
@@ -44,15 +45,19 @@ class OutdatedAnswerFeed:
             for event in (record.events if tenant.prompt_rules.displays else ())
             if isinstance(event, RelationRetired) or (isinstance(event, RelationRecorded) and event.previous)
         ]
-        if not (changes or relation_changes) or ANSWERED_FROM not in tenant.columns.codes:
+        may_change_rows = _may_change_rows(tenant, record)
+        if not (changes or relation_changes or may_change_rows) or ANSWER_KIND not in tenant.columns.codes:
             return ()
         options = ReadOptions(as_of=record.position - 1, valid_at=None)
         consequences = tenant.read_sync(lambda view: find_consequences(view, record.events), stream.principal, options)
-        if not consequences or isinstance(consequences, Refusal):
+        if not (consequences or may_change_rows) or isinstance(consequences, Refusal):
             return consequences if isinstance(consequences, Refusal) else ()
         changes_by_root = {event.root: event for event in changes}
 
         def read(view: ReadView) -> Sequence[tuple[int, Any]]:
+            if may_change_rows:
+                for root in find_changed_queries(view, list_query_answers(view), since=record.position - 1):
+                    consequences.setdefault(root, [])
             # The same record may forget or erase an answer, and then nobody has to look at it.
             states = [state for state in view.last_known_items(sorted(consequences)) if not state.retired]
             if stream.caller.is_part and record.is_copy:
@@ -73,10 +78,21 @@ class OutdatedAnswerFeed:
                     recorded_at=Timestamp(record.recorded_at),
                     actor=find_actor(view, record),
                     command=public_command_name(record.command),
-                    reason=(causes or relation_changes)[0].reason or None,
+                    reason=((causes or relation_changes)[0].reason or None) if roots else None,
                 )
                 messages.append((index, message))
             return messages
 
         options = replace(options, as_of=record.position, stores=vector_stores(self.fields))
         return tenant.read_sync(read, stream.principal, options)
+
+
+def _may_change_rows(tenant: Tenant, record: Record) -> bool:
+    """Return whether a record may change a typed node or relation, which the query of an answer could have read."""
+    catalog = tenant.catalog
+    return bool(catalog.types.nodes) and any(
+        isinstance(event, ItemRetired | RelationRetired)
+        or (isinstance(event, ItemRecorded) and catalog.is_own_kind(event.kind))
+        or (isinstance(event, RelationRecorded) and event.kind in catalog.types.by_relation_type)
+        for event in record.events
+    )

@@ -4,7 +4,9 @@ from enum import Enum
 from typing import Annotated, Any
 
 import strawberry
+from strawberry.scalars import JSON
 
+from engine.model.answer_query import parse_answer_query
 from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import path_of
 from server.graphql.policy.cost import Cost
@@ -31,6 +33,23 @@ class AnswerSource:
     change: ChangeAction | None = field(
         "`CORRECTED`, `SUPERSEDED` or `FORGOTTEN` if that has happened since the version that was given; else null. "
         "Changes of tags, importance and the like don't count."
+    )
+
+
+@strawberry.type(description="The query that the language model of `ask` has written, with the rows that it got.")
+class ExecutedQuery:
+    text: str = field("The query, in MemQL.")
+    label: str = field("How the answer cites the rows. The nodes behind them are given items with this label.")
+    columns: list[str] = field("The names of the columns.")
+    rows: list[list[JSON | None]] = field("The rows as they were then; at most `limits.answer_rows`.")
+    truncated: bool = field("Whether there were more rows.")
+
+
+def _to_executed_query(value: object) -> ExecutedQuery | None:
+    if (query := parse_answer_query(value)) is None:
+        return None
+    return ExecutedQuery(
+        text=query.text, label=query.label, columns=query.columns, rows=query.rows, truncated=query.truncated
     )
 
 
@@ -61,6 +80,9 @@ class AgentAnswer(Item):
     unknown_citations: list[str] = property_field(
         "Labels that it cites although no given item has them.", lambda value: value or []
     )
+    executed_query: ExecutedQuery | None = property_field(
+        "The query from whose rows it was written; null if there was none, or if erased.", _to_executed_query
+    )
     stream: Stream | None = strawberry.field(
         resolver=resolve_loaded, description="Its conversation; null if it has none.", metadata=SHARED
     )
@@ -76,7 +98,8 @@ class AgentAnswer(Item):
     )
     outdated: bool = strawberry.field(
         resolver=resolve_loaded,
-        description="Whether an item on which it relied was corrected, superseded or forgotten since.",
+        description="Whether an item on which it relied was corrected, superseded or forgotten since, or its "
+        "query has other rows now.",
         directives=[Cost(weight=3)],
     )
 

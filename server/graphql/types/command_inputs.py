@@ -28,6 +28,7 @@ from engine.model.commands import (
     Link,
     NewEntity,
     Propose,
+    RecordAnswer,
     RecordEvents,
     RememberFact,
 )
@@ -54,6 +55,7 @@ HIDDEN_FIELDS: Mapping[type[BaseModel], frozenset[str]] = {
     Embedding: frozenset({"passages"}),
     RememberFact: frozenset({"ends"}),
     CreateGrant: frozenset({"query_results"}),
+    RecordAnswer: frozenset({"executed_query"}),
 }
 """Fields that aren't in GraphQL: the domain of a stream is part of the reference to it, only the server embeds
 passages and runs queries, and clients end a fact by correcting it."""

@@ -172,8 +172,9 @@ MUTATIONS: Sequence[MutationEntry] = (
     ),
     MutationEntry(
         "ask", None,
-        "Answers a question from what you may see, with the server's language model, and records the answer. Without "
-        "a model, it fails with the code `NO_LANGUAGE_MODEL`.",
+        "Answers a question from what you may see, with the server's language model, and records the answer. If the "
+        "tenant has types, the model may read their nodes with one query. Without a model, "
+        "it fails with the code `NO_LANGUAGE_MODEL`.",
         cost=Cost(weight=1_000),
     ),
     MutationEntry(

@@ -9,6 +9,7 @@ from engine.database.write.decide.dependents import find_quoted_event
 from engine.database.write.decide.items import find_editable_item, revise_item
 from engine.database.write.decide.streams import find_stream
 from engine.database.write.decide.validation import Validator
+from engine.model.answer_query import read_answer_query
 from engine.model.commands import GivenItem, Principal, RateAnswer, RecordAnswer, ReviseItem
 from engine.model.events import Event, ItemRecorded, RelationRecorded, RelationRetired
 from engine.model.grant import ORGANIZATION
@@ -18,11 +19,11 @@ from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.text.analyzer import STOP_WORDS, separate_words
 from engine.text.citations import find_citations, remove_unknown_citations
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, FEEDBACK
+from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, FEEDBACK, QUERY_PROPERTY
 from memql.errors import conflict, forbidden, invalid, not_found
 from memql.types.values import Value
 
-_OWN_FIELDS = ("content", "question", "author", "model", "input_tokens", "output_tokens", "metadata")
+_OWN_FIELDS = ("content", "question", "author", "model", "input_tokens", "output_tokens", "metadata", QUERY_PROPERTY)
 _CHANGEABLE_PROPERTIES = frozenset({"feedback", "metadata"})
 _ITEM_TEXTS = ("text", "content", "object", "name", "author", "payload", "metadata", "tags")
 _STEM_LETTERS = 5
@@ -54,6 +55,8 @@ def record_answer(view: DecisionView, command: RecordAnswer, principal: Principa
     citations = find_citations(command.content)
     sources = _find_sources(view, command.given_items, citations, principal)
     labels = {entry.label for entry in command.given_items}
+    if query := read_answer_query(properties):
+        labels.add(query.label)  # No node is behind a count of 0.
     if unknown_citations := [label for label in citations if label not in labels][: view.limits.list_members]:
         properties["unknown_citations"] = [*unknown_citations]
     owner = find_owner(command.owner, principal, "owner")
@@ -261,7 +264,7 @@ class _AnswerWords:
 
     def __init__(self, answer: Mapping[str, Value], others: Iterable[ItemState]) -> None:
         content = remove_unknown_citations(str(answer["content"]), ())
-        self._content = _join_words([content, answer.get("metadata")])
+        self._content = _join_words([content, answer.get("metadata"), answer.get(QUERY_PROPERTY)])
         self._question = _join_words(answer.get("question"))
         self._others = "".join(map(_read_words, others))
         self._stems = _find_stems(self._content) - _find_stems(self._question + self._others)

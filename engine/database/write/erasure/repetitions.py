@@ -10,6 +10,7 @@ from engine.database.projections.columns.dependent_answers import is_unused
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.write.erasure.plan import ReducedItem
 from engine.database.write.erasure.stored_items import StoredItems, remaining_roots
+from engine.model.answer_query import MAX_LINKED_NODES, read_answer_query
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.model.tombstones import CONTENT_STATE, digest_stream, leaves_tombstone, take_fingerprint
@@ -102,7 +103,8 @@ def find_quoting_answers(data: StoredItems, erased: Numbers, entities: Iterable[
     event with its question or its text, or an entity that has lost a value which it repeats."""
     if ANSWER_KIND not in data.columns.codes:
         return {}
-    origins = dict(_find_given_answers(data, erased)) | dict(_find_in_streams(data, erased))
+    origins = dict(_find_querying_answers(data, erased))
+    origins |= dict(_find_given_answers(data, erased)) | dict(_find_in_streams(data, erased))
     for entity in entities:
         answers = data.items(answer for answer, _ in _find_given_answers(data, np.array([entity.item.root])))
         values = [value.casefold() for value in entity.lost_values]
@@ -121,6 +123,28 @@ def _find_given_answers(data: StoredItems, roots: Numbers) -> Iterable[tuple[int
     relations = data.index.relations(rows[is_included & (owners[answers] != owners[items])].tolist())
     is_included &= ~np.isin(rows, [row for row, relation in relations.items() if is_unused(relation)])
     return zip(answers[is_included].tolist(), items[is_included].tolist(), strict=True)
+
+
+def _find_querying_answers(data: StoredItems, roots: Numbers) -> Iterator[tuple[int, int]]:
+    """Yield the answers whose queries have read too many nodes to link them all, and perhaps one of these."""
+    column = data.columns.column
+    roots = roots[data.columns.are_of_kinds(roots, data.catalog.list_own_kinds())]
+    if not len(roots):
+        return
+    rows = np.flatnonzero(data.relation_column("kind") == data.columns.codes.get(ANSWERED_FROM, -1))
+    answers, counts = np.unique(data.relation_column("source")[rows], return_counts=True)
+    answers = answers[(counts >= MAX_LINKED_NODES) & (answers > roots.min()) & (answers < len(data.erased_mask))]
+
+    for root, answer in data.items(answers[data.are_of_kind(answers, ANSWER_KIND)]).items():
+        if not (query := read_answer_query(answer.properties)):
+            continue
+        versions = data.columns.newest_versions(roots[column("born")[roots] <= query.position], query.position)
+        for node in data.index.items(versions[column("died")[versions] > query.position].tolist()).values():
+            labels = {node.kind, *node.labels}.intersection(query.unlinked_labels)
+            is_foreign = node.domain != "organization" and node.owner not in query.owners
+            if labels.difference(query.own_labels if is_foreign else ()):
+                yield root, node.root
+                break
 
 
 def _find_in_streams(data: StoredItems, erased: Numbers) -> Iterator[tuple[int, int]]:

@@ -16,6 +16,7 @@ from engine.database.read import activation
 from engine.database.read.answers import read_sources
 from engine.database.read.node_sources import find_displays
 from engine.database.read.read_view import ReadView
+from engine.model.answer_query import read_answer_query
 from engine.model.commands import FoldState, Principal, RecordUse, Relate, ReviseRelation, StateInput
 from engine.model.state import ItemState
 from memql.catalog.catalog import ANSWER_KIND, CITED_WITH, RETRIEVED_WITH
@@ -89,10 +90,13 @@ class _Batch:
     def add_answer(self, answer: ItemState) -> None:
         view = self._view
         learned_version = int(view.state_values(answer.root).get("learned_version", 0))
+        query = read_answer_query(answer.properties)
         cited = {
             source.current.root: source.current
             for source in read_sources(view, [answer.root])[answer.root]
             if _is_counted(source.relation.properties) and not source.current.erased
+            # To be counted among many says nothing about a node.
+            if not (query and query.label == source.relation.properties.get("label"))
         }
         self.answers.append(answer)
         self._items |= cited
