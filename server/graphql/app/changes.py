@@ -23,7 +23,7 @@ from engine.model.record_format import Record
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.compiler import Store
-from memql.errors import Refusal, conflict
+from memql.errors import Refusal, conflict, invalid
 from server.graphql.app.affected_nodes import AffectedNodes, ChangedRelation
 from server.graphql.app.dependencies import Dependencies
 from server.graphql.app.filters import TypedFilterCompiler
@@ -63,6 +63,10 @@ class NodeFeed:
         catalog = replace(tenant.catalog, plain_names=self.api.types.build_constraints().names)
         compiler = TypedFilterCompiler(self.api.types, catalog, stream.limits.conditions)
         result = run_or_refuse(lambda: compiler.compile_nodes(self.node, self.where)) if self.where else None
+        if compiler.reads_memories:  # New memories send no message, so the list would silently go stale.
+            return invalid(
+                "INVALID_VALUE", "a subscription can't filter by memories", "where", "repeat a query instead"
+            )
         return result if isinstance(result, Refusal) else None
 
     def messages(self, stream: StreamContext, tenant: Tenant, record: Record) -> Sequence[tuple[int, Any]] | Refusal:

@@ -1,6 +1,6 @@
 """Compile the filters of the typed API, with the compiler and the operators of all other filters."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -40,6 +40,7 @@ from memql.types.field_values import to_comparable
 from server.graphql.app.classes import read_input
 from server.graphql.app.comparisons import create_test, differs_from_memql
 from server.graphql.app.inputs import ID
+from server.graphql.app.memories import FILTERED_FIELDS, MEMORIES, count_memories
 from server.graphql.app.scalars import to_operand, to_stored
 from server.graphql.connections.filter_compiler import FilterCompiler, to_literal
 from server.typedefs.computed import VALUE, compute_values, evaluate_condition
@@ -87,6 +88,7 @@ class TypedFilterCompiler(FilterCompiler):
         super().__init__((), catalog)
         self._items = replace(self._items, bind=lambda condition: bind_item_condition(condition, ITEM, (), catalog))
         self._types, self._max_conditions = types, max_conditions
+        self.reads_memories = False
 
     def compile_nodes(self, node: NodeType, where: Any) -> Filter:
         """Compile a filter for nodes that are known to be of the type."""
@@ -106,6 +108,9 @@ class TypedFilterCompiler(FilterCompiler):
     def _compile_field(
         self, type_: PropertiesType, where: Any, python_name: str, value: Any, path: str, depth: int
     ) -> Iterator[Filter]:
+        if python_name == MEMORIES:
+            yield from self._compile_memories(value, path, depth)
+            return
         name, is_node = where.__dataclass_fields__[python_name].graphql_name, isinstance(type_, NodeType)
         if relation := next((each for each in getattr(type_, "relations", ()) if each.name == name), None):
             yield from self._compile_relation(relation, value, path, depth)
@@ -163,11 +168,7 @@ class TypedFilterCompiler(FilterCompiler):
         return ComputedFilter(evaluate)
 
     def _compile_relation(self, field: RelationField, value: Any, path: str, depth: int) -> Iterator[Filter]:
-        conditions = self._given_fields(value, path) if field.type.is_list else [("some", value, path)]
-        if field.type.is_list and not read_input(value):
-            self._add_problem(
-                "MISSING", "the filter of relations is empty", path, "give `some`, `every`, `none` or `count`"
-            )
+        conditions = self._list_quantifiers(value, path) if field.type.is_list else [("some", value, path)]
         is_of_type = self._other_end(field, self._is_of_type(field))
         for quantifier, where, place in conditions:
             if quantifier == "count":
@@ -178,6 +179,33 @@ class TypedFilterCompiler(FilterCompiler):
             # The test of the type comes first, so that no condition is evaluated for a node of another one.
             step = Or((Not(is_of_type), step)) if quantifier == "every" else And((is_of_type, step))
             yield RelationQuantifier(quantifier, field.direction, (field.relation_type,), step)  # type: ignore[arg-type]
+
+    def _list_quantifiers(self, value: Any, path: str) -> Iterable[tuple[str, Any, str]]:
+        if not read_input(value):
+            hint = "give `some`, `every`, `none` or `count`"
+            self._add_problem("MISSING", "the filter of relations is empty", path, hint)
+        return self._given_fields(value, path)
+
+    def _compile_memories(self, value: Any, path: str, depth: int) -> Iterator[Filter]:
+        self.reads_memories = True
+        is_memory = OtherEndFilter(ExpressionFilter(label_condition("Memory")), ("Memory",))
+        for quantifier, where, place in self._list_quantifiers(value, path):
+            if quantifier == "count":
+                yield self._compile_comparisons(FieldType("Int"), where, place, count_memories)
+                continue
+            matches = OtherEndFilter(
+                self._compile_all(where, place, depth + 1, self._compile_memory_field), ("Memory",)
+            )
+            step = Or((Not(is_memory), matches)) if quantifier == "every" else And((is_memory, matches))
+            yield RelationQuantifier(quantifier, "in", ("MENTIONS",), step)  # type: ignore[arg-type]
+
+    def _compile_memory_field(self, name: str, value: Any, path: str, depth: int) -> Iterator[Filter]:
+        _, scalar, _ = FILTERED_FIELDS[name]
+        operand = ast.Property(ast.Name(ITEM), name)
+        conditions = self._compile_operators(
+            self._items, operand, value, path, lambda given: to_literal(to_stored(FieldType(scalar), given))
+        )
+        return map(ExpressionFilter, conditions)
 
     def _is_of_type(self, field: RelationField) -> Filter:
         conditions = [label_condition(self._types.nodes[field.type.name].label)]

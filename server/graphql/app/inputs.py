@@ -24,6 +24,7 @@ from server.graphql.app.classes import (
     optional_input,
     read_input,
 )
+from server.graphql.app.memories import FILTERED_FIELDS, MEMORIES
 from server.graphql.app.scalars import BUILT_IN_FILTERS, PYTHON_TYPES, define_list_filter, define_value_filter
 from server.graphql.types.filter_inputs import IdFilter, StringFilter
 from server.typedefs.definitions import (
@@ -118,26 +119,48 @@ class InputClasses:
         if isinstance(type_, NodeType) and not properties:
             members += [optional_input(it.name, self._relation_filter(it), it.description) for it in type_.relations]
             members += [optional_input(ID, IdFilter, "The ID."), optional_input("_owner", StringFilter, "The owner.")]
-        names = {each.graphql_name for each in members}
+        numbered = number_members(members)
+        if isinstance(type_, NodeType) and type_.names and not properties:
+            name = find_free_name(MEMORIES, {field.name for field in type_.fields})
+            numbered[MEMORIES] = optional_input(name, self._memory_quantifiers(), "The memories that name the node.")
+        self._define_filter(class_, numbered)
+
+    def _define_filter(self, class_: Any, members: dict[str, Any]) -> None:
+        names = {member.graphql_name for member in members.values()}
         operators = {
             "and_": optional_input(find_free_name("and", names), list_of(class_), "All of these filters match."),
             "or_": optional_input(find_free_name("or", names), list_of(class_), "At least one of them matches."),
             "not_": optional_input(find_free_name("not", names), class_, "This filter does not match."),
         }
         description = "All given conditions must hold. A null value matches only `isNull`, and no negated condition."
-        define_input(class_, description, number_members(members) | operators)
+        define_input(class_, description, members | operators)
+
+    @generated("NamingMemoryFilter")
+    def _memory_filter(self, class_: Any) -> None:
+        members = {
+            property_: optional_input(name, BUILT_IN_FILTERS[scalar], description)
+            for property_, (name, scalar, description) in FILTERED_FIELDS.items()
+        }
+        self._define_filter(class_, members)
+
+    @generated("NamingMemoryListFilter")
+    def _memory_quantifiers(self, class_: Any) -> None:
+        self._define_quantifiers(class_, self._memory_filter())
 
     def _relation_filter(self, field: RelationField) -> Any:
         return (self._quantifiers if field.type.is_list else self.filter)(*self.find_ends(field))
 
     @generated("ListFilter")
     def _quantifiers(self, class_: Any, node: NodeType, properties: PropertiesType | None) -> None:
+        self._define_quantifiers(class_, self.filter(node, properties))
+
+    def _define_quantifiers(self, class_: Any, filter_: Any) -> None:
         descriptions = {
             "some": "At least one matches.",
             "every": "All match, or there are none.",
             "none": "None matches.",
         }
-        members = {name: optional_input(name, self.filter(node, properties), it) for name, it in descriptions.items()}
+        members = {name: optional_input(name, filter_, text) for name, text in descriptions.items()}
         members["count"] = optional_input("count", self._value_filter(FieldType("Int")), "Their `totalCount`.")
         define_input(class_, "Conditions on the related nodes that you may see. `{}` matches any.", members)
 

@@ -13,7 +13,7 @@ from engine.database.read import authors
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
 from server.graphql.app.aggregates import AggregateLoader
-from server.graphql.app.memories import MEMORIES, MemoryConnection, MemoryEdge, build_memory
+from server.graphql.app.memories import MEMORIES, MemoryConnection, MemoryEdge, build_memory, find_mentions
 from server.graphql.app.objects import CACHE_KEY, ApiClasses, name_own_field
 from server.graphql.app.rows import ListType, RowReader, Rows
 from server.graphql.app.scalars import to_output
@@ -158,10 +158,7 @@ class NodeLoader(RowReader):
 
     def _load_memories(self, states: Sequence[ItemState], field: RequestedField) -> list[Any]:
         view, checksum, roots = self.view, pages.query_checksum(MEMORIES), np.array([each.root for each in states])
-        steps, by_root = view.expand(roots, "in", ["MENTIONS"]), np.argsort(roots)
-        steps = steps.take(view.scope.columns.are_of_kinds(steps.ends, ["Memory"]))
-        lists = by_root[np.searchsorted(roots[by_root], steps.origins)]
-        rows = Rows(*np.unique(np.stack([lists, view.scope.visible_versions(steps.ends)]), axis=1))
+        rows = Rows(*find_mentions(view, roots))
         times, memories = (view.scope.columns.column(name)[rows.versions] for name in ("valid_from", "root"))
         rows = rows.take(np.lexsort((-memories, -times, rows.lists)))
         has_rows = any(each.name in ("nodes", "edges") for each in field.inner)

@@ -1,13 +1,27 @@
-"""The types with which a node lists the memories that name it."""
+"""The types with which a node lists the memories that name it, and is filtered by them."""
 
+from typing import Any
+
+import numpy as np
 import strawberry
 
+from engine.database.projections.columns.visibility import Numbers
+from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
 from server.graphql.app.classes import FREE
 from server.graphql.types.paging import PageInfo
 from server.graphql.types.scalars import Domain, Position, Timestamp
 
 MEMORIES = "memories"
+MEMORIES_COUNT = "MEMORIES_COUNT"
+FILTERED_FIELDS = {
+    "text": ("text", "String", "Its text."),
+    "author": ("author", "String", "Who said it."),
+    "role": ("role", "String", "The role of the author, such as `user`."),
+    "owner": ("owner", "String", "The principal to whom it belongs."),
+    "valid_from": ("validFrom", "DateTime", "When it was said, or from when it holds."),
+}
+"""The fields of a filter of memories, by their properties: the name, the scalar and the description."""
 
 
 @strawberry.type(description="A message, a note or a section of a document. The main API has the rest by its `id`.")
@@ -36,6 +50,22 @@ class MemoryConnection:
     total_count: int = strawberry.field(description="Their number on all pages.")
     position: Position = strawberry.field(description="Journal position at which this and further pages are read.")
     notices: list[str] = strawberry.field(description="Why memories may be missing, as during an import.")
+
+
+def find_mentions(view: ReadView, roots: Numbers) -> Numbers:
+    """Return two rows, with a column for each visible memory that names one of these distinct nodes: the index of the
+    node, and the version of the memory."""
+    steps = view.expand(roots, "in", ["MENTIONS"])
+    steps = steps.take(view.scope.columns.are_of_kinds(steps.ends, ["Memory"]))
+    by_root = np.argsort(roots)
+    places = by_root[np.searchsorted(roots[by_root], steps.origins)]
+    return np.unique(np.stack([places, view.scope.visible_versions(steps.ends)]), axis=1)
+
+
+def count_memories(view: ReadView, versions: Numbers) -> list[Any]:
+    """Return the `totalCount` of the memories of each node."""
+    roots, places = np.unique(view.scope.columns.column("root")[versions], return_inverse=True)
+    return list(np.bincount(find_mentions(view, roots)[0], minlength=len(roots))[places].tolist())
 
 
 def build_memory(state: ItemState, source: ItemState | None) -> Memory:

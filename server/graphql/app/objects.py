@@ -27,7 +27,7 @@ from server.graphql.app.classes import (
     parameter,
 )
 from server.graphql.app.inputs import ID, InputClasses, describe_with_default, generated, is_needed, list_single_values
-from server.graphql.app.memories import MEMORIES, MemoryConnection
+from server.graphql.app.memories import MEMORIES, MEMORIES_COUNT, MemoryConnection
 from server.graphql.app.scalars import PYTHON_TYPES, BigInt, to_output
 from server.graphql.execution.field_access import read_as
 from server.graphql.policy.cost import ASSUMED_LIST_SIZE, ASSUMED_PAGE_SIZE, Cost
@@ -105,6 +105,7 @@ class FieldPath:
     field: PropertyField | ComputedField | None
     through: RelationField | None = None
     is_of_relation: bool = False
+    counts_memories: bool = False
 
     @property
     def scalar(self) -> str:
@@ -127,6 +128,8 @@ def list_paths(
             continue
         for field in list_single_values(types.nodes[relation.type.name]):
             yield f"{name_of(relation.name)}_{name_of(field.name)}", FieldPath(field, relation)
+    if node.names:
+        yield MEMORIES_COUNT, FieldPath(None, counts_memories=True)
 
 
 def name_own_field(type_: PropertiesType, name: str) -> str:

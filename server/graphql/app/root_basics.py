@@ -17,7 +17,7 @@ from server.graphql.app.classes import (
     parameter,
 )
 from server.graphql.app.loader import NodeLoader
-from server.graphql.app.memories import MEMORIES
+from server.graphql.app.memories import MEMORIES, MEMORIES_COUNT
 from server.graphql.app.objects import ApiClasses, name_own_field
 from server.graphql.connections.cursors import PageCursor
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -46,8 +46,16 @@ def _list_filter_names(where: Any) -> Iterator[str]:
             pending += given.values()
 
 
-def _selects(fields: Sequence[RequestedField], names: Set[str]) -> bool:
-    return bool(names) and any(each.name in names or _selects(each.inner, names) for each in fields)
+def _reads_memories(fields: Sequence[RequestedField], arguments: Mapping[str, Any], names: Set[str]) -> bool:
+    """Return whether a field selects, filters, sorts or groups by memories, whose fields have these names."""
+    if not names:
+        return False
+    keys = [*(order.field for order in arguments.get("order_by") or ()), *(arguments.get("by") or ())]
+    return (
+        any(key.value.startswith(MEMORIES_COUNT) for key in keys)
+        or not names.isdisjoint(_list_filter_names(arguments.get("where")))
+        or any(field.name in names or _reads_memories(field.inner, field.arguments, names) for field in fields)
+    )
 
 
 async def _wait_for_mentions(context: Context, options: ReadOptions) -> tuple[ReadOptions, list[str]]:
@@ -86,7 +94,8 @@ class FieldFactory:
         valid_at = arguments.get("valid_at")
         options = read_options(info.context, as_of, valid_at, arguments.get("at_least"), False, cursor)
         notices: list[str] = []
-        if as_of is None and cursor is None and _selects(requested_fields(info._raw_info), self._memory_fields):
+        fields = requested_fields(info._raw_info)
+        if as_of is None and cursor is None and _reads_memories(fields, arguments, self._memory_fields):
             options, notices = await _wait_for_mentions(info.context, options)
         is_past = as_of is not None or valid_at is not None
         return options, partial(NodeLoader, self._api, notices=notices, is_past=is_past)

@@ -14,7 +14,7 @@ from engine.database.query.item_queries.filters import Filter, filter_steps
 from engine.database.query.item_queries.typed_nodes import TypedNodes, read_relation_property
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.read.read_view import ReadView
-from engine.database.search.search import SearchSession, question_signals
+from engine.database.search.node_search import search_nodes
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from memql.errors import conflict, invalid
@@ -23,6 +23,7 @@ from memql.types.field_values import to_comparable
 from server.config.request_limits import RequestLimits
 from server.graphql.app.filters import TypedFilterCompiler
 from server.graphql.app.inputs import ID
+from server.graphql.app.memories import count_memories
 from server.graphql.app.objects import ApiClasses, FieldPath
 from server.graphql.app.parameters import build_parameters, name_arguments
 from server.graphql.app.scalars import to_stored
@@ -30,10 +31,6 @@ from server.graphql.connections.filter_compiler import request_limit_refusal
 from server.graphql.types.order_inputs import Nulls, SortDirection
 from server.typedefs.computed import compute_values
 from server.typedefs.definitions import TIMES, ComputedField, NodeType, PropertiesType, RelationField
-
-_SHARE_OF_BEST, _MIN_RELEVANCE_WITHOUT_WORDS = 0.6, 0.35
-"""What a hit needs by default: a share of the best one's relevance, and a minimum if it has no word of the text. Short
-names are all a little similar in meaning, so the threshold of memories would list most of a catalogue for any word."""
 
 
 class ListType(NamedTuple):
@@ -80,19 +77,7 @@ class RowReader:
     def find_all(self, node: NodeType, where: Any, search: str | None, min_relevance: float | None) -> Rows:
         """Return the one list of the nodes that match: best first for a search, else in the order of creation."""
         mask = self.nodes_of(node).find_all(where and self.compile_filter(node, where))
-        if not (search and search.strip()):  # An empty search box lists all.
-            versions = np.flatnonzero(mask)
-            versions = versions[np.argsort(self._roots[versions])]
-        else:
-            ranking = SearchSession(self.view).search(question_signals(search), mask, min_relevance=min_relevance)
-            if min_relevance is None:
-                is_close = ranking.relevances >= _MIN_RELEVANCE_WITHOUT_WORDS
-                for part in (each for each in ranking.parts if each.name == "words"):
-                    is_close |= part.raw > 0
-                ranking = ranking.select(
-                    is_close & (ranking.relevances >= _SHARE_OF_BEST * ranking.relevances.max(initial=0))
-                )
-            versions = ranking.dense_ids.astype(np.int64)
+        versions = search_nodes(self.view, mask, search or "", min_relevance)
         return Rows(np.zeros(len(versions), np.int64), versions)
 
     def find_by_key(self, node: NodeType, keys: Mapping[str, Any], place: str) -> ItemState | None:
@@ -187,6 +172,8 @@ class RowReader:
     def read_column(self, node: NodeType, rows: Rows, path: FieldPath) -> Column:
         """Return a value for each row."""
         field, versions = path.field, rows.versions
+        if path.counts_memories:
+            return Values(count_memories(self.view, versions))
         if path.through:
             distinct, places = np.unique(versions, return_inverse=True)
             related = self.follow(path.through, distinct)

@@ -75,8 +75,7 @@ class TypedReads:
                 self._add_field(node, definition)
                 self._add_selection(self.api.types.nodes.get(definition.type.name, node), field.inner)
             elif field.name == name_own_field(node, MEMORIES):
-                self.memories_field = f"{node.name}.{field.name}"
-                self._add_query(node, field.name, f"MATCH ({THIS})<-[:MENTIONS]-(:Memory)")
+                self._add_memories(node)
             else:
                 self.reads_past |= field.name == name_own_field(node, "history")
                 self._add_selection(node, field.inner)
@@ -92,9 +91,13 @@ class TypedReads:
                 self.keys.append((node, read_input(value)))
             case ("Field", NodeType() as node, properties) if isinstance(value, Enum):
                 path = self.api.find_paths(node, properties)[value.value]
+                if path.counts_memories:
+                    self._add_memories(node)
                 self._add_field(node, path.through)
                 self._add_field(self.api.types.nodes[path.through.type.name] if path.through else node, path.field)
             case ("Filter", NodeType() as node):
+                if getattr(value, MEMORIES, None):
+                    self._add_memories(node)
                 for name in read_input(value):
                     self._add_field(node, _find_field(node, name))
             case ("CreateInput", NodeType() as node):
@@ -104,6 +107,11 @@ class TypedReads:
                 self._add_replaced_relations(node, value)
         if is_dataclass(value) and type(value) in self._origins:
             self._add_value(list(vars(value).values()))
+
+    def _add_memories(self, node: NodeType) -> None:
+        name = name_own_field(node, MEMORIES)
+        self.memories_field = f"{node.name}.{name}"
+        self._add_query(node, name, f"MATCH ({THIS})<-[:MENTIONS]-(:Memory)")
 
     def _add_replaced_relations(self, node: NodeType, value: Any) -> None:
         # A single relation replaces the one that there is.
