@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 import memql
+from engine.model.answer_query import AnswerQuery
 from memql.client import Database
 from tests.console.api import execute
 from tests.console.layout import confirm, find_layout_faults
@@ -94,3 +95,44 @@ def test_audit_says_what_statements_changed(page: Page, example_server: ServerPr
         erasure = 'mutation ($id: ID!) { erase(input: {selection: {ids: [$id]}, reason: "asked to"}) { __typename } }'
         execute(example_server, erasure, tenant="shop-audit", id=chai["id"])
         expect(page.get_by_role("main")).not_to_contain_text("Chai")
+
+
+def test_node_has_its_user_its_facts_and_its_answers(page: Page, example_server: ServerProcess) -> None:
+    query = AnswerQuery(
+        text="MATCH (o:Order) RETURN count(*) AS orders",
+        label="S1",
+        columns=["orders"],
+        rows=[[1]],
+        truncated=False,
+        position=0,
+        time=0,
+        labels=[],
+        relation_types=[],
+        properties=[],
+        own_labels=[],
+        owners=[],
+        unlinked_labels=[],
+    )
+    with open_shop(example_server, "shop-members") as db:
+        db.apply_typedefs(TYPES + "type Member @node { login: String @unique @user }")
+        (ids,) = db.user("ann").execute(
+            """CREATE (:Member {login: 'ann'})-[:PLACED]->(:Order {number: 777}),
+                (e:Entity {name: 'the kettle'})-[:SAME_AS]->(:Product {name: 'Kettle'}),
+                (a:AgentAnswer {content: 'One [S1].', executed_query: $query})
+            RETURN e.id AS entity, a.id AS answer""",
+            query=query.model_dump_json(),
+        )
+        fact = {"subject": {"id": ids["entity"]}, "predicate": "is", "object": "loud", "text": "The kettle is loud."}
+        document = "mutation ($input: RememberFactInput!) { rememberFact(input: $input) { ... on Error { message } } }"
+        assert db.user("ann").graphql(document, {"input": fact}) == {"rememberFact": {}}
+
+    page.goto(f"/item/{ids['entity']}?tenant=shop-members")
+    page.get_by_text("This is the Product").get_by_role("link").click()
+    expect(page.get_by_role("heading", name="Kettle", exact=True)).to_be_visible()
+    expect(page.get_by_role("link", name="The kettle is loud.")).to_be_visible()
+    page.goto("/users?user=ann&tenant=shop-members")
+    expect(page.get_by_role("link", name="777")).to_be_visible()
+    page.goto(f"/item/{ids['answer']}?tenant=shop-members")
+    expect(page.get_by_text(query.text, exact=True)).to_be_visible()
+    expect(page.get_by_role("columnheader", name="orders")).to_be_visible()
+    assert find_violations(page) == []

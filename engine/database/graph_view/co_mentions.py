@@ -129,17 +129,17 @@ class CoMentions:
 
 
 def find_shared_sentences(
-    view: ReadView, ends: tuple[int, int], owner: str | None, limit: int
+    view: ReadView, ends: tuple[Numbers, Numbers], owner: str | None, limit: int
 ) -> tuple[list[tuple[ItemState, NamedSentence]], bool]:
-    """Return up to `limit` sentences that name two entities, with their memories, and whether there may be more. Those
-    of the latest memories come first."""
-    memories, counts = np.unique(_find_mentions(view, np.unique(ends), owner)[0], return_counts=True)
-    memories = memories[counts > 1]
+    """Return up to `limit` sentences that name an entity of each end, with their memories, and whether there may be
+    more. Those of the latest memories come first."""
+    memories = np.intersect1d(_find_mentions(view, ends[0], owner)[0], _find_mentions(view, ends[1], owner)[0])
+    groups = [set(end.tolist()) for end in ends]
     memories = memories[np.argsort(-view.scope.columns.column("valid_from")[memories], kind="stable")]
     sentences: list[tuple[ItemState, NamedSentence]] = []
     unread_count = len(memories)
     for memory, own in read_named_sentences(view, memories, _MAX_SENTENCE_SEARCH):
-        sentences += ((memory, sentence) for sentence in own if sentence.entities.issuperset(ends))
+        sentences += ((memory, sentence) for sentence in own if all(sentence.entities & group for group in groups))
         unread_count -= 1
         if len(sentences) > limit:
             break

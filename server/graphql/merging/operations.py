@@ -111,14 +111,15 @@ _OWN_MUTATION = replace(_OWN_QUERY, is_for_all=True, check_home=own_fields.check
 
 TABLE: Mapping[Rule, str] = {
     AT_HOME: """
-        accounts cluster keys me receiptKey retentionTemplates teams tenants tools
+        accounts cluster keys me receiptKey retentionTemplates teams tenants tools typeSummary
         memqlCheck memqlComplete memqlDescribe memqlExplain memqlFormat memqlWord
         changeTeam configureTenant declareKind declareLabel declarePredicate declareProperty declareRelationKind
         setCatalog
         createAccount deleteAccount inviteAccount resetAccount updateAccount createKey revokeKey rotateKey
         createTenant deleteTenant moveTenant recoverTenant restoreTenant changeClusterNode clusterChanged""",
     Rule(_read_typedefs, "Runs at home. With `inferred`, it is refused."): "typedefs",
-    Rule(_run_for_caller, "Runs in the caller's partition."): "agenda pinnedItems profile timeZone setTimeZone",
+    Rule(_run_for_caller, "Runs in the caller's partition."): """
+        agenda pinnedItems profile timeZone userNodeIds setTimeZone""",
     Rule(_run_where_named, _NAMED): """
         node item entity event fact goal insight memory proposal stream task
         remember rememberEntity rememberFact rememberGoal rememberInsight rememberItem rememberTask

@@ -5,6 +5,7 @@ from typing import Annotated, Any, cast
 import strawberry
 
 from engine.database.graph_view.co_mentions import find_shared_sentences
+from engine.database.graph_view.merged_entities import list_entities
 from engine.database.graph_view.named_sentences import SHORT_MESSAGE_CHARACTERS
 from engine.database.read.lookup import find_items
 from engine.model.documents import format_header, is_section, read_metadata
@@ -38,8 +39,10 @@ class CoMentionSentences:
     has_more: bool = field("Whether there are more than `first`, or more memories with both entities than were read.")
 
 
-EntityId = Annotated[strawberry.ID, strawberry.argument(description="ID of an entity.")]
-OtherId = Annotated[strawberry.ID, strawberry.argument(description="ID of another entity.")]
+EntityId = Annotated[
+    strawberry.ID, strawberry.argument(description="ID of an entity, or of a node that entities name.")
+]
+OtherId = Annotated[strawberry.ID, strawberry.argument(description="ID of another entity or such a node.")]
 Owner = Annotated[str | None, strawberry.argument(description="Only the memories of this owner. Default: all owners.")]
 First = Annotated[int, strawberry.argument(description="Maximum number of sentences; at most `limits.read_rows`.")]
 
@@ -55,12 +58,13 @@ async def read_co_mention_sentences(
         view = builder.view
         check_range("first", first, "limits.read_rows", view.limits.read_rows)
         items = find_items(view, [entity, other])
+        entities = {id_: list_entities(view, item.root) for id_, item in items.items()}
         for name, id_ in (("entity", entity), ("other", other)):
-            if id_ not in items or items[id_].kind != "Entity":
+            if id_ not in items or not len(entities[id_]):
                 raise RefusedError(not_found("entity", id_, name))
         if entity == other:
             raise RefusedError(invalid("INVALID_VALUE", "`other` is the same as `entity`", "other", "another entity"))
-        sentences, has_more = find_shared_sentences(view, (items[entity].root, items[other].root), owner, first)
+        sentences, has_more = find_shared_sentences(view, (entities[entity], entities[other]), owner, first)
         memories = builder.items([state for state, _ in sentences], fields)
         nodes = [
             _describe(sentence.text, state, cast(Memory, memory))

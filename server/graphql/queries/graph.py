@@ -9,6 +9,7 @@ import strawberry
 from strawberry.scalars import JSON
 
 from engine.database.graph_view.layout import Positions
+from engine.database.graph_view.merged_entities import add_same_items, merge_entities
 from engine.database.graph_view.subgraph import HIDDEN_KINDS, MIN_ENTITIES, GraphRequest, Subgraph, select_subgraph
 from engine.database.graph_view.tracked_items import select_owner_graph
 from engine.database.projections.columns.visibility import visible_owners
@@ -212,6 +213,13 @@ Owner = Annotated[
         "from its speaker that has the ID of that to its first sentence. Default: all owners."
     ),
 ]
+MergesEntities = Annotated[
+    bool,
+    strawberry.argument(
+        name="mergeEntities",
+        description="Whether a node of your own takes the place of the entities that have a `SAME_AS` relation to it.",
+    ),
+]
 MinWeight = Annotated[float, strawberry.argument(description="Minimum weight of the relations.")]
 MaxNodes = Annotated[int, strawberry.argument(description="Maximum number of nodes; at most `requests.graph_nodes`.")]
 MaxRelations = Annotated[
@@ -225,6 +233,7 @@ async def read_graph(
     max_nodes: MaxNodes = DEFAULT_NODES, max_relations: MaxRelations = DEFAULT_RELATIONS,
     facts_as_relations: FactsAsRelations = False, co_mentions: WithCoMentions = False, owner: Owner = None,
     as_of: AsOfArgument = None, valid_at: ValidAt = None, at_least: AtLeast = None,
+    merges_entities: MergesEntities = False,
 ) -> Any:  # fmt: skip
     """Return the strongest part of the tenant's graph, or what is around some items."""
     context, fields = info.context, requested_fields(info._raw_info)
@@ -249,6 +258,7 @@ async def read_graph(
             if around is not None or query is not None:
                 items = [*query_items, *find_items(view, around or ()).values()]
                 seeds = tuple(sorted(_include_theme_memories(view, items)))
+                seeds = add_same_items(view, seeds) if merges_entities else seeds
             request = GraphRequest(
                 seeds, hops, tuple(kinds or ()), None if relation_kinds is None else tuple(relation_kinds), min_weight,
                 max_nodes, max_relations, facts_as_relations, owner, co_mentions,
@@ -257,6 +267,8 @@ async def read_graph(
                 graph = select_owner_graph(view, request, owner)
             else:
                 graph = select_subgraph(view, request)
+            if merges_entities:
+                graph = merge_entities(view, graph)
             positions = np.zeros(len(graph.roots), np.complex128)
             if any(each.name in ("x", "y") for each in nested_fields(fields, "nodes")):
                 owners = visible_owners(view.scope.principal)

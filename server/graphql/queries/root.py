@@ -65,7 +65,7 @@ from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import read_prompt_context
 from server.graphql.queries.steering import PinnedItems, TurnChanges, read_pinned_items, read_turn_changes
 from server.graphql.queries.teams import Team, read_teams
-from server.graphql.queries.users import UserList, read_users
+from server.graphql.queries.users import UserList, read_user_node_ids, read_users
 from server.graphql.queries.webhooks import WEBHOOKS, Webhook
 from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
@@ -351,6 +351,9 @@ class Query:
         description="What some messages have added, pinned, changed, finished, ended or forgotten, without what was "
         "undone or forgotten since. By default it waits until they are consolidated.",
         directives=[Cost(weight=20, multipliers=["first"], assumed_size=20)],
+    )
+    user_node_ids: list[strawberry.ID] = strawberry.field(
+        resolver=read_user_node_ids, description="The IDs of the nodes that stand for you, by their field with `@user`."
     )
     users: UserList = strawberry.field(
         resolver=read_users,

@@ -1,9 +1,12 @@
-"""The field `users`: those for whom the caller acts, and how much is known about each."""
+"""The field `users`: those for whom the caller acts, and how much is known about each; and the nodes of a user."""
 
+from dataclasses import replace
 from typing import Annotated
 
 import strawberry
 
+from engine.database.query.item_queries.typed_nodes import TypedNodes
+from engine.database.query.lazy_values import LazyGraph
 from engine.memory.profiles.users import list_users
 from engine.runtime.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -57,3 +60,19 @@ async def read_users(
         return UserList(nodes=nodes, total_count=total_count)
 
     return await info.context.read(read, read_options(info.context, as_of, valid_at, at_least, False))
+
+
+async def read_user_node_ids(info: ResolverInfo) -> list[strawberry.ID]:
+    def read(builder: ResponseBuilder) -> list[strawberry.ID]:
+        view = builder.view
+        ids = []
+        for node in (node for node in view.prompt_rules.summary.nodes if node.user_property):
+            graph = LazyGraph(replace(view, catalog=view.own_catalog), view.now)
+            items = TypedNodes(graph, node.name).find_by_key(node.user_property, "ID", view.scope.principal.id)
+            # Another user could put this user's ID into a node of their own.
+            constraint = view.catalog.types.by_label[node.name]
+            is_by_staff = not (constraint.is_private or constraint.has_authors)
+            ids += [strawberry.ID(item.id) for item in items if is_by_staff or view.scope.principal.owns(item.owner)]
+        return ids
+
+    return await info.context.read(read, read_options(info.context, None, None, None, False))

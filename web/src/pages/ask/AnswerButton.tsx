@@ -19,9 +19,11 @@ export function AnswerButton({
 }) {
   const tenant = useTenant();
   const navigate = useNavigate();
+  // With any filter, the model writes no query.
+  const filter = where?.and?.length === 0 ? undefined : where;
   const ask = useMutation<string | undefined, ApiError>({
     mutationFn: async () =>
-      unwrap((await request(AskModel, { input: { question, where, weights } }, tenant)).ask).ids[0],
+      unwrap((await request(AskModel, { input: { question, where: filter, weights } }, tenant)).ask).ids[0],
     onSuccess: (id) => id && navigate({ to: "/item/$id", params: { id } }),
   });
   if (!useScope("WRITE") || asOf || validAt) return null;

@@ -10,6 +10,7 @@ import { ItemRow } from "../../ui/Item";
 import { Section } from "../../ui/Page";
 import { ErrorPanel, Loaded } from "../../ui/States";
 import styles from "./answer.module.css";
+import { AnswerRows } from "./AnswerRows";
 import itemStyles from "./item.module.css";
 import { SourceCard, sourceAnchor } from "./SourceCard";
 import { text } from "./text";
@@ -20,12 +21,15 @@ type ShownAnswer = Extract<ShownItemFragment, { __typename: "AgentAnswer" }>;
 export function AnswerDetails({ answer }: { answer: ShownAnswer }) {
   const read = useRead(AnswerSources, { id: answer.id, asOf: useReadTime().asOf });
   const sources = read.data?.item?.__typename === "AgentAnswer" ? read.data.item : undefined;
-  const relied = sources?.relied ?? [];
+  const query = sources?.executedQuery;
+  const queried = sources?.relied.filter(({ label }) => label === query?.label) ?? [];
+  const relied = sources?.relied.filter((source) => source.change ?? !queried.includes(source)) ?? [];
   const others = sources?.givenItems.filter(({ reliedOn }) => !reliedOn) ?? [];
   const labels = new Set(relied.flatMap(({ cited, label }) => (cited && label ? [label] : [])));
+  if (query) labels.add(query.label);
   return (
     <>
-      {answer.outdated && <p className={itemStyles.notice}>{text.outdated}</p>}
+      {answer.outdated && <p className={itemStyles.notice}>{query ? text.outdatedRows : text.outdated}</p>}
       <div className={styles.exchange}>
         {answer.question && (
           <p className={styles.question}>
@@ -44,33 +48,36 @@ export function AnswerDetails({ answer }: { answer: ShownAnswer }) {
         )}
         <Feedback answer={answer} />
       </div>
-      <Section title={relied.some(({ cited }) => cited) ? text.cites : text.wasGiven}>
-        <Loaded read={read} lines={4}>
-          {() =>
-            relied.length ? (
-              <ol className={styles.sources}>
-                {relied.map((source, index) => (
-                  <SourceCard key={index} source={source} />
+      {query && <AnswerRows query={query} nodes={queried} />}
+      {(!query || relied.length + others.length > 0) && (
+        <Section title={relied.some(({ cited }) => cited) ? text.cites : text.wasGiven}>
+          <Loaded read={read} lines={4}>
+            {() =>
+              relied.length ? (
+                <ol className={styles.sources}>
+                  {relied.map((source, index) => (
+                    <SourceCard key={index} source={source} />
+                  ))}
+                </ol>
+              ) : (
+                !query && <p className={itemStyles.muted}>{text.givenNothing}</p>
+              )
+            }
+          </Loaded>
+          {others.length > 0 && (
+            <details className={itemStyles.data}>
+              <summary>{text.uncited(others.length)}</summary>
+              <ul className={styles.others}>
+                {others.map(({ label, item }, index) => (
+                  <ItemRow key={index} item={item}>
+                    {label && <span>[{label}]</span>}
+                  </ItemRow>
                 ))}
-              </ol>
-            ) : (
-              <p className={itemStyles.muted}>{text.givenNothing}</p>
-            )
-          }
-        </Loaded>
-        {others.length > 0 && (
-          <details className={itemStyles.data}>
-            <summary>{text.uncited(others.length)}</summary>
-            <ul className={styles.others}>
-              {others.map(({ label, item }, index) => (
-                <ItemRow key={index} item={item}>
-                  {label && <span>[{label}]</span>}
-                </ItemRow>
-              ))}
-            </ul>
-          </details>
-        )}
-      </Section>
+              </ul>
+            </details>
+          )}
+        </Section>
+      )}
     </>
   );
 }

@@ -18,7 +18,7 @@ const SHOWN = new Set(
     ["text", "content", "title", "name", "author", "external_key", "metadata"],
     ["subject", "object", "predicate", "qualifier", "negated", "happened_from", "happened_to"],
     ["status", "due_at", "remind_at", "progress", "priority", "assignee", "description", "result"],
-    ["monthly_counts", "input", "command", "question", "unknown_citations"],
+    ["monthly_counts", "input", "command", "question", "unknown_citations", "executed_query"],
   ].flat(),
 );
 

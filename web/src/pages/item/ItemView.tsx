@@ -20,6 +20,7 @@ import styles from "./item.module.css";
 import { OwnProperties } from "./OwnProperties";
 import { ProposalDetails } from "./ProposalDetails";
 import { Relations } from "./Relations";
+import { EntityNode, NodeFacts } from "./SameThing";
 import { Sources } from "./Sources";
 import { text } from "./text";
 import { Versions } from "./Versions";
@@ -66,6 +67,7 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
         <div className={styles.main}>
           {!NAMED_KINDS.has(item.__typename) && !isAnswer && <ItemText item={item} />}
           {isOwnKind(item.kind) && <OwnProperties item={item} />}
+          {isOwnKind(item.kind) && <NodeFacts id={item.id} />}
           <Body item={item} />
           {!isAnswer && <ItemAnswers id={item.id} />}
           <Relations item={item} />
@@ -92,6 +94,7 @@ function Body({ item }: { item: ShownItemFragment }) {
     case "Entity":
       return (
         <>
+          <EntityNode entity={item} />
           <EntityProfile entity={item.id} />
           <EntityFacts entity={item.id} />
           <EntityMentions entity={item.id} />

@@ -37,8 +37,8 @@ function isShownElsewhere({ kind, direction }: Group, item: ShownItemFragment): 
   );
 }
 
-/** The relations of an item in groups, which are read when they are opened. */
-export function Relations({ item }: { item: ShownItemFragment }) {
+/** The relations of an item in groups, which are read when they are opened; with `user`, as that user. */
+export function Relations({ item, user }: { item: ShownItemFragment; user?: string }) {
   const groups = item.relationCounts.filter((group) => !isShownElsewhere(group, item));
   if (!groups.length) return null;
   return (
@@ -49,7 +49,8 @@ export function Relations({ item }: { item: ShownItemFragment }) {
             key={[item.id, group.kind, group.direction, group.otherKind].join()}
             item={item}
             group={group}
-            startsOpen={isOwnKind(item.kind) && index < MAX_OPEN_GROUPS}
+            user={user}
+            startsOpen={isOwnKind(item.kind) && index < MAX_OPEN_GROUPS && group.kind !== "SAME_AS"}
           />
         ))}
       </div>
@@ -60,9 +61,10 @@ export function Relations({ item }: { item: ShownItemFragment }) {
 interface GroupProps {
   item: ShownItemFragment;
   group: Group;
+  user: string | undefined;
 }
 
-function RelationGroup({ item, group, startsOpen }: GroupProps & { startsOpen: boolean }) {
+function RelationGroup({ item, group, user, startsOpen }: GroupProps & { startsOpen: boolean }) {
   const { kind, direction, otherKind, count } = group;
   const [isOpen, setOpen] = useState(startsOpen);
   return (
@@ -76,12 +78,16 @@ function RelationGroup({ item, group, startsOpen }: GroupProps & { startsOpen: b
           {!isOwnKind(otherKind) && (count === 1 ? otherKind : kindStyle(otherKind).plural)}
         </span>
       </summary>
-      {isOpen && <RelationList item={item} group={group} />}
+      {isOpen && <RelationList item={item} group={group} user={user} />}
     </details>
   );
 }
 
-function RelationList({ item: { id, kind: itemKind }, group: { kind, direction, otherKind } }: GroupProps) {
+function RelationList({
+  item: { id, kind: itemKind },
+  group: { kind, direction, otherKind },
+  user,
+}: GroupProps) {
   const variables = {
     id,
     direction,
@@ -90,6 +96,7 @@ function RelationList({ item: { id, kind: itemKind }, group: { kind, direction, 
     ...useReadTime(),
   };
   const relations = usePages(ItemRelations, variables, {
+    user,
     size: PAGE_SIZE,
     connection: ({ item }) => item?.relations,
   });

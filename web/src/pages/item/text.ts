@@ -3,6 +3,17 @@ export const text = {
   graph: "Show in graph",
   audit: "Audit",
   now: "now",
+  sameAs: (type: string) => `This is the ${type}`,
+  // The query of an answer
+  query: "Query",
+  outdatedRows: "This answer is outdated: the records or another source have changed since.",
+  queryRows: (count: number, isCut: boolean) =>
+    isCut
+      ? `The model got only these first ${String(count)} rows.`
+      : count
+        ? "These were all rows at that time."
+        : "There were no rows.",
+  queryNodes: (count: number) => `${String(count)} of the nodes behind the rows`,
   // Header
   forgotten: "Forgotten",
   share: "Share…",

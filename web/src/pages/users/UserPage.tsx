@@ -22,6 +22,7 @@ import { UserName } from "./TrackedLine";
 import { useRights } from "./useRights";
 import { Doubts, UserRecords } from "./UserRecords";
 import { Amounts, Threads } from "./UserInsights";
+import { UserNode } from "./UserNode";
 import { Work } from "./UserWork";
 import { text } from "./text";
 import styles from "./users.module.css";
@@ -45,10 +46,10 @@ export function UserPage({ user }: { user: string }) {
     >
       <LineDialogs>
         <Loaded read={read} lines={12}>
-          {({ users, profile, timeZone }) => (
+          {({ users, profile, timeZone, userNodeIds }) => (
             <UserName value={profile?.entity.name ?? name}>
               <DayStyle value={{ timeZone: timeZone && isKnownZone(timeZone) ? timeZone : undefined }}>
-                {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
+                {users.nodes.length + userNodeIds.length === 0 && <p role="status">{text.unknown}</p>}
                 {timeZone && <p className={styles.note}>{text.timeZone(timeZone)}</p>}
                 <div className={styles.columns}>
                   <ProfileSections user={user} profile={profile} />
@@ -62,6 +63,9 @@ export function UserPage({ user }: { user: string }) {
                     <Amounts user={user} />
                   </div>
                   <div className={styles.column}>
+                    {userNodeIds.map((id) => (
+                      <UserNode key={id} user={user} id={id} />
+                    ))}
                     <Threads user={user} />
                     <UserRecords user={user} />
                   </div>

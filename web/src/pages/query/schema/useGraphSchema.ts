@@ -12,7 +12,10 @@ const MAX_REFRESHED = 20_000;
 /** Read the labels and relations that the caller sees. */
 export function useGraphSchema() {
   const tenant = useTenant();
-  const variables = { query: "CALL db.schema()", ...useReadTime() };
+  const variables = {
+    query: "CALL db.schema() YIELD type, pattern, count, properties, unique",
+    ...useReadTime(),
+  };
   return useQuery<GraphSchema, ApiError>({
     queryKey: [tenant, "graph schema", variables],
     queryFn: async ({ signal }) =>
