@@ -30,7 +30,7 @@ def check_labels(context: BindingContext, labels: ast.LabelExpression, *, allows
     known_names = (*context.catalog.kinds, *sorted(context.catalog.labels.union(plain_labels)))
     for label in _labels_in(labels):
         if label.name not in known_names:
-            hint = _list_names(known_names, "declareKind, declareLabel")
+            hint = _list_types(context) or _list_names(known_names, "declareKind, declareLabel")
             hint += "" if allows_plain else "; CREATE takes any label"
             context.add_unknown_name(
                 "Q101", f"label `{label.name}`", label.name, label.span, known_names, hint, allows_plain=allows_plain
@@ -56,6 +56,13 @@ def check_relation_kinds(context: BindingContext, kinds: ast.LabelExpression, *,
 
 _MAX_LISTED_NAMES = 20
 """Names that a hint lists at most."""
+
+
+def _list_types(context: BindingContext) -> str:
+    """Return the hint for an unknown label in a tenant with types."""
+    labels = [node.label for node in context.catalog.types.nodes]
+    names = ", ".join(labels[:_MAX_LISTED_NAMES])
+    return names and f"the types include {names}; CALL db.schema() lists all labels"
 
 
 def _list_names(names: Collection[str], mutations: str) -> str:

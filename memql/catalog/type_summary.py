@@ -23,7 +23,7 @@ class PropertySummary:
     description: str
     choices: Mapping[str, str]
 
-    def describe(self, width: int = _DESCRIPTION_WIDTHS[0]) -> str:
+    def describe(self, width: int) -> str:
         choices = [f"'{name}'{_comment(text, width)}" for name, text in self.choices.items()]
         if len(choices) > _MAX_CHOICES:
             choices[_MAX_CHOICES:] = [f"{len(choices) - _MAX_CHOICES} more"]
@@ -99,17 +99,19 @@ class TypeSummary:
 
     def _write_lines(self, user: str, own_labels: Set[str], width: int) -> Iterator[str]:
         for node in self.nodes:
-            yield _write_line(node, width) + (" Only the user's own are visible." if node.name in own_labels else "")
+            yield describe_element(node, width) + (
+                " Only the user's own are visible." if node.name in own_labels else ""
+            )
             if node.user_property:
                 key = f"{quote_member(node.user_property)}: {json.dumps(user, ensure_ascii=False)}"
                 yield f"The user is (:{quote_member(node.name)} {{{key}}}), if that node exists."
-        yield from (_write_line(relation, width) for relation in self.relations)
+        yield from (describe_element(relation, width) for relation in self.relations)
 
 
 NO_TYPE_SUMMARY = TypeSummary()
 
 
-def _write_line(element: NodeSummary | RelationSummary, width: int) -> str:
+def describe_element(element: NodeSummary | RelationSummary, width: int = _DESCRIPTION_WIDTHS[0]) -> str:
     properties = ", ".join(f"{quote_member(entry.name)}: {entry.describe(width)}" for entry in element.properties)
     return element.pattern + _comment(element.description, width) + (properties and f" {{{properties}}}")
 

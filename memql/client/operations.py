@@ -159,7 +159,7 @@ QUERY_PAGE = _query(
     "memql(query: $query, params: $params, asOf: $asOf, validAt: $validAt) "
     f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}",
 )
-OWN_TOOLS = Document("Tools", "query Tools { result: tools { name description parameters writes } }")
+OWN_TOOLS = Document("Tools", "query Tools { result: tools { name description parameters writes } typeSummary }")
 TOOL_OUTPUT = _query(
     "ToolOutput",
     f"$name: String!, $arguments: JSON, $atLeast: Position, {_WAIT}",

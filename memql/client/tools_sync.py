@@ -46,7 +46,7 @@ class Tools:
         self._tools = {tool.name: tool for tool in built_in}
         self._writing_tools: set[str] = set()
         self._lacks_named_tools = any(name not in TOOLS for name in names)
-        self._needs_load = self._lacks_named_tools or "names" not in options
+        self._needs_load = self._lacks_named_tools or "query" in names
         if self._lacks_named_tools:
             self.load()
 
@@ -56,16 +56,17 @@ class Tools:
         return iter(select_tools(self._options) if self._lacks_named_tools else self._tools.values())
 
     def load(self) -> Self:
-        """Add the fields with `@tool` of the tenant's types that the user may call now, and return these tools. The
-        synchronous client does that by itself, once."""
+        """Add a summary of the tenant's types, and their fields with `@tool` that the user may call now, and return
+        these tools. The synchronous client does that by itself, once."""
         try:
-            own_tools = (self._connection.execute(operations.OWN_TOOLS, {}))["result"]
+            data = self._connection.execute(operations.OWN_TOOLS, {})
         except OperationError as error:
             if "Cannot query field" not in str(error):
                 raise
-            own_tools = []  # The server is older than 0.7.0.
+            data = {"result": [], "typeSummary": ""}  # The server is older than 0.7.0.
 
-        self._tools = {tool.name: tool for tool in select_tools(self._options, own_tools)}
+        own_tools = data["result"]
+        self._tools = {tool.name: tool for tool in select_tools(self._options, own_tools, data["typeSummary"])}
         self._writing_tools = {tool["name"] for tool in own_tools if tool["writes"]}
         self._lacks_named_tools = False
         self._needs_load = False
@@ -150,7 +151,15 @@ class Tools:
         where = to_filter(self._where) if self._where else None
         fields = without_none(text=text, kinds=kinds, minRelevance=min_relevance, where=where)
         variables = without_none(input=fields, maxTokens=int(max_tokens), profile=profile, now=datetime.now(UTC))
-        return describe_context(self._connection.read_filtered(operations.CONTEXT_FOR_MODEL, variables))
+        try:
+            with_nodes = {**variables, "input": {**fields, "includeNodes": True}}
+            context = self._connection.read_filtered(operations.CONTEXT_FOR_MODEL, with_nodes)
+        except OperationError as error:
+            if "includeNodes" not in str(error):
+                raise
+            # The server is older than 0.7.0.
+            context = self._connection.read_filtered(operations.CONTEXT_FOR_MODEL, variables)
+        return describe_context(context)
 
     def _remember(self, text: str, sources: Sequence[str] | None, importance: float | None) -> dict[str, Any]:
         links = [{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources or ()]

@@ -44,8 +44,11 @@ PROCEDURES: Mapping[str, Procedure] = {
     for procedure in (
         Procedure(
             "db.schema",
-            "the patterns of the nodes and relations that you see, with their counts, properties and unique keys",
-            {"type": STRING, "pattern": STRING, "count": INTEGER, "properties": MAP, "unique": list_of(_NAMES)},
+            "the patterns of nodes and relations that you see, with counts, properties, unique keys and definitions",
+            {
+                "type": STRING, "pattern": STRING, "count": INTEGER, "properties": MAP, "unique": list_of(_NAMES),
+                "definition": STRING,
+            },
         ),
         Procedure("db.labels", "the labels and kinds of the nodes that you see", {"label": STRING}),
         Procedure("db.relationshipTypes", "the types of the relations that you see", {"relationshipType": STRING}),

@@ -61,7 +61,11 @@ class OwnTools:
         data = await self._execute(_LIST)
         if not isinstance(data, Refusal):
             return list(data["tools"])
-        # A server before 0.7.0 lacks the field, and a tenant may only begin with its first write.
-        if data.problems[0].code == "GRAPHQL_INVALID" or data.reason is Reason.NOT_FOUND:
+        if is_unsupported(data):
             return []
         raise ToolError(str(data))
+
+
+def is_unsupported(refusal: Refusal) -> bool:
+    """A server before 0.7.0 lacks the fields for types, and a tenant may only begin with its first write."""
+    return refusal.problems[0].code == "GRAPHQL_INVALID" or refusal.reason is Reason.NOT_FOUND

@@ -111,9 +111,9 @@ def to_search_result(context: Mapping[str, Any]) -> CallToolResult:
         for number, hit in enumerate(context["hits"], 1)
     ]
     computed = [
-        {"number": line["label"], "id": line["id"], "text": line["text"], "query": line["query"]}
+        {"number": line["label"], "id": line["id"], "text": line["text"], "query": line["query"] or ""}
         for line in context["lines"]
-        if line["query"]
+        if line["label"].startswith("S")
     ]
     count, notes = context["omittedCount"], list(map(reword, context["notices"]))
     nothing = "" if hits or computed or count else "Nothing was found."
@@ -129,7 +129,7 @@ def _list_queries(computed: list[dict[str, Any]]) -> str:
     numbers: dict[str, str] = {}
     for line in computed:
         numbers.setdefault(line["query"], line["number"])
-    return "\n".join(f"Query of [{number}]: {query}" for query, number in numbers.items())
+    return "\n".join(f"Query of [{number}]: {query}" for query, number in numbers.items() if query)
 
 
 def to_profile_result(profile: Mapping[str, Any] | None) -> CallToolResult:

@@ -40,6 +40,7 @@ from server.mcp.results import (
     to_search_result,
 )
 from server.mcp.strict_server import StrictArguments, StrictServer
+from server.mcp.type_instructions import TypeInstructions
 
 INSTRUCTIONS = """\
 MemQL is a long-term memory that you share with people. Search it before you answer questions about earlier
@@ -160,11 +161,13 @@ def create_mcp_server(
     execute: Executor, result_form: str | None = None, *, has_own_tools: bool = False
 ) -> MCPServer[Any]:
     """Return a server whose tools send their requests to `execute`. `result_form` is that of `ResultForms`. With
-    `has_own_tools`, it also offers the fields with `@tool`, so that listing its tools is a request too."""
+    `has_own_tools`, it also tells of the types and offers their fields with `@tool`, which takes requests too."""
     server = StrictServer("memql", title="MemQL", instructions=INSTRUCTIONS, version=__version__, log_level="WARNING")
     server.synonyms = SYNONYMS
     server.own_tools = OwnTools(execute) if has_own_tools else None
     server.middleware.append(ResultForms(result_form))
+    if has_own_tools:
+        server.middleware.append(TypeInstructions(execute))
     reads = ToolAnnotations(read_only_hint=True, open_world_hint=False)
     adds = ToolAnnotations(read_only_hint=False, destructive_hint=False, open_world_hint=False)
     changes = ToolAnnotations(read_only_hint=False, destructive_hint=True, open_world_hint=False)
@@ -226,7 +229,13 @@ def create_mcp_server(
     ) -> Annotated[CallToolResult, SearchResult]:
         input_ = {"text": text, "kinds": kinds, "minRelevance": min_relevance}
         entity = parse_reference(profile_of).model_dump(exclude_none=True) if profile_of else None
-        data = await request(_SEARCH, input=input_, maxTokens=max_tokens, profile=profile, profileOf=entity)
+        variables = {"maxTokens": max_tokens, "profile": profile, "profileOf": entity}
+        try:
+            data = await request(_SEARCH, input={**input_, "includeNodes": True}, **variables)
+        except ToolError as error:
+            if "includeNodes" not in str(error):
+                raise
+            data = await request(_SEARCH, input=input_, **variables)  # The server is older than 0.7.0.
         return to_search_result(data["promptContext"])
 
     @server.tool(annotations=reads)

@@ -8,7 +8,7 @@ import pytest
 
 import memql
 from memql.client import AsyncDatabase, AuthenticationError
-from memql.client.tool_definitions import REWORDINGS, SHARED_NOTE, TOOLS
+from memql.client.tool_definitions import REWORDINGS, SHARED_NOTE, TOOLS, TYPES_NOTE
 from server.mcp.tools import create_mcp_server
 from tests.harness.repository import ROOT
 
@@ -142,7 +142,7 @@ def test_typescript_has_the_same_definitions(request):
         name: {"description": tool.description, "parameters": tool.schema, "synonyms": tool.synonyms}
         for name, tool in TOOLS.items()
     }
-    constants = {"TOOLS": tools, "REWORDINGS": REWORDINGS, "SHARED_NOTE": SHARED_NOTE}
+    constants = {"TOOLS": tools, "REWORDINGS": REWORDINGS, "SHARED_NOTE": SHARED_NOTE, "TYPES_NOTE": TYPES_NOTE}
     text = "// Generated from memql/client/tool_definitions.py by tests/client/test_tools.py. Do not edit.\n" + "".join(
         f"\n// prettier-ignore\nexport const {name} = {json.dumps(value, indent=2)};\n"
         for name, value in constants.items()

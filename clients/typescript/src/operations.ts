@@ -146,6 +146,7 @@ export const operations = {
     `$query: String!, $params: JSON, ${WAIT}`,
     `result: memql(query: $query, params: $params, waitForMemories: $waitForMemories) { ${TABLE} }`,
   ),
+  typeSummary: { name: "TypeSummary", text: "query TypeSummary { result: typeSummary }", isRepeatable: true },
   ownTools: {
     name: "Tools",
     text: "query Tools { result: tools { name description parameters writes } }",

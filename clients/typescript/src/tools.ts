@@ -14,7 +14,7 @@ import {
   readArguments,
 } from "./tool_calls.js";
 import type { ContextForModel, TableForModel, ToolSchema } from "./tool_calls.js";
-import { TOOLS } from "./tool_definitions.js";
+import { TOOLS, TYPES_NOTE } from "./tool_definitions.js";
 import { toFilter, toParameters } from "./variables.js";
 import type { Where } from "./variables.js";
 
@@ -45,15 +45,17 @@ type OwnTool = Tool & { readonly writes: boolean };
 /** The tools of one user, who is no argument of any. Iterate to get each `Tool`. */
 export class Tools {
   private ownTools: readonly OwnTool[] | undefined;
+  private types = "";
 
   constructor(
     private readonly connection: Connection,
     private readonly options: ToolOptions,
   ) {}
 
-  /** Adds the fields with `@tool` of the tenant's types that the user may call now, and returns these tools. */
+  /** Adds a summary of the tenant's types, and their fields with `@tool` that the user may call now. Returns these tools. */
   async load(): Promise<this> {
     try {
+      this.types = await this.connection.execute<string>(operations.typeSummary, {});
       this.ownTools = await this.connection.execute<OwnTool[]>(operations.ownTools, {});
     } catch (error) {
       if (!(error instanceof OperationError && error.message.includes("Cannot query field"))) throw error;
@@ -92,9 +94,12 @@ export class Tools {
   }
 
   *[Symbol.iterator](): Iterator<Tool> {
-    for (const [name, action] of this.select()) {
+    const selected = this.select();
+    const carrier = [...selected.values()].includes("query") ? "query" : "search";
+    for (const [name, action] of selected) {
       const { description, parameters } = typeof action === "string" ? TOOLS[action] : action;
-      yield { name, description, parameters: structuredClone(parameters) as ToolSchema };
+      const types = action === carrier && this.types ? `\n\n${TYPES_NOTE}\n${this.types}` : "";
+      yield { name, description: description + types, parameters: structuredClone(parameters) as ToolSchema };
     }
   }
 
@@ -152,10 +157,18 @@ export class Tools {
   private async search({ text, max_tokens, kinds, min_relevance, profile }: Record<string, unknown>) {
     const { where } = this.options;
     const input = { text, kinds, minRelevance: min_relevance, where: where && toFilter(where) };
-    const variables = { input, maxTokens: max_tokens, profile, now: new Date().toISOString() };
-    return describeContext(
-      await this.connection.readFiltered<ContextForModel>(operations.contextForModel, variables),
-    );
+    const variables = { maxTokens: max_tokens, profile, now: new Date().toISOString() };
+    const read = (fields: object) =>
+      this.connection.readFiltered<ContextForModel>(operations.contextForModel, {
+        ...variables,
+        input: fields,
+      });
+    try {
+      return describeContext(await read({ ...input, includeNodes: true }));
+    } catch (error) {
+      if (!(error instanceof OperationError && error.message.includes("includeNodes"))) throw error;
+      return describeContext(await read(input)); // The server is older than 0.7.0.
+    }
   }
 
   private async remember({ text, sources = [], importance }: Record<string, unknown>) {

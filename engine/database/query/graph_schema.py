@@ -17,6 +17,7 @@ from engine.database.projections.columns.properties import ABSENT, LABELS, NOT_S
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.query.execution import QueryExecution
 from engine.database.read.read_view import ReadView
+from engine.database.read.readable_types import find_readable_types
 from memql.catalog.catalog import Kind, RelationKind
 from memql.types.plain_nodes import PLAIN_KIND, list_labels
 from memql.types.values import Value, type_of
@@ -49,6 +50,7 @@ class GraphSchema:
     def __init__(self, execution: QueryExecution, view: ReadView) -> None:
         self._execution, self._view, self._columns = execution, view, view.scope.columns
         self.catalog = view.catalog
+        self.types = find_readable_types(view)
         self._is_open = view.catalog.open or view.catalog.was_open
 
     @cached_property

@@ -13,6 +13,7 @@ from engine.database.query.algorithms.subgraph import Subgraph
 from engine.database.query.batch import MAX_BATCH_ROWS, Batch, Column, Values
 from engine.database.query.execution import QueryExecution
 from engine.database.query.graph_schema import GraphSchema, Summary
+from memql.catalog.type_summary import describe_element
 from memql.functions.procedures import PROCEDURES
 from memql.ir.visitor import free_variables
 from memql.planner.operators import ProcedureCall
@@ -81,10 +82,18 @@ def _compute_rows(execution: QueryExecution, operator: ProcedureCall, values: Se
 
 
 def _describe_schema(schema: GraphSchema) -> Iterator[Row]:
-    for label, summary in sorted(schema.nodes.items()):
+    definitions = {element.pattern: describe_element(element) for element in schema.types.elements}
+    return ({**row, "definition": definitions.get(str(row["pattern"]), "")} for row in _list_patterns(schema))
+
+
+def _list_patterns(schema: GraphSchema) -> Iterator[Row]:
+    """The types have rows even before they have data."""
+    nodes = {node.name: Summary() for node in schema.types.nodes}
+    relations = {(relation.source, relation.name, relation.target): Summary() for relation in schema.types.relations}
+    for label, summary in sorted((nodes | schema.nodes).items()):
         keys = (each.keys for each in schema.catalog.constraints if each.label == label)
         yield _schema_row("node", _node_pattern(label), summary, keys)
-    for (source, kind, target), summary in sorted(schema.summarize_relations().items()):
+    for (source, kind, target), summary in sorted((relations | schema.summarize_relations()).items()):
         pattern = f"{_node_pattern(source)}-[:{quote_member(kind)}]->{_node_pattern(target)}"
         yield _schema_row("relation", pattern, summary, ())
 

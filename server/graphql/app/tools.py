@@ -1,4 +1,4 @@
-"""The fields of the main schema that list and run a tenant's fields with `@tool`. MCP and the clients use them."""
+"""The fields of the main schema that give MCP and the clients a tenant's types, and list and run its tools."""
 
 from collections.abc import Mapping
 from typing import Annotated, Any, NamedTuple
@@ -8,7 +8,9 @@ from graphql import GraphQLError, GraphQLField, GraphQLInputField, GraphQLInputO
 from graphql.utilities import coerce_input_value, validate_input_value
 from strawberry.scalars import JSON
 
+from engine.database.read.readable_types import describe_types
 from engine.runtime.refusals import RefusedError, unwrap
+from memql.catalog.type_summary import MAX_SUMMARY_CHARACTERS
 from memql.errors import invalid, not_found
 from server.auth.identity import Scope
 from server.graphql.app.own_calls import OwnCall, may_call
@@ -130,8 +132,18 @@ async def _read_output(
         raise RefusalError(error.refusal) from error
 
 
+async def _summarize_types(info: ResolverInfo) -> str:
+    options = read_options(info.context, None, None, None, False)
+    return await info.context.read(lambda builder: describe_types(builder.view), options)
+
+
 @strawberry.type
 class ToolsQuery:
+    type_summary: str = strawberry.field(
+        resolver=_summarize_types,
+        description="The types whose nodes you may read, for the prompt of a model that writes queries: at most "
+        f"{MAX_SUMMARY_CHARACTERS:,} characters, and empty without types. Its wording may change between releases.",
+    )
     tools: list[ToolDefinition] = strawberry.field(
         resolver=_list_tools, description="The fields with `@tool` in the type definitions that you may call."
     )

@@ -401,6 +401,8 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "timeZone": ["{ timeZone }"],
     "agenda": ["{ agenda { totalCount entries { id title status due speaker } } }"],
     "tools": ["{ tools { name description parameters writes } }"],
+    "userNodeIds": ["{ userNodeIds }"],
+    "typeSummary": ["{ typeSummary }"],
     "toolOutput": ['{ toolOutput(name: "missing") }'],
     "pinnedItems": ["{ pinnedItems { limit nodes { id properties } } }"],
     "turnChanges": [

@@ -326,6 +326,8 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
         "memqlFormat",
         "tools",  # These tenants have none: see tests/client/test_own_tools.py.
         "toolOutput",
+        "typeSummary",
+        "userNodeIds",
         "catalog",
         "retentionTemplates",
         "position",

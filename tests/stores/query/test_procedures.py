@@ -14,12 +14,12 @@ def test_schema_has_patterns_counts_types_and_keys(tenant):
     execute(tenant, "CREATE ()-[:`is in`]->(:`a``) b`)")
     execute(tenant, "CREATE CONSTRAINT FOR (m:Movie) REQUIRE m.title IS UNIQUE")
     assert execute(tenant, "CALL db.schema()").rows == [
-        ("node", "()", 1, {}, []),
-        ("node", "(:Movie)", 2, {"title": "integer | string"}, [["title"]]),
-        ("node", "(:Person)", 1, {"name": "string"}, []),
-        ("node", "(:`a``) b`)", 1, {}, []),
-        ("relation", "()-[:`is in`]->(:`a``) b`)", 1, {}, []),
-        ("relation", "(:Person)-[:ACTED_IN]->(:Movie)", 1, {"roles": "string[]"}, []),
+        ("node", "()", 1, {}, [], ""),
+        ("node", "(:Movie)", 2, {"title": "integer | string"}, [["title"]], ""),
+        ("node", "(:Person)", 1, {"name": "string"}, [], ""),
+        ("node", "(:`a``) b`)", 1, {}, [], ""),
+        ("relation", "()-[:`is in`]->(:`a``) b`)", 1, {}, [], ""),
+        ("relation", "(:Person)-[:ACTED_IN]->(:Movie)", 1, {"roles": "string[]"}, [], ""),
     ]
     assert execute(tenant, "SHOW CONSTRAINTS WHERE 'title' IN properties RETURN type").rows == [("UNIQUENESS",)]
 

@@ -48,8 +48,7 @@ def find_changed_queries(view: ReadView, answers: Iterable[ItemState], since: in
         return set()
 
     maximum = view.limits.repeated_queries
-    limits = view.limits.model_copy(update={"query_steps": view.limits.query_steps // (2 * maximum)})
-    view = replace(view, catalog=view.own_catalog, limits=limits)
+    view = replace(view, catalog=view.own_catalog)
     last_changes = _find_last_changes(view, max(since, min(query.position for query in queries.values())))
     suspects = [
         root
@@ -103,6 +102,8 @@ def _read_rows(view: ReadView, query: AnswerQuery, position: int) -> list[str]:
     check_form(compiled)
     view = replace(view, scope=replace(view.scope, position=position, valid_at=view.now, history=False))
     view = restrict_to_types(view, view.catalog.types.by_label.keys() & query.labels, query.own_labels, query.owners)
+    steps = view.limits.query_steps // (2 * view.limits.repeated_queries)
+    view = replace(view, limits=view.limits.model_copy(update={"query_steps": steps}))
     collect = partial(collect_rows, selected_rows=range(view.limits.query_rows))
     result = unwrap(execute(view, compiled, {}, now=query.time, past=True, collect=collect))
     return sorted(map(repr, round_floats(json_rows(view, result.rows))))

@@ -78,7 +78,12 @@ class SearchInput:
     kinds: list[str] | None = optional_field(
         f"Kinds to search. Default: {', '.join(DEFAULT_KINDS[:-1])} and {DEFAULT_KINDS[-1]}, without the themes, "
         "summaries of conversations, procedures, tasks, goals, amounts and threads that the server derives, since they "
-        "repeat memories; also facts that were shared with you without their memories."
+        "repeat memories; also facts that were shared with you without their memories. `promptContext` also takes the "
+        "labels of your types."
+    )
+    include_nodes: bool | None = optional_field(
+        "Adds the best typed nodes as lines, also those of types without `@context`, unless there is `kinds` or "
+        "`where`. Only `promptContext` uses it. Default: false."
     )
     near: list[strawberry.ID] | None = optional_field(
         "IDs of items that the results should be close to: connected by few and strong relations. This is a signal of "

@@ -56,6 +56,7 @@ from server.graphql.queries.search.hits import (
     run_search,
 )
 from server.graphql.queries.search.inputs import DEFAULT_KINDS, Search, SearchInput
+from server.graphql.queries.search.node_hits import NodeHits
 from server.graphql.queries.search.requested_scope import split_scope
 from server.graphql.types.references import ItemReferenceInput, read_reference
 from server.graphql.types.scalars import LocalTimestamp, Position, Timestamp
@@ -149,6 +150,9 @@ async def create_prompt_context(
             raise RefusedError(over_limit("read_rows", view.limits.read_rows, len(options.expected), "expected"))
         check_min_relevance(builder, input_)
         completed = replace(input_, text=complete_request(input_.text, options.recent_turns))
+        nodes = NodeHits(builder, completed, options.max_tokens)
+        completed = nodes.rest
+        max_tokens = options.max_tokens - nodes.tokens
         # A sentence may be relevant although its message isn't.
         search = run_search(builder, replace(completed, min_relevance=0.0), now, excluded, rescores_sentences=False)
         zone = search.session.zone
@@ -158,7 +162,7 @@ async def create_prompt_context(
         is_overview = not (completed.text.strip() or input_.embedding or input_.near)
         query = search.ranking.passage_query
         request = Request(
-            completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview,
+            completed.text, question, query, max_tokens, input_.min_relevance, remarks, is_overview,
             options.now, zone, read_alone=partial(read_request, view), wants_nodes=options.profile or not input_.where,
         )  # fmt: skip
         request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
@@ -168,6 +172,7 @@ async def create_prompt_context(
         is_own_profile = options.profile and not options.profile_of
         written = write_context(view, request, search.mask, search.ranking, profile, is_own_profile=is_own_profile)
         result = _build_context(builder, written, search.ranking, query_checksum(query_key_of(builder, input_)), fields)
+        nodes.add_to(result)
         result.expected = list(_explain_expected(builder, context, completed, written, options.expected))
         result.notices += [NO_PROFILE_NOTICE] if options.profile and not profile else []
         return result, written
