@@ -160,3 +160,14 @@ def test_answer_from_a_list_is_outdated_by_the_member_that_it_cites(shop):
     first, _ = (context.answered(f"It is cheap [{label}].") for label in ("S1", "S2"))
     shop.execute("MATCH (f:Film) WHERE id(f) = $id SET f.price = f.price + 0.1", id=context.lines[0].id)
     assert [answer.id for answer in cleo.answers(outdated=True)] == [first]
+
+
+def test_team_finds_its_customers_tickets_by_key_and_by_type(memql_db):
+    memql_db.apply_typedefs("""type Ticket @node @context @access(team: "support", read: TEAM) {
+        code: String! @unique  subject: String! @name }""")
+    memql_db.team("support").add("hana")
+    memql_db.user("ann").execute("CREATE (:Ticket {code: 'T-81', subject: 'Missing subtitles'})")
+    for request in ("What is T-81 about?", "Which tickets are about subtitles?", "list tickets"):
+        assert "written by another user" in read_records(memql_db, request, "hana"), request
+        assert read_records(memql_db, request, "bob") == ""
+    assert read_records(memql_db, "Do you have Missing Subtitles?", "hana") == ""

@@ -27,8 +27,8 @@ def find_requested(lookup: Lookup, finder: NodeFinder | None, writer: NodeWriter
         return [*keyed, *certain]
 
     own = list(find_own_records(lookup))
-    if own and intent.own >= intent.lookup:
-        neighbours = find_named_neighbours(lookup, own[0])
+    neighbours = list(find_named_neighbours(lookup, own[0])) if own else []
+    if own and (intent.own >= intent.lookup or (neighbours and intent.own >= LIKELY)):
         asked = [records for records in neighbours if writer.asks_beyond(records.display, [own[0].display])]
         return [*own, *certain, *asked]
 
