@@ -14,6 +14,7 @@ import numpy as np
 from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize_query
 from engine.memory.context.records.categories import Categories
+from engine.memory.context.records.intent import LIKELY
 from engine.memory.context.records.lookup import (
     MAX_LISTED,
     SAMPLE_SIZE,
@@ -25,6 +26,7 @@ from engine.memory.context.records.node_lines import format_name
 from engine.memory.context.records.number_filters import filter_by_numbers
 from engine.memory.context.records.search_terms import SearchTerms
 from engine.runtime.refusals import unwrap
+from engine.text.corrections import has_phrase
 from memql.catalog.prompt_rules import NodeDisplay
 
 _CANDIDATES = 20
@@ -49,14 +51,14 @@ _SMALL_TYPE = 50
 _LARGE_TYPE = 10_000
 
 CATALOG_WEIGHTS = {
-    "bias": -5.8,
+    "bias": -5.1,
     "intent": 0.6,
-    "advice": -1.5,
+    "advice": -2.1,
     "share of the words": 2.2,
     "rare words in the name": 0.4,
     "meaning": 7.0,
-    "list of a type or category": 2.0,
-    "description": 1.5,
+    "list of a type or category": 2.2,
+    "description": 0.8,
     "size of the type": -0.22,
 }
 """Their sum is the logarithm of the odds that a request asks for its best match."""
@@ -103,7 +105,8 @@ class _CatalogSearch:
         if any(word.probability >= _SURE for word in terms.words.values()):
             return None
 
-        if not wanted_types and min(lookup.intent.catalog, lookup.intent.several) >= _SURE:  # "What do you sell?"
+        is_open = not wanted_types and all(word.probability < LIKELY for word in lookup.search_words)
+        if is_open and min(lookup.intent.catalog, lookup.intent.several) >= _SURE:  # "What do you sell?"
             shared_types = [display for display in lookup.displays if display.has_name]
             wanted_types = sorted(filterfalse(lookup.is_by_users, shared_types), key=lookup.count_nodes, reverse=True)
         return self._list_all(wanted_types[0], lookup.find_nodes(wanted_types[0])) if wanted_types else None
@@ -148,6 +151,9 @@ class _CatalogSearch:
         share = terms.measure_share(best.terms)
         meaning = lookup.measure_meaning(versions, lookup.corpus.query.vector).item()
         is_member = bool(categories.list_terms(best.dense))
+        if categories.list_terms(best.dense) == terms.words.keys():  # No title has to resemble its author's name.
+            neighbours = np.array(categories.versions, np.int64)
+            meaning = lookup.measure_meaning(neighbours, lookup.corpus.query.vector).max(initial=meaning).item()
         signals = {
             "bias": 1,
             "intent": math.log(intent / (1 - intent)),
@@ -224,7 +230,15 @@ class _CatalogSearch:
             for hit in hits
             if hit.name_terms >= self._terms.words.keys() or hit.score >= hits[0].score - _SCORE_MARGIN
         ]
+        if lookup.intent.several < LIKELY and best.terms == self._terms.words.keys():
+            ranked = self._select_quoted(ranked) or ranked
         return RecordList(display, ranked, len(versions), _join_conditions([*conditions, *bounds]), is_counted)
+
+    def _select_quoted(self, versions: Sequence[int]) -> list[int]:
+        """Return the nodes whose whole names are in the request: "the road" doesn't mean "Revolutionary Road"."""
+        texts = self._lookup.read_texts(np.array(versions, np.int64))
+        names = dict(zip(versions, (text.partition("\n")[0] for text in texts), strict=True))
+        return [dense for dense, name in names.items() if has_phrase(self._lookup.text, name)]
 
     def _list_similar(self, display: NodeDisplay, mask: Mask, hits: Sequence[_Hit]) -> RecordList:
         versions = [hit.dense for hit in hits if mask[hit.dense] and hit.score >= hits[0].score - _SCORE_MARGIN]

@@ -14,6 +14,7 @@ from memql.catalog.prompt_rules import NodeDisplay, ShownProperty
 _TOKEN = re.compile(r"\w+(?:[-./@+]\w+)*")
 _CODE = re.compile(r"\d|@|\A[A-Z]{4,}\Z")
 _INTEGER = re.compile(r"[0-9]{1,18}")
+_AFTER_PREFIX = re.compile(r"(?<=[A-Za-z])(?=[0-9])")
 _MAX_CODES = 4
 _TELLING_CHARACTERS = 3
 """A shorter number is more often a quantity, as in "order 2 tents"."""
@@ -59,7 +60,8 @@ def _list_keys(lookup: Lookup, code: re.Match[str]) -> list[tuple[NodeDisplay, S
 def _list_values(code: str, key: ShownProperty) -> list[str | int]:
     values: list[str | int] = []
     if key.type_name in ("String", "ID"):
-        values += dict.fromkeys((code, code.upper(), code.lower()))
+        spellings = code, code.replace("-", ""), _AFTER_PREFIX.sub("-", code, count=1)
+        values += dict.fromkeys(value for text in spellings for value in (text, text.upper(), text.lower()))
     if key.type_name != "String" and _INTEGER.fullmatch(code):
         values.append(int(code))
     return values

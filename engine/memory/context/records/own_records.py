@@ -1,25 +1,29 @@
 """Find the user's own nodes of the types that a request asks for: "Where is my parcel?"."""
 
 from collections.abc import Iterator
+from datetime import date, datetime, time
 from itertools import repeat
 
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.texts.terms import tokenize_query
-from engine.memory.context.records.intent import classify_intent
+from engine.memory.context.records.intent import LIKELY, classify_intent
 from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, Path, RecordList
 from engine.memory.reads.user_fields import find_user_fields
 from engine.text.analyzer import split_identifier
 from memql.catalog.prompt_rules import NodeDisplay
-from memql.types.comparison import as_time, sort_key
+from memql.types.comparison import as_time
+from memql.types.graph_values import Datum
+from memql.types.temporal.datetimes import DateTime, LocalDateTime
+from memql.types.values import micros
 
 _MIN_INTENT = 0.4
 """Below it, not even the name of a type makes a request one for own records."""
 _MIN_FIT = 0.28
 _MIN_FIT_WITH_NAME = 0.08
 """This suffices if the request names what was ordered: "cancel the kettle"."""
-_MIN_RARITY = 2
+_MIN_WORD_WEIGHT = 1.2
 _MAX_NEIGHBOURS = 50
 _SHARE_OF_BEST = 0.6
 _SIMILAR_TYPE = 0.45
@@ -34,7 +38,9 @@ def find_own_records(lookup: Lookup) -> Iterator[RecordList]:
     for display in lookup.displays:
         fit = _measure_fit(lookup, display) if _may_be_own(lookup, display) else 0
         for records in _list_nodes(lookup, display) if fit >= _MIN_FIT_WITH_NAME else ():
-            if fit >= _MIN_FIT or any(find_named_neighbours(lookup, records)):
+            if any(find_named_neighbours(lookup, records)):
+                lists.append((fit + LIKELY, records))
+            elif fit >= _MIN_FIT:
                 lists.append((fit, records))
     lists.sort(key=lambda pair: -pair[0])
     yield from (records for fit, records in lists if fit >= _SHARE_OF_BEST * lists[0][0])
@@ -43,7 +49,7 @@ def find_own_records(lookup: Lookup) -> Iterator[RecordList]:
 def find_named_neighbours(lookup: Lookup, records: RecordList) -> Iterator[RecordList]:
     """Yield the neighbours of own nodes whose names have a search word: "the mat that I bought"."""
     view = lookup.view
-    terms = tokenize_query(" ".join(word.text for word in lookup.search_words if word.rarity >= _MIN_RARITY))
+    terms = tokenize_query(" ".join(word.text for word in lookup.search_words if word.weight >= _MIN_WORD_WEIGHT))
     for field in records.display.relations if terms else ():
         display = view.prompt_rules.displays[field.label]
         path = Path(records.display, field.type, field.direction, display, field.field)
@@ -110,20 +116,37 @@ def _find_user_nodes(lookup: Lookup, display: NodeDisplay) -> list[int]:
 
 
 def _select_latest(lookup: Lookup, display: NodeDisplay, versions: Numbers, selection: str) -> RecordList:
-    """Return the latest nodes, and older ones that have words of the request: "When did I buy the kettle?"."""
+    """Return a few nodes whole. Of many, return the latest, and those with words or times of the request: "When did I
+    buy the kettle?"."""
     versions = versions[np.argsort(-lookup.view.scope.columns.column("root")[versions])]
+    times = np.full(len(versions), -np.inf)
     if display.time_property:
-        times = lookup.read_property(display, display.time_property, versions)
-        keys = [(time is not None, sort_key(as_time(time))) for time in times]
-        versions = versions[sorted(range(len(keys)), key=keys.__getitem__, reverse=True)]
+        times[:] = list(map(_to_micros, lookup.read_property(display, display.time_property, versions)))
+    order = np.argsort(-times, kind="stable")[:_MAX_COMPARED]
+    latest = RecordList(display, versions[order[:MAX_LISTED]].tolist(), len(versions), f"{selection}, the latest first")
     if len(versions) <= MAX_LISTED:
-        return RecordList(display, versions.tolist(), len(versions), f"{selection}, the latest first")
+        return latest
 
-    scores = _score_words(lookup, display, versions[:_MAX_COMPARED])
-    scores[0] = np.inf
-    chosen = np.sort(np.argsort(-scores, kind="stable")[:SAMPLE_SIZE])
-    order = "the latest first" if chosen[-1] < SAMPLE_SIZE else "the latest and then those that match the request"
-    return RecordList(display, versions[chosen].tolist(), len(versions), f"{selection}, {order}")
+    scores = _score_words(lookup, display, versions[order])
+    for span in lookup.request.question.time_spans:
+        scores += (span.start <= times[order]) & (times[order] < span.end)
+    if not scores.any():
+        return latest
+    # The latest one stays, since "Has it shipped?" matches those that have, and means the one that hasn't.
+    matches = np.union1d([0], np.flatnonzero(scores >= _SHARE_OF_BEST * scores.max()))[:SAMPLE_SIZE]
+    selection += ", the latest and then some that match the request"
+    return RecordList(display, versions[order[matches]].tolist(), len(versions), selection)
+
+
+def _to_micros(value: Datum) -> float:
+    match moment := as_time(value):
+        case datetime():
+            return micros(moment)
+        case date():
+            return micros(datetime.combine(moment, time(12)))
+        case DateTime() | LocalDateTime():
+            return moment.nanos // 1_000
+    return -np.inf
 
 
 def _score_words(lookup: Lookup, display: NodeDisplay, versions: Numbers) -> np.ndarray:

@@ -12,6 +12,7 @@ from engine.memory.context.records.own_records import find_named_neighbours, fin
 from engine.memory.reads.named_nodes import NodeFinder, NodeMention
 
 _MOST_WORDS = 0.6
+_MIN_CATALOG = 0.35
 _SURE_NAME = 0.9
 _MAX_NAMES = 4
 _ANSWERING_PROSE = 0.55
@@ -50,27 +51,29 @@ def _find_mentions(lookup: Lookup, finder: NodeFinder, writer: NodeWriter) -> li
     owners = [scope.principal.id, *sorted(others - {scope.principal.id})]
     displays = lookup.view.prompt_rules.displays
 
+    mentions = finder.find_mentions(lookup.text, owners, earlier=lookup.request.recent_turns)
+    are_subject = _measure_coverage(lookup, mentions) >= _MOST_WORDS
+
     def is_meant(mention: NodeMention) -> bool:
         """A doubtful name counts if it is what the request asks about: "Is tofu in stock?". In a request about
         something else, even a likely one is mostly a namesake."""
         display = displays[mention.nodes[0].label]
-        is_asked = lookup.intent.catalog >= LIKELY or writer.asks_about(display)
-        if mention.probability >= _SURE_NAME:
-            return True
-        if mention.probability >= LIKELY and (is_asked or display.is_private):
-            return True
-        is_subject = _measure_coverage(lookup, [mention]) >= _MOST_WORDS
-        return is_subject and (is_asked or mention.probability >= LIKELY)
+        is_asked = lookup.intent.catalog >= _MIN_CATALOG or writer.asks_about(display)
+        is_subject = are_subject and _measure_coverage(lookup, [mention]) > 0
+        if mention.probability >= LIKELY:
+            return mention.probability >= _SURE_NAME or is_asked or is_subject or display.is_private
+        return is_asked and is_subject
 
-    mentions = finder.find_mentions(lookup.text, owners, earlier=lookup.request.recent_turns)
     return list(filter(is_meant, mentions))[:_MAX_NAMES]
 
 
 def _measure_coverage(lookup: Lookup, mentions: Sequence[NodeMention]) -> float:
     """Return the share of the search words that are in these names. A number beside a name only narrows it."""
+    if not mentions:
+        return 0
     words = [word for word in lookup.search_words if not word.text.isdigit()]
-    are_covered = [any(mention.start <= word.start < mention.end for mention in mentions) for word in words]
-    return sum(are_covered) / len(words) if words else float(bool(mentions))
+    covered = [word for word in words if any(mention.start <= word.start < mention.end for mention in mentions)]
+    return sum(word.weight for word in covered) / sum(word.weight for word in words) if words else 1
 
 
 def _list_candidates(lookup: Lookup, mention: NodeMention) -> Iterator[RecordList]:

@@ -1,5 +1,6 @@
 """Turn the search words of a request into weighted terms and vectors, and correct their spelling."""
 
+import re
 from collections.abc import Iterable, Set
 
 from rapidfuzz import process
@@ -13,7 +14,7 @@ from engine.memory.context.records.search_words import SearchWord
 from engine.text.analyzer import STOP_WORDS, split_identifier
 
 _TYPE_SYNONYM = 0.7
-_MIN_TYPO_LETTERS = 5
+_MIN_TYPO_LETTERS = 4
 _MIN_TYPO_RARITY = 3.5
 
 
@@ -42,7 +43,7 @@ class SearchTerms:
         return " ".join(word.text for word in self.words.values())
 
     def measure_share(self, terms: Set[str]) -> float:
-        weights = {term: word.probability * word.rarity for term, word in self.words.items()}
+        weights = {term: word.weight for term, word in self.words.items()}
         return sum(weights[term] for term in sorted(terms)) / sum(weights.values())
 
     def measure_rarity(self, terms: Set[str]) -> float:
@@ -69,13 +70,14 @@ class SearchTerms:
         """Replace each rare word that these texts lack by one of theirs that differs in one letter."""
         text = "\n".join(texts)
         known_terms = tokenize_query(text)
-        vocabulary = sorted(set(normalize_words(text).split()))
+        vocabulary = sorted(set(normalize_words(re.sub("['’]", "", text)).split()))
         words = []
         for term, word in self.words.items():
             may_be_typo = (
                 word.rarity >= _MIN_TYPO_RARITY and word.text.isalpha() and len(word.text) >= _MIN_TYPO_LETTERS
             )
             choices = vocabulary if may_be_typo and term not in known_terms else []
+            choices = [choice for choice in choices if choice[0] == term[0]]  # People seldom miss the first letter.
             match = process.extractOne(word.text.lower(), choices, scorer=OSA.distance, score_cutoff=1)
             words.append(word._replace(text=match[0]) if match else word)
 

@@ -17,7 +17,8 @@ from engine.text.names.usage import measure_frequency
 WORD_WEIGHTS_PATH = WEIGHTS_FOLDER / "search-words.json"
 TOKEN = re.compile(r"\w+(?:['’]\w+)?|[.,?!:$€£#]")
 _MAX_WORDS = 10
-_MIN_PROBABILITY = 0.35
+_MIN_PROBABILITY = 0.08
+_SHARE_OF_BEST = 0.37
 _COMMON_ZIPF = 4.8
 """A rarer neighbour counts only by its frequency, so that the weights hold for any catalog."""
 
@@ -28,6 +29,10 @@ class SearchWord(NamedTuple):
     probability: float
     rarity: float
     """From 0.5 for the most common words to 4 for those that are rarer than one in a million."""
+
+    @property
+    def weight(self) -> float:
+        return self.probability * self.rarity
 
 
 def find_search_words(text: str) -> list[SearchWord]:
@@ -42,7 +47,8 @@ def find_search_words(text: str) -> list[SearchWord]:
             words.append(SearchWord(token[0], token.start(), probability, rarity))
 
     best = sorted(words, key=lambda word: -word.probability)[:_MAX_WORDS]
-    return sorted(best, key=lambda word: word.start)
+    likely = (word for word in best if word.probability >= _SHARE_OF_BEST * best[0].probability)
+    return sorted(likely, key=lambda word: word.start)
 
 
 def list_features(tokens: Sequence[str]) -> Iterator[list[str]]:
