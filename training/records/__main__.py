@@ -85,7 +85,7 @@ def print_held_out(sentences: Sequence[LabelledSentence], vectors: Vector) -> No
     fitted = [sentence for sentence in sentences if not sentence.is_held_out]
     classifier = Classifier(fit_weights(fitted, vectors[~is_held_out], Intent._fields), Intent._fields)
 
-    rows = np.flatnonzero(is_held_out)
+    rows = np.flatnonzero(is_held_out).tolist()
     predictions = np.array([classifier.predict(sentences[row].text, vectors[row]) for row in rows]) >= LIKELY
     for label, is_found in zip(Intent._fields, predictions.T, strict=True):
         truth = np.array([label in sentences[row].labels for row in rows])

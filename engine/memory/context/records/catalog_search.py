@@ -5,7 +5,7 @@ its heading can say exactly what was counted.
 """
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import filterfalse
 from typing import NamedTuple
 
@@ -70,7 +70,6 @@ class _Hit(NamedTuple):
     dense: int
     terms: frozenset[str]
     name_terms: frozenset[str]
-    meaning: float
     score: float
 
 
@@ -191,13 +190,13 @@ class _CatalogSearch:
             name, *values = text.split("\n")
             names = " ".join([name, *filterfalse(is_prose, values)])
             name_terms = of_neighbours.union(terms.intersection(tokenize_query(names)))
-            score = meaning + _WORDS_WEIGHT * share(terms) + _NAME_WEIGHT * share(name_terms)
-            hits.append(_Hit(dense, terms, name_terms, meaning, score))
+            score = meaning or _USUAL_MEANING * share(terms)
+            score += _WORDS_WEIGHT * share(terms) + _NAME_WEIGHT * share(name_terms)
+            hits.append(_Hit(dense, terms, name_terms, score))
         return sorted(hits, key=_order_hit)
 
     def _list_matches(self, display: NodeDisplay, mask: Mask, best: _Hit, categories: Categories) -> RecordList:
         """Return all nodes that have the categories and the other words of the best one."""
-        lookup = self._lookup
         terms = set(best.terms)
         conditions = []
         for category in categories.named:
@@ -206,33 +205,41 @@ class _CatalogSearch:
                 terms -= category.terms
                 conditions.append(category.text)
 
-        words = {term: word.text for term, word in self._terms.words.items() if term in terms}
-        has_other_texts = lookup.has_other_texts(display)
-        queries = {term: self._view.word_query(word) for term, word in words.items()}
-        is_counted = not terms or (
-            categories.is_complete and self._view.catalog.types.by_label[display.label].has_words
-        )
-        for term in sorted(words, key=lambda term: -queries[term].full_score):  # The rarest word narrows most.
-            hits, _ = queries[term].search(mask=mask, limit=_MAX_COUNTED)
-            is_counted &= len(hits) < _MAX_COUNTED
-            if has_other_texts:  # The index also has the properties that the type doesn't offer.
-                hits = hits[[term in tokenize_query(text) for text in lookup.read_texts(hits)]]
-            mask = lookup.to_mask(np.append(hits, best.dense)) | (mask & categories.members.get(term, False))
-        if words:
+        is_counted = True
+        if words := {term: word.text for term, word in self._terms.words.items() if term in terms}:
+            mask, is_counted = self._select_by_words(display, mask, words, categories)
+            mask[best.dense] = True
             conditions.append(f"the word{'s' * (len(words) > 1)} {format_name(' '.join(words.values()))}")
 
-        versions, bounds = filter_by_numbers(lookup, display, self._view.scope.list_versions(mask))
-        candidates = versions if len(versions) <= _CANDIDATES else self._find_candidates(lookup.to_mask(versions))
-        hits = self._rank(candidates, categories)
-        # A word in a description says less: "print" is also on a case, and not only on a printer.
-        ranked = [
-            hit.dense
-            for hit in hits
-            if hit.name_terms >= self._terms.words.keys() or hit.score >= hits[0].score - _SCORE_MARGIN
-        ]
-        if lookup.intent.several < LIKELY and best.terms == self._terms.words.keys():
-            ranked = self._select_quoted(ranked) or ranked
-        return RecordList(display, ranked, len(versions), _join_conditions([*conditions, *bounds]), is_counted)
+        versions, bounds = filter_by_numbers(self._lookup, display, self._view.scope.list_versions(mask))
+        shown = self._choose_shown(versions, categories)
+        return RecordList(display, shown, len(versions), _join_conditions([*conditions, *bounds]), is_counted)
+
+    def _select_by_words(
+        self, display: NodeDisplay, mask: Mask, words: Mapping[str, str], categories: Categories
+    ) -> tuple[Mask, bool]:
+        """Return the nodes that have all of some words, given by their terms, and whether none can be missing."""
+        lookup = self._lookup
+        queries = {term: self._view.word_query(word) for term, word in words.items()}
+        is_complete = categories.is_complete and self._view.catalog.types.by_label[display.label].has_words
+        for term in sorted(words, key=lambda term: -queries[term].full_score):  # The rarest word narrows most.
+            hits, _ = queries[term].search(mask=mask, limit=_MAX_COUNTED)
+            is_complete &= len(hits) < _MAX_COUNTED
+            if lookup.has_other_texts(display):  # The index also has the properties that the type doesn't offer.
+                hits = hits[[term in tokenize_query(text) for text in lookup.read_texts(hits)]]
+            mask = lookup.to_mask(hits) | (mask & categories.members.get(term, False))
+        return mask, is_complete
+
+    def _choose_shown(self, versions: Numbers, categories: Categories) -> list[int]:
+        """A word in a description says less: "print" is also on a case, and not only on a printer."""
+        if len(versions) > _CANDIDATES:
+            versions = self._find_candidates(self._lookup.to_mask(versions))
+        hits = self._rank(versions, categories)
+        terms = self._terms.words.keys()
+        shown = [hit.dense for hit in hits if hit.name_terms == terms or hit.score >= hits[0].score - _SCORE_MARGIN]
+        if self._lookup.intent.several < LIKELY and hits[0].terms == terms:
+            return self._select_quoted(shown) or shown
+        return shown
 
     def _select_quoted(self, versions: Sequence[int]) -> list[int]:
         """Return the nodes whose whole names are in the request: "the road" doesn't mean "Revolutionary Road"."""

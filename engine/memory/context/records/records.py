@@ -33,7 +33,7 @@ class Records:
         self._view = corpus.view
         self._request = request
         self._draft = draft
-        self._finder = table and NodeFinder(corpus.view, table)
+        self._finder = None if table is None else NodeFinder(corpus.view, table)
         self._named_roots: set[int] = set()
         self._described_roots: set[int] = set()
         self._single_count = 0

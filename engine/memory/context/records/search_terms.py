@@ -29,7 +29,8 @@ class SearchTerms:
         self.vector = lookup.corpus.query.vector
 
         names = [display.title for display in lookup.named_types]
-        names += [field.field for display in lookup.displays for field in (*display.properties, *display.relations)]
+        names += [field.field for display in lookup.displays for field in display.properties]
+        names += [field.field for display in lookup.displays for field in display.relations]
         schema_terms = {terms[-1] for terms in map(find_identifier_terms, names) if terms}
         bounds = [range(*match.span()) for match in list_bounds(lookup.text)]
         for word in lookup.search_words:
