@@ -2,7 +2,9 @@
 
 import pytest
 
+from engine.database.read.read_options import ANY_TIME
 from engine.memory.lifecycle.workers import mention_worker
+from engine.memory.reads.named_nodes import MAX_CANDIDATES, NodeFinder
 from engine.model.catalog_commands import DeclareTypes
 from engine.model.commands import AddItem, Remember
 from engine.runtime.refusals import unwrap
@@ -61,3 +63,17 @@ def test_tenant_without_names_has_no_worker(world):
     assert world.links("MENTIONS") == []
     assert world.tenant.mention_worker._thread is None
     assert "mentions" not in [each.name for each in world.tenant.statuses()]
+
+
+def test_crowd_of_namesakes_is_counted_and_not_linked(world):
+    apply_types(world, "type Product { name: String @name }")
+    for _ in range(MAX_CANDIDATES + 3):
+        create_product(world, "Gift Card")
+    world.write(Remember(text="I bought the Gift Card."))
+    assert world.links("MENTIONS") == []
+    with world.tenant.read_view(ADMIN, ANY_TIME) as view:
+        table = view.node_names.update(view.catalog, view.index, view.scope.count)
+        finder = NodeFinder(view, table)
+        (mention,) = finder.find_mentions("How much is the Gift Card?", list(table.indexes))
+        assert mention.count == MAX_CANDIDATES + 3 > len(mention.nodes)
+        assert finder.find_mentions("How much is the Gift Card?", ["stranger"]) == []

@@ -23,7 +23,8 @@ from engine.text.names.properties import measure_agreement
 from engine.text.names.scoring import is_written_plainly, read_type, score_place
 
 MAX_CANDIDATES = 32
-"""Of more nodes with the same words, the rest is only counted."""
+"""More nodes with the same words are a crowd, of which a sample is compared, and the rest is only counted."""
+_CROWD_SAMPLE = 8
 EARLIER_TURNS = 4
 _PROBED_CANDIDATES = 2
 """If that many of a crowd of names don't suit a place, the others aren't tried."""
@@ -83,13 +84,15 @@ class NodeFinder:
         self._scope = scope or view.scope
         self._shared_labels = {node.label for node in view.catalog.types.nodes if node.domain == "organization"}
         self._named_by_turn: dict[tuple[str, ...], set[int]] = {}
+        self._crowd_sizes: dict[bytes, int] = {}
 
     def find(self, text: str, owners: Sequence[str], recorded: int = 0, earlier: Iterable[str] = ()) -> list[NamedNode]:
         """Return the nodes that a text names without ambiguity, in its order. See `find_mentions` for the arguments."""
         nodes: dict[int, NamedNode] = {}
-        for mention in self.find_mentions(text, owners, recorded, earlier):
-            node = mention.nodes[0]
-            if mention.count == 1 and (node.is_certain or (mention.is_whole and node.root not in nodes)):
+        for group in self._find_groups(NamingText(text), owners, recorded, earlier):
+            node = _to_node(group[0])
+            is_whole = group[0].place.form <= Form.BARE
+            if len(group) == 1 and not _is_crowd(group) and (node.is_certain or (is_whole and node.root not in nodes)):
                 nodes[node.root] = node
         return list(nodes.values())
 
@@ -102,16 +105,15 @@ class NodeFinder:
         turns before the text, the latest last.
         """
         naming = NamingText(text)
-        audiences = [*owners[:1], ORGANIZATION, *owners[1:]]
-        by_span = defaultdict[tuple[int, int], list[_Match]](list)
-        for index in filter(None, map(self._table.indexes.get, dict.fromkeys(audiences))):
-            for hit in index.find(naming):
-                for match in self._match(naming, hit, recorded):
-                    by_span[match.place.first, match.place.end].append(match)
+        return [self._describe(naming, group) for group in self._find_groups(naming, owners, recorded, earlier)]
 
+    def _find_groups(
+        self, naming: NamingText, owners: Sequence[str], recorded: int, earlier: Iterable[str]
+    ) -> list[list[_Match]]:
+        audiences = [*owners[:1], ORGANIZATION, *owners[1:]]
         groups = []
         turns: list[str] | None = None
-        for matches in by_span.values():
+        for matches in self._list_matches(naming, audiences, recorded):
             group = self._narrow(naming, self._remove_copies(matches), audiences)
             if len(group) > 1 or group[0].score < _CERTAIN:
                 group = self._weigh_properties(naming, group)
@@ -120,9 +122,24 @@ class NodeFinder:
                 group = self._weigh_conversation(group, named)
             groups.append(_keep_best(group, lambda match: match.was_named))
         groups = [group for group in _weigh_lists(naming, groups) if group[0].score >= _DOUBTFUL]
-        return [self._describe(naming, group, recorded) for group in _remove_overlaps(groups)]
+        return _remove_overlaps(groups)
 
     # Candidates
+
+    def _list_matches(self, text: NamingText, audiences: Sequence[str], recorded: int) -> Iterable[list[_Match]]:
+        """Return the matches of each run of words, except within a longer name that is likely."""
+        indexes = filter(None, map(self._table.indexes.get, dict.fromkeys(audiences)))
+        hits = sorted((hit for index in indexes for hit in index.find(text)), key=lambda hit: (hit.first, -hit.end))
+        by_span = defaultdict[tuple[int, int], list[_Match]](list)
+        likely = (0, 0)
+        for hit in hits:
+            if hit.end <= likely[1] and (hit.first, hit.end) != likely:
+                continue
+            for match in self._match(text, hit, recorded):
+                by_span[match.place.first, match.place.end].append(match)
+                if match.score >= _CERTAIN:
+                    likely = (hit.first, hit.end)
+        return by_span.values()
 
     def _match(self, text: NamingText, hit: Hit, recorded: int) -> Iterator[_Match]:
         scores: dict[tuple[object, ...], float] = {}
@@ -145,8 +162,9 @@ class NodeFinder:
         while len(rows := self._select_visible(numbers[:size], recorded)) <= MAX_CANDIDATES and size < len(numbers):
             size *= 16
         crowd = numbers if len(rows) > MAX_CANDIDATES else None
+        sample = rows if crowd is None else rows[:_CROWD_SAMPLE]
 
-        for rank, (number, root, dense, was_named) in enumerate(rows[:MAX_CANDIDATES].tolist()):
+        for rank, (number, root, dense, was_named) in enumerate(sample.tolist()):
             if crowd is not None and rank == _PROBED_CANDIDATES and max(scores.values(), default=-math.inf) < _DOUBTFUL:
                 return
             if judgement := judge(number):
@@ -229,26 +247,30 @@ class NodeFinder:
             roots |= self._named_by_turn[key]
         return roots
 
-    def _describe(self, text: NamingText, group: list[_Match], recorded: int) -> NodeMention:
+    def _describe(self, text: NamingText, group: list[_Match]) -> NodeMention:
         best = group[0]
-        nodes = [
-            NamedNode(match.dense, match.root, match.name.source.label, match.score >= _CERTAIN) for match in group
-        ]
         crowds = {id(match.crowd): match.crowd for match in group if match.crowd is not None}
         count = sum(match.crowd is None for match in group)
-        count += sum(self._count_nodes(crowd, recorded) for crowd in crowds.values())
+        count += sum(self._count_nodes(crowd) for crowd in crowds.values())
         return NodeMention(
             text.words[best.place.first].start,
             text.words[best.place.end - 1].end,
-            tuple(nodes[:MAX_CANDIDATES]),
-            count,
+            tuple(map(_to_node, group[:MAX_CANDIDATES])),
+            max(count, len(group)),
             1 / (1 + math.exp(-best.score)),
             best.place.form <= Form.BARE,
         )
 
-    def _count_nodes(self, crowd: Numbers, recorded: int) -> int:
-        roots = np.sort(self._select_visible(crowd, recorded)[:, 1], kind="stable")
-        return 1 + int(np.count_nonzero(np.diff(roots)))
+    def _count_nodes(self, crowd: Numbers) -> int:
+        key = crowd.tobytes()
+        if key not in self._crowd_sizes:
+            roots = np.sort(self._select_visible(crowd, 0)[:, 1], kind="stable")
+            self._crowd_sizes[key] = int(np.count_nonzero(np.diff(roots, prepend=0)))
+        return self._crowd_sizes[key]
+
+
+def _to_node(match: _Match) -> NamedNode:
+    return NamedNode(match.dense, match.root, match.name.source.label, match.score >= _CERTAIN)
 
 
 def _select_turns(turns: Sequence[str], place: Place) -> list[str]:

@@ -13,7 +13,7 @@ READERS = {
     "agent": (("guides/agent.md", "reference/python.md"), 8),
     "provenance": (("guides/provenance.md",), 3),
     "documents": (("guides/documents.md",), 3),
-    "own graph": (("guides/own-graph.md",), 2),
+    "own graph": (("guides/own-graph.md",), 3),
     "graph algorithms": (("guides/graph-algorithms.md",), 3),
     "sharing": (("guides/users.md",), 1),
     "steering": (("guides/steering.md",), 5),
