@@ -36,6 +36,10 @@ class AnswerQuery(BaseModel):
     unlinked_labels: list[str]
     """Those of the nodes beyond `MAX_LINKED_NODES`. The rows may have a value of any node with one of them."""
 
+    def before(self, position: int) -> "AnswerQuery":
+        """Return it for an answer that was recorded at a position. A split of the tenant numbers its records anew."""
+        return self.model_copy(update={"position": min(self.position, position)})
+
 
 def read_answer_query(properties: Mapping[str, object]) -> AnswerQuery | None:
     """Return the query in the properties of an answer, if they have one."""

@@ -118,7 +118,7 @@ class Answer:
     @property
     def cites_nothing(self) -> bool:
         """Whether its `sources` were only given to it, so that it may or may not have used them."""
-        return not any(source.cited for source in self.sources)
+        return not self.query and not any(source.cited for source in self.sources)
 
     def __str__(self) -> str:
         return self.text

@@ -4,6 +4,7 @@ import pytest
 
 from engine.model.answer_query import MAX_LINKED_NODES
 from tests.harness.chat_api import chat_response, read_data
+from tests.harness.clients.operations import set_labels
 from tests.harness.embedding_api import serve_api
 from tests.harness.partitions import open_tenant
 from tests.harness.servers.default_server import open_with_defaults
@@ -162,3 +163,13 @@ def test_answer_is_hidden_when_its_reader_leaves_the_team(shop, model):
     assert model.ask(eve, "MATCH (w:Wage) RETURN sum(w.amount) AS total").query.rows == [{"total": 5}]
     shop.team("hr").remove("eve")
     assert not eve.answers()
+
+
+def test_withheld_node_is_in_no_row_and_no_search(server, model):
+    with open_tenant(server, None) as db:
+        db.apply_typedefs("type Note @node { text: String }")
+        ann = db.user("ann")
+        ann.execute("CREATE (:Note {text: 'I have diabetes and take insulin.'}), (:Note {text: 'The shed is green.'})")
+        set_labels(db, withheld=["health"])
+        assert model.ask(ann, "MATCH (n:Note) RETURN n.text AS text").query.rows == [{"text": "The shed is green."}]
+        assert "insulin" not in ann.tools().call("search", {"text": "diabetes"})

@@ -112,6 +112,7 @@ export function parseAnswer({
     item: parseItem(item),
     change: (change?.toLowerCase() ?? null) as AnswerSource["change"],
   }));
+  const query = parseQuery(properties?.executed_query);
   return {
     id,
     text: content ?? "",
@@ -120,9 +121,9 @@ export function parseAnswer({
     conversation: stream?.externalKey ?? null,
     feedback: (feedback?.toLowerCase() ?? null) as Feedback | null,
     sources,
-    citesNothing: !sources.some(({ cited }) => cited),
+    citesNothing: !query && !sources.some(({ cited }) => cited),
     isOutdated: outdated,
-    query: parseQuery(properties?.["executed_query"]),
+    query,
   };
 }
 

@@ -7,6 +7,7 @@ import numpy as np
 
 from engine.database.query.answers.changes import find_changed_queries
 from engine.database.read.answers import find_uses, read_sources
+from engine.model.answer_query import read_answer_query
 from engine.model.state import ItemState
 from engine.runtime.refusals import unwrap
 from server.graphql.connections.pages import Paging
@@ -54,7 +55,10 @@ def load_outdated(builder: ResponseBuilder, parents: Sequence[ItemState], field:
 
 def load_cites_nothing(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     sources = read_sources(builder.view, sorted({state.root for state in parents}))
-    return lambda state: all(source.is_relied_on and not source.is_cited for source in sources[state.root])
+    return lambda state: (
+        not read_answer_query(state.properties)
+        and all(source.is_relied_on and not source.is_cited for source in sources[state.root])
+    )
 
 
 def load_answers(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:

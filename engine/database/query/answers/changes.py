@@ -43,7 +43,12 @@ def find_changed_queries(view: ReadView, answers: Iterable[ItemState], since: in
 
     Beyond `limits.repeated_queries`, and if a query fails, any change of the types that it reads counts.
     """
-    queries = {answer.root: query for answer in answers if (query := read_answer_query(answer.properties))}
+    born = view.scope.columns.column("born")
+    queries = {
+        answer.root: query.before(int(born[answer.root]))
+        for answer in answers
+        if (query := read_answer_query(answer.properties))
+    }
     if not queries:
         return set()
 

@@ -135,11 +135,13 @@ def _find_querying_answers(data: StoredItems, roots: Numbers) -> Iterator[tuple[
     answers, counts = np.unique(data.relation_column("source")[rows], return_counts=True)
     answers = answers[(counts >= MAX_LINKED_NODES) & (answers > roots.min()) & (answers < len(data.erased_mask))]
 
+    versions = data.columns.versions(roots, data.columns.position)[1].tolist() if len(answers) else []
+    nodes = data.index.items(versions).values()
     for root, answer in data.items(answers[data.are_of_kind(answers, ANSWER_KIND)]).items():
         if not (query := read_answer_query(answer.properties)):
             continue
-        versions = data.columns.newest_versions(roots[column("born")[roots] <= query.position], query.position)
-        for node in data.index.items(versions[column("died")[versions] > query.position].tolist()).values():
+        position = query.before(int(column("born")[root])).position
+        for node in (node for node in nodes if node.root < root and column("died")[node.dense] > position):
             labels = {node.kind, *node.labels}.intersection(query.unlinked_labels)
             is_foreign = node.domain != "organization" and node.owner not in query.owners
             if labels.difference(query.own_labels if is_foreign else ()):
