@@ -135,7 +135,7 @@ def test_line_has_all_of_a_few_neighbours(shop):
 
 def test_long_list_of_own_records_has_the_latest_and_the_one_that_is_meant(shop):
     text = read_records(shop, "when did I buy that ferries film?", "bob")
-    assert "only 5 of 17" in text
+    assert "only 2 of 17" in text
     assert "[S1] Order 5016" in text
     assert "Order 5003" in text
 

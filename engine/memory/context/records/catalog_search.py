@@ -247,10 +247,17 @@ class _CatalogSearch:
         names = dict(zip(versions, (text.partition("\n")[0] for text in texts), strict=True))
         return [dense for dense, name in names.items() if has_phrase(self._lookup.text, name)]
 
-    def _list_similar(self, display: NodeDisplay, mask: Mask, hits: Sequence[_Hit]) -> RecordList:
-        versions = [hit.dense for hit in hits if mask[hit.dense] and hit.score >= hits[0].score - _SCORE_MARGIN]
+    def _list_similar(self, display: NodeDisplay, mask: Mask, hits: Sequence[_Hit]) -> RecordList | None:
+        close_hits = (hit for hit in hits if mask[hit.dense] and hit.score >= hits[0].score - _SCORE_MARGIN)
+        versions = [hit.dense for hit in filterfalse(self._matches_other_texts, close_hits)][:SAMPLE_SIZE]
         selection = "(those most similar to the request, which may not fit it)"
-        return RecordList(display, versions[:SAMPLE_SIZE], self._lookup.count_nodes(display), selection)
+        return RecordList(display, versions, self._lookup.count_nodes(display), selection) if versions else None
+
+    def _matches_other_texts(self, hit: _Hit) -> bool:
+        """A node's vector also has the properties that its type doesn't offer, such as a key."""
+        (node,) = self._view.items([hit.dense])
+        terms = tokenize_query(self._view.catalog.text_of(node.kind, node.properties))
+        return any(term in terms for term in self._terms.words.keys() - hit.terms)
 
 
 def _order_hit(hit: _Hit) -> tuple[float, int]:
