@@ -44,6 +44,8 @@ def find_search_words(text: str) -> list[SearchWord]:
         probability = 1 / (1 + math.exp(-sum(weights.get(feature, 0) for feature in features)))
         if probability >= _MIN_PROBABILITY and token[0][0].isalnum():
             rarity = min(max(7 - measure_frequency(token[0].lower()), 0.5), 4)
+            if token[0].isdigit():  # The list of frequencies lacks numbers, and short ones are everywhere.
+                rarity = min(len(token[0]) / 2, rarity)
             words.append(SearchWord(token[0], token.start(), probability, rarity))
 
     best = sorted(words, key=lambda word: -word.probability)[:_MAX_WORDS]
