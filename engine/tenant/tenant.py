@@ -540,13 +540,14 @@ class Tenant:
 
     def _create_view(self, scope: Scope, index: ItemIndex) -> ReadView:
         cancellation, deadline = current_cancellation(), self.clock.monotonic() + self.limits.read_ms / 1000
+        catalog = self.catalog  # Read once: the rules for prompts must be of the same types.
         return ReadView(
             scope, index, self.adjacency, self.grants, self.properties, self.committer.key_indexes, self.stores,
-            self.property_text_index, self.catalog, self.catalog_for, self.limits,
+            self.property_text_index, catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
             self._node_names, self.analysis_file, label_sentences, self.embedder, self.reader,
-            self._lifecycle.missing_vector_count, self.clock.now(), self.prompt_rules,
+            self._lifecycle.missing_vector_count, self.clock.now(), self._read_prompt_rules(catalog.typedefs),
         )  # fmt: skip
 
     async def read(

@@ -171,3 +171,16 @@ def test_team_finds_its_customers_tickets_by_key_and_by_type(memql_db):
         assert "written by another user" in read_records(memql_db, request, "hana"), request
         assert read_records(memql_db, request, "bob") == ""
     assert read_records(memql_db, "Do you have Missing Subtitles?", "hana") == ""
+
+
+def test_context_of_the_past_counts_the_nodes_of_then(memql_db, ann):
+    memql_db.execute("CREATE (:Company {name: 'Acme', domain: 'organization'})")
+    position = memql_db.graphql("{ position }")["position"]
+    memql_db.apply_typedefs(TYPES)
+    memql_db.execute("CREATE (:Company {name: 'Brandvold'})")
+    assert "all 2" in ann.context("List all companies").text
+
+    query = (
+        'query ($at: Position!) { promptContext(input: {text: "List all companies", asOf: {position: $at}}) { text } }'
+    )
+    assert "the only one" in ann.graphql(query, {"at": position})["promptContext"]["text"]

@@ -2,6 +2,9 @@
 
 import pytest
 
+from tests.harness.partitions import open_tenant
+from tests.harness.waiting import wait_until
+
 pytestmark = pytest.mark.slow
 
 TYPES = """
@@ -127,3 +130,19 @@ def test_entities_and_nodes_are_found_alike(memql_db, ann, is_document):
         query = f"MATCH (m:Memory)-[:MENTIONS]->{path} WHERE NOT n.name CONTAINS 'example' RETURN m.text, n.name"
         rows = [(text.splitlines()[-1], name) for text, name in read_rows(memql_db, query)]
         assert sorted(rows) == sorted(names.items()), path
+
+
+@pytest.mark.parametrize("partitions", [None, 2])
+def test_entities_of_a_user_and_of_a_team_lead_to_the_node_only_for_them(memql_server, partitions):
+    with open_tenant(memql_server, partitions) as db:
+        db.apply_typedefs(TYPES)
+        db.execute("CREATE (:Film {title: 'Midsommar', year: 2019})")
+        db.team("buyers").add("hana")
+        db.put_document("plan", "Last week our buyers watched Midsommar twice.", team="buyers")
+        db.user("ann").add("I love Midsommar.")
+        db.graphql("{ position(waitForMemories: true) }")
+
+        assert list_same(db.user("ann")) == [("Midsommar", 2019)]
+        wait_until(lambda: list_same(db.user("hana")))  # A partition gets its copy a little later.
+        assert list_same(db.user("hana")) == [("Midsommar", 2019)]
+        assert list_same(db.user("bob")) == []
