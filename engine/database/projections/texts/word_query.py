@@ -128,6 +128,15 @@ class WordQuery:
         return None if self._audiences is None else select_values("audience", self._audiences)
 
     @cached_property
+    def _counting_filters(self) -> list[Query | None]:
+        """The parts of `_audience_filter`. Tantivy reads all documents of a set of values, for each word anew, so a
+        catalog of the organization stands alone."""
+        others = [audience for audience in self._audiences or () if audience != SHARED]
+        if not others or others == self._audiences:
+            return [self._audience_filter]
+        return [select_values("audience", [SHARED]), select_values("audience", others)]
+
+    @cached_property
     def _visibility_filter(self) -> Query | None:
         """The caller's documents. With granted ones, others of their owners may pass too, which masks leave out."""
         if not self._granted or not self._audience_filter:
@@ -177,7 +186,7 @@ class WordQuery:
         frequency = self._searcher.doc_freq("words", word) if self._size.documents else 0
         if not frequency or (self._audiences is None and not self._snapshot.has_deleted):
             return frequency
-        query = intersect(self._audience_filter, select_term(word))
+        query = unite(intersect(selection, select_term(word)) for selection in self._counting_filters)
         count: int = self._searcher.search(query, 1, count=True).count  # type: ignore[attr-defined]
         return count
 

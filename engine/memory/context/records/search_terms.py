@@ -13,6 +13,8 @@ from engine.memory.context.records.number_filters import list_bounds
 from engine.memory.context.records.search_words import SearchWord
 from engine.text.analyzer import STOP_WORDS, split_identifier
 
+_MAX_EMBEDDED_WORDS = 4
+"""Each takes a run of the model, and a request with more is seldom for a category."""
 _TYPE_SYNONYM = 0.7
 _MIN_TYPO_LETTERS = 4
 _MIN_TYPO_RARITY = 3.5
@@ -53,13 +55,16 @@ class SearchTerms:
     def embed(self) -> None:
         """Embed the words together and singly. One that means a type, as "movie" does, isn't searched for."""
         lookup = self._lookup
-        vectors = lookup.embed([self.text, *(word.text for word in self.words.values())]) if self.words else None
+        terms = list(self.words) if len(self.words) <= _MAX_EMBEDDED_WORDS else []
+        texts = list(dict.fromkeys([self.text, *(self.words[term].text for term in terms)]))
+        vectors = lookup.embed(texts) if self.words else None
         titles = lookup.embed_types([split_identifier(display.title) for display in lookup.displays])
         if vectors is None or titles is None:
             return
 
         self.vector = vectors[0]
-        for term, vector in zip(list(self.words), vectors[1:], strict=True):
+        for term in terms:
+            vector = vectors[texts.index(self.words[term].text)]
             similarities = lookup.corpus.convert_similarities(titles @ vector)
             if similarities.max() >= _TYPE_SYNONYM:
                 self.named_types.append(lookup.displays[similarities.argmax()])
