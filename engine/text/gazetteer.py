@@ -17,6 +17,7 @@ from engine.text.names.features import Dictionary, NameType, read_case
 from engine.text.names.forms import Form, Name, Part
 from engine.text.names.places import NamingText, Place, Spelling
 from engine.text.names.scoring import score_place
+from engine.text.names.usage import is_listed
 from engine.text.names.words import split_words
 from engine.text.nicknames import strip_title
 from engine.text.speakers import is_unnamed_speaker
@@ -133,7 +134,8 @@ def _is_meant(text: NamingText, occurrence: _Occurrence, dictionary: Dictionary 
         return True
     if is_edited and written.split() != name.split():
         return False
-    if not is_edited and (case != "lower" or name.islower() or word in _GIVEN_NAMES):
+    # The dictionary also has words that nobody uses, and people type their friends' names in lower case.
+    if not is_edited and (case != "lower" or name.islower() or word in _GIVEN_NAMES or not is_listed(word)):
         return True
     category = occurrence.entity.category or ""
     type_ = NameType(category if category in SORTS else "")
