@@ -176,9 +176,9 @@ class ReadView:
         versions = self.scope.last_known_versions(np.fromiter(roots, np.int64))
         return self.items(versions[versions > 0])
 
-    def word_query(self, text: str) -> WordQuery:
+    def word_query(self, text: str, further_terms: Mapping[str, float] | None = None) -> WordQuery:
         """Return the query of the text index for the words of a text, with the statistics of the principal's items."""
-        return self.stores.texts.query(text, visible_owners(self.scope.principal), self.scope.shared)
+        return self.stores.texts.query(text, visible_owners(self.scope.principal), self.scope.shared, further_terms)
 
     def is_granted(self, item: ItemState) -> bool:
         """Return whether the principal sees a visible item only because its owner has shared it."""

@@ -118,6 +118,10 @@ def create_part(name: str, weight: float, raw: ScaledScores, normalized: ScaledS
     return ScorePart(name, weight, scores, normalized, weight * normalized, scores)
 
 
+def _create_empty_part(name: str, count: int) -> ScorePart:
+    return create_part(name, 0, np.zeros(count), np.zeros(count))
+
+
 @dataclass(frozen=True, slots=True)
 class Way:
     """How the graph leads to a hit from the version `origin`. `relation` is the kind of the last relation, and `bridge`
@@ -208,6 +212,29 @@ class Ranking:
         )
         dense_ids = np.concatenate([self.dense_ids, missing])
         return replace(self, dense_ids=dense_ids, totals=pad(self.totals), relevances=pad(self.relevances), parts=parts)
+
+    def join(self, other: "Ranking") -> "Ranking":
+        """Return this ranking followed by that of other items. Their totals can't be compared."""
+        own_parts = {part.name: part for part in self.parts}
+        other_parts = {part.name: part for part in other.parts}
+
+        parts = []
+        for name, part in (own_parts | other_parts).items():
+            first = own_parts.get(name) or _create_empty_part(name, len(self.dense_ids))
+            second = other_parts.get(name) or _create_empty_part(name, len(other.dense_ids))
+            columns = ("raw", "normalized", "share", "candidates")
+            arrays = (np.concatenate([getattr(first, column), getattr(second, column)]) for column in columns)
+            parts.append(ScorePart(name, part.weight, *arrays))
+
+        return replace(
+            self,
+            dense_ids=np.concatenate([self.dense_ids, other.dense_ids]),
+            totals=np.concatenate([self.totals, other.totals]),
+            relevances=np.concatenate([self.relevances, other.relevances]),
+            parts=tuple(parts),
+            notices=tuple(dict.fromkeys([*self.notices, *other.notices])),
+            ways={**self.ways, **other.ways},
+        )
 
     def _take(self, rows: DenseIds) -> "Ranking":
         parts = tuple(

@@ -24,7 +24,7 @@ from engine.database.search.question_parser import Question
 from engine.database.search.ranking import DenseIds, Fusion, Ranking, Replies, Scores, Signal, rank_candidates
 from engine.database.search.second_hop import Hop, SecondHop
 from engine.database.search.sentences import rescore_long_texts
-from engine.database.search.signals import SearchSignal, Vector
+from engine.database.search.signals import Background, SearchSignal, Vector
 from engine.database.search.weights import SEARCH_WEIGHTS
 from engine.embedding.calibration import REFERENCE
 from engine.runtime.refusals import RefusedError, unwrap
@@ -47,7 +47,10 @@ _NO_HOP_NOTICE = "the best hits have more relations than `limits.expand_relation
 class SearchScorer:
     """The state of one search: the best items of each signal so far, and the signals that will score all candidates."""
 
-    def __init__(self, view: ReadView, keep: Mask, question: Question | None, max_candidates: int) -> None:
+    def __init__(
+        self, view: ReadView, keep: Mask, question: Question | None, max_candidates: int, background: Background | None
+    ) -> None:
+        self._background = background
         self._view = view
         self._keep = keep
         self._groups = _split_shared(view, keep)
@@ -93,7 +96,7 @@ class SearchScorer:
 
     def _add_word_signal(self, signal: SearchSignal, words: str) -> None:
         traits, question = self._view.stores.texts.traits, self._question
-        query = self._view.word_query(words)
+        query = self._view.word_query(words, self._background.terms if self._background else None)
         self._passage_query = replace(self._passage_query, word_query=query)
         if question is None:
             for group in self._groups:
@@ -210,6 +213,8 @@ class SearchScorer:
         if vector is None:
             self._notices += query_vectors.notices
             return
+        if self._background and self._background.vector is not None:
+            vector = vector / np.linalg.norm(vector) + self._background.vector
         self._model = query_vectors.model
         if self._has_unembedded_nodes():
             self._notices.append("some of these nodes have no vector yet: found by words alone")

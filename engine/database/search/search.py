@@ -21,7 +21,7 @@ from engine.database.search.query_vectors import GivenVector, QueryVectors
 from engine.database.search.question_parser import Question, find_names, parse_question
 from engine.database.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
 from engine.database.search.scoring import SearchScorer
-from engine.database.search.signals import SIGNAL_NAMES, SearchSignal, question_signals, sort_signals
+from engine.database.search.signals import SIGNAL_NAMES, Background, SearchSignal, question_signals, sort_signals
 from engine.runtime import tracing
 from engine.runtime.refusals import RefusedError
 from engine.text.analyzer import compose
@@ -94,13 +94,14 @@ class SearchSession:
         max_candidates: int = MAX_CANDIDATES,
         fusion: Fusion = ZSUM,
         min_relevance: float | None = 0.0,
+        background: Background | None = None,
     ) -> Ranking:
         """Rank the items of the mask `keep`: the best `max_candidates` of each signal, and for a question also their
         neighbours. How many of them are shown later doesn't affect the scores. See `Ranking.select_relevant` for
         `min_relevance`. Raise `RefusedError` if the search exceeds a limit, or its vector is invalid."""
         self.prepare([signals], fusion)
         keep = self._view.scope.remove_erased(keep)  # A store may not have applied the erasure yet.
-        scorer = SearchScorer(self._view, keep, self._find_question(signals, fusion), max_candidates)
+        scorer = SearchScorer(self._view, keep, self._find_question(signals, fusion), max_candidates, background)
         for signal in sort_signals(signals):
             with tracing.trace(f"search by {SIGNAL_NAMES[signal.method]}"):
                 scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None)

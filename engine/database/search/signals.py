@@ -37,6 +37,15 @@ class SearchSignal:
     max_distance: int = DEFAULT_MAX_DISTANCE
 
 
+@dataclass(frozen=True, slots=True, eq=False)
+class Background:
+    """What a question leaves unsaid, such as the subject of its conversation. The weight of each of the `terms` is
+    relative to a word of the question, and `vector` is added to the question's unit vector."""
+
+    terms: Mapping[str, float]
+    vector: Vector | None = None
+
+
 def question_signals(text: str) -> tuple[SearchSignal, ...]:
     """Return the signals for a plain question: its words and its embedding."""
     return SearchSignal("words", text), SearchSignal("meaning", text)

@@ -528,7 +528,7 @@ def test_clear_deletes_all_documents_and_files(tmp_path: Path) -> None:
 # The checkpoint
 
 CHECKPOINT_ITEMS = items(1, ["Amber?", "We met Ada in the grove.", "Birch is old. " * 100, "dune", "Which fjord?"])
-CHECKPOINT_FIXTURE = Path(__file__).with_name("statistics-1.arrays")
+CHECKPOINT_FIXTURE = Path(__file__).with_name("statistics-2.arrays")
 """The checkpoint of the first four of these."""
 
 
@@ -538,6 +538,7 @@ def read_statistics(store: TextIndex) -> list[object]:
         store.traits.name_counts,
         store.traits.passage_counts,
         store.traits.word_counts,
+        store.traits.are_sections,
     )
     return [store.position, store._snapshot.sizes, *(read(np.arange(9)).tolist() for read in readers)]
 

@@ -57,6 +57,7 @@ SCHEMA = (
     .add_integer_field("length", stored=True, fast=True)
     .add_integer_field("question_percent", stored=True, fast=True)
     .add_integer_field("names", stored=True, fast=True)
+    .add_integer_field("is_section", stored=True, fast=True)  # Left out if it is 0, which spares bulk loads.
     .add_text_field("words", stored=True, tokenizer_name="terms", index_option="freq")
     .build()
 )
@@ -82,6 +83,7 @@ class Passage:
     audience: int
     start: int
     text: str
+    is_section: bool = False
 
 
 class DocumentNumbers(NamedTuple):
@@ -92,6 +94,7 @@ class DocumentNumbers(NamedTuple):
     length: NDArray[np.int64]
     question_percent: NDArray[np.int64]
     names: NDArray[np.int64]
+    is_section: NDArray[np.int64]
 
 
 @lru_cache(maxsize=1_024)
@@ -125,8 +128,10 @@ def create_documents(passages: Iterable[Passage]) -> tuple[list[str], DocumentNu
             "end": passage.start + len(passage.text),
             "words": words,
         }
+        if passage.is_section:
+            document["is_section"] = 1
         documents.append(orjson.dumps(document).decode())
-        numbers += passage.dense, passage.audience, length, question_percent, name_count
+        numbers += passage.dense, passage.audience, length, question_percent, name_count, passage.is_section
     return documents, DocumentNumbers(*np.array(numbers, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)
 
 
@@ -157,7 +162,9 @@ def read_field(searcher: Searcher, name: str, addresses: list[DocAddress]) -> ND
 
 
 def read_numbers(searcher: Searcher, addresses: list[DocAddress]) -> DocumentNumbers:
-    return DocumentNumbers(*(read_field(searcher, name, addresses) for name in DocumentNumbers._fields))
+    required = (read_field(searcher, name, addresses) for name in DocumentNumbers._fields if name != "is_section")
+    is_section = [value or 0 for value in searcher.fast_field_values("is_section", addresses)]
+    return DocumentNumbers._make([*required, np.array(is_section, np.int64)])
 
 
 def select_values(field: str, values: Sequence[int]) -> Query:

@@ -15,7 +15,7 @@ document, and any of the words may match.
 """
 
 import shutil
-from collections.abc import Iterable, Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -57,6 +57,7 @@ from engine.database.projections.texts.statistics import (
 from engine.database.projections.texts.terms import tokenize, tokenize_query
 from engine.database.projections.texts.word_query import WordQuery
 from engine.limits import Limits
+from engine.model.documents import DOCUMENT_ROLE
 from engine.model.events import (
     Event,
     ItemErased,
@@ -71,7 +72,7 @@ from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_pa
 from memql.catalog.catalog import Catalog, Kind
 from memql.types.plain_nodes import PLAIN_KIND
 
-FORMAT = "tantivy 0.27, 10"
+FORMAT = "tantivy 0.27, 11"
 MAX_PENDING_CHARACTERS = 16_000_000
 """Characters committed at once: a thousand documents of maximum length would be six times as much."""
 UNREAD_DELAY_FACTOR = 40
@@ -255,11 +256,13 @@ class TextIndex(Projection):
             return None
 
         audience = SHARED if item.domain == "organization" else audience_of(item.owner)
+        is_section = item.properties.get("role") == DOCUMENT_ROLE and item.kind in ("Event", "Memory")
         if item.vector is None and len(text) <= PASSAGE_TOKENS:  # Most rows of a load.
-            self._pending_documents.append(Passage(item.dense, item.root, audience, 0, text))
+            self._pending_documents.append(Passage(item.dense, item.root, audience, 0, text, is_section))
         else:
             for start, end in _passages(item, text):
-                self._pending_documents.append(Passage(item.dense, item.root, audience, start, text[start:end]))
+                passage = Passage(item.dense, item.root, audience, start, text[start:end], is_section)
+                self._pending_documents.append(passage)
         self._pending_characters += len(text)
         return audience
 
@@ -402,7 +405,13 @@ class TextIndex(Projection):
 
     # Reads
 
-    def query(self, text: str, owners: Set[str] | None, shared: SharedAccess = NO_SHARED_ACCESS) -> WordQuery:
+    def query(
+        self,
+        text: str,
+        owners: Set[str] | None,
+        shared: SharedAccess = NO_SHARED_ACCESS,
+        further_terms: Mapping[str, float] | None = None,
+    ) -> WordQuery:
         """Return the query for the words of a text, for a caller who sees the organization's items, those of `owners`
         and those of `shared`; all items if `owners` is None."""
         snapshot, granted = self._snapshot, None
@@ -411,7 +420,7 @@ class TextIndex(Projection):
             # During a commit, the traits may be ahead of the snapshot.
             if granted and self._is_consistent and snapshot is self._snapshot:
                 self._granted_texts[shared] = granted
-        return WordQuery(snapshot, text, owners, granted)
+        return WordQuery(snapshot, text, owners, granted, further_terms)
 
     def find_all_words(self, text: str, owner: str | None, limit: int) -> DenseIds:
         """Return up to `limit` versions with all words of a text in one passage, among the private items of an owner.

@@ -1,5 +1,6 @@
 """What searches need to know about the documents of the text index, in memory: the size of each audience, and the
-traits of each text, which are its share of questions and its numbers of names, passages and words.
+traits of each text, which are its share of questions, its numbers of names, passages and words, and whether it is a
+section of a document.
 
 A checkpoint has both, so that opening the index reads only later documents.
 """
@@ -19,8 +20,8 @@ from engine.database.projections.texts.documents import DenseIds, DocumentNumber
 Trait = TypeVar("Trait", np.int8, np.int32)
 
 _MAX_PERCENT = 100
-CHECKPOINT_FILE = "statistics-1.arrays"
-"""Format 1: arrays in NumPy's format. The first has audience, documents and words in each row; the traits follow."""
+CHECKPOINT_FILE = "statistics-2.arrays"
+"""Format 2: arrays in NumPy's format. The first has audience, documents and words in each row; the traits follow."""
 MAX_LATER_DOCUMENTS = 10_000
 """Documents after which the file is written again. Opening reads so many in a hundredth of a second."""
 
@@ -73,6 +74,11 @@ class TextTraits:
         self._name_counts = np.zeros(1, np.int8)
         self._passage_counts = np.zeros(1, np.int32)
         self._word_counts = np.zeros(1, np.int32)
+        self._section_flags = np.zeros(1, np.int8)
+
+    @property
+    def _arrays(self) -> list[NDArray[np.integer]]:
+        return [self._question_percents, self._name_counts, self._passage_counts, self._word_counts, self._section_flags]
 
     def add(self, documents: DocumentNumbers) -> None:
         """Add the traits of these documents, with all passages of a long text: it has those of the passage that asks
@@ -88,13 +94,15 @@ class TextTraits:
             self._name_counts = _extend(self._name_counts, count * 5 // 4)
             self._passage_counts = _extend(self._passage_counts, count * 5 // 4)
             self._word_counts = _extend(self._word_counts, count * 5 // 4)
+            self._section_flags = _extend(self._section_flags, count * 5 // 4)
+        self._section_flags[documents.dense] = documents.is_section
         self._word_counts[versions] = np.bincount(indexes, documents.length)
         self._question_percents[versions] = least_percents
         self._name_counts[versions] = most_names
         self._passage_counts[versions] = np.bincount(indexes)
 
     def remove(self, dense_ids: DenseIds) -> None:
-        for values in (self._question_percents, self._name_counts, self._passage_counts, self._word_counts):
+        for values in self._arrays:
             values[dense_ids] = 0
 
     def find_end(self) -> int:
@@ -103,13 +111,14 @@ class TextTraits:
 
     def write(self, file: BinaryIO) -> None:
         length = self.find_end() + 1
-        for values in (self._question_percents, self._name_counts, self._passage_counts, self._word_counts):
+        for values in self._arrays:
             np.save(file, values[:length])
 
     def read(self, file: BinaryIO) -> None:
         """Replace all traits by those that `write` has written."""
         self._question_percents, self._name_counts = np.load(file), np.load(file)
         self._passage_counts, self._word_counts = np.load(file), np.load(file)
+        self._section_flags = np.load(file)
 
     def question_shares(self, dense_ids: DenseIds) -> Scores:
         """Return how much of each version is questions, from 0 to 1; of a long text, of the passage that asks least."""
@@ -120,6 +129,9 @@ class TextTraits:
         """Return the number of names in each version; in a long text, in the passage with the most of them."""
         counts: Scores = self._name_counts.take(dense_ids, mode="clip").astype(np.float32)
         return counts
+
+    def are_sections(self, dense_ids: DenseIds) -> NDArray[np.bool_]:
+        return self._section_flags.take(dense_ids, mode="clip").astype(np.bool_)
 
     def has_passages(self, dense: int) -> bool:
         return bool(self._passage_counts.take(dense, mode="clip") > 1)

@@ -89,10 +89,16 @@ class _TermTable(NamedTuple):
 
 class WordQuery:
     """The words of one text in one commit of the index. Any of them may match; stop words are ignored, unless there are
-    no others. `owners` are those whose private items the caller sees; None for all. It also sees the `granted` ones."""
+    no others. `owners` are those whose private items the caller sees; None for all. It also sees the `granted` ones.
+    `further_terms` are searched for too, each counting as so many occurrences in the text."""
 
     def __init__(
-        self, snapshot: TextSnapshot, text: str, owners: Set[str] | None, granted: GrantedTexts | None = None
+        self,
+        snapshot: TextSnapshot,
+        text: str,
+        owners: Set[str] | None,
+        granted: GrantedTexts | None = None,
+        further_terms: Mapping[str, float] | None = None,
     ) -> None:
         self._snapshot, self._searcher = snapshot, snapshot.searcher
         self._sees_all = owners is None
@@ -104,7 +110,9 @@ class WordQuery:
         self._size: CorpusSize = (
             snapshot.total_size if self._audiences is None else add_sizes(map(snapshot.sizes.__getitem__, audiences))
         )
-        self._occurrences = tokenize_query(text)
+        self._occurrences: dict[str, float] = dict(tokenize_query(text))
+        for term, weight in (further_terms or {}).items():
+            self._occurrences[term] = self._occurrences.get(term, 0) + weight
         self._granted, self._filtered_count = granted, self._size.documents
         """The second is the number of documents that pass `_visibility_filter`."""
         self._index_terms: dict[str, list[tuple[str, int]]] = {}
