@@ -87,12 +87,15 @@ TRAININGS: Mapping[str, Training] = {
         (*_SENTENCES, "engine/embedding/*", "training/records/*", *_REQUEST_READERS),
         ["engine/memory/context/records/weights/*"],
     ),
-    # These only have to run. The first two were fitted on data sets of others, and the reader would take an hour.
+    # These only have to run. The first three were fitted on data sets of others, and the reader would take an hour.
     "weights": Training("train weights", (*_SEARCH, "training/chats/*")),
     "hops": Training("test tests/client/test_second_hop.py -k weights_are_fitted", _SEARCH),
+    "documents": Training(
+        "test tests/client/test_handbooks.py -k weights_are_fitted", (*_SEARCH, "training/documents/*")
+    ),
     "reader": Training("train reader --steps 5 --output .venv/reader.npz", (*_SENTENCES, *_MODELS)),
 }
-"""`weights` has the same inputs as `hops`, and installs the SciPy without which that test is skipped."""
+"""`weights` has the inputs of `hops` and `documents`, and installs the SciPy without which their tests are skipped."""
 
 
 def list_files(patterns: Sequence[str]) -> list[Path]:

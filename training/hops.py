@@ -24,10 +24,9 @@ from engine.database.search.ranking import Fusion
 from engine.database.search.search import SearchSession, question_signals
 from engine.database.search.second_hop import SecondHop, Values
 from engine.embedding.calibration import REFERENCE
-from engine.memory.context.candidates import find_candidates
-from engine.memory.context.chains import list_targets
 from engine.memory.context.corpus import Corpus
-from engine.memory.context.history import Histories
+from engine.memory.context.documents.candidates import find_section_candidates
+from engine.memory.context.documents.chains import list_targets
 from engine.memory.context.request import USUAL_TOKENS, Request
 from training.examples import Example, create_example, open_tenant, read_as
 from training.weights import fit, parse_file, print_weights, write_table
@@ -88,7 +87,7 @@ def read_sentence_examples(view: ReadView, question: Entry) -> Iterator[Example]
     ranking = session.search(question_signals(text), keep)
     corpus = Corpus(view, keep, ranking.passage_query)
     request = Request(text, session.parse_question(text), ranking.passage_query, USUAL_TOKENS)
-    candidates = find_candidates(corpus, request, ranking, Histories(corpus).read(_USER))
+    candidates = find_section_candidates(corpus, request, ranking)
     for way, _, sentences in list_targets(corpus, ranking, {each.sentence: each.signals for each in candidates}):
         needed = [[_overlaps(each.text, it) for each in sentences] for it in evidence]
         if any(map(any, needed)) and way.probability >= _MIN_SIGNAL:

@@ -49,10 +49,11 @@ STEPS: Mapping[str, Step] = {
     ),
 }
 _HOP_TABLES = ("ORIGIN_WEIGHTS", "HOP_WEIGHTS", "HOP_SENTENCE_WEIGHTS")
+_DOCUMENT_TABLES = ("SECTION_WEIGHTS", "SPREAD_WEIGHTS", "DOCUMENT_NEED_WEIGHTS")
 OTHER_WEIGHTS: Mapping[tuple[str, ...], str] = {
     ("SENTENCE_WEIGHTS", "LATER_WEIGHTS"): "fitted by `./run train weights`, mostly on data sets of others",
-    _HOP_TABLES: "fitted on data sets of others, which `--documents` names",
-    ("SECTION_WEIGHTS", "NEED_WEIGHTS"): "fitted on data sets of others, by programs that are not in the repository",
+    (*_HOP_TABLES, *_DOCUMENT_TABLES): "fitted on data sets of others, which `--documents` names",
+    ("NEED_WEIGHTS",): "fitted on data sets of others, by a program that is not in the repository",
     ("SEARCH_WEIGHTS", "SELECTION_WEIGHTS", "FACT_WEIGHTS", "THREAD_WEIGHTS"): "chosen by the benchmarks",
     ("CATALOG_WEIGHTS",): "chosen on requests about two public catalogs",
     ("UNREAD_PLEA_WEIGHTS",): "chosen so that the common wordings are certain",
@@ -63,12 +64,13 @@ def main() -> None:
     parser = argparse.ArgumentParser("./run train", description=__doc__.splitlines()[0])
     parser.add_argument("--skip", choices=STEPS, action="append", default=[], help="the reader takes most of the time")
     parser.add_argument(
-        "--documents", action="append", metavar="FILE[:WEIGHT]", help="also fit the second hop, as `./run train hops`"
+        "--documents", action="append", metavar="FILE[:WEIGHT]", help="also fit the weights for documents on these"
     )
     options = parser.parse_args()
     steps = {name: step for name, step in STEPS.items() if name not in options.skip}
     if options.documents:
         steps["hops"] = Step([shlex.join(["train", "hops", *options.documents, "--write"])], _HOP_TABLES)
+        steps["documents"] = Step([shlex.join(["train", "documents", *options.documents, "--write"])], _DOCUMENT_TABLES)
     for name, step in steps.items():
         for command in step.commands:
             print(f"$ ./run {command}", flush=True)
@@ -77,7 +79,7 @@ def main() -> None:
     print("Rebuilt:", ", ".join(each for step in steps.values() for each in step.weights) or "nothing")
     print("These can't be rebuilt from the repository:")
     for names, origin in OTHER_WEIGHTS.items():
-        if not (options.documents and names == _HOP_TABLES):
+        if not (options.documents and names[0] in _HOP_TABLES):
             print(f"  {', '.join(names)}: {origin}")
 
 

@@ -79,7 +79,7 @@ class SearchSession:
             raise RefusedError(Refusal(Reason.LIMIT, (Problem("Q404", message, "", "search for a part of it"),)))
         texts: list[str] = []
         for signals in searches:
-            question = self._find_question(signals, fusion)
+            question = self.find_question(signals, fusion)
             for signal in signals:
                 if signal.method == "meaning" and isinstance(signal.query, str):
                     texts.append(question.text if question else signal.query)
@@ -101,7 +101,7 @@ class SearchSession:
         `min_relevance`. Raise `RefusedError` if the search exceeds a limit, or its vector is invalid."""
         self.prepare([signals], fusion)
         keep = self._view.scope.remove_erased(keep)  # A store may not have applied the erasure yet.
-        scorer = SearchScorer(self._view, keep, self._find_question(signals, fusion), max_candidates, background)
+        scorer = SearchScorer(self._view, keep, self.find_question(signals, fusion), max_candidates, background)
         for signal in sort_signals(signals):
             with tracing.trace(f"search by {SIGNAL_NAMES[signal.method]}"):
                 scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None)
@@ -110,7 +110,7 @@ class SearchSession:
 
     def describe(self, signals: Sequence[SearchSignal], keep: Mask, fusion: Fusion = ZSUM) -> list[StoreCall]:
         """Return what `search` asks of the stores. A signal's query is None if it isn't known yet."""
-        view, question = self._view, self._find_question(signals, fusion)
+        view, question = self._view, self.find_question(signals, fusion)
         calls: list[StoreCall] = []
         for signal in sort_signals(signals):
             if signal.method == "words":
@@ -132,7 +132,7 @@ class SearchSession:
             mask |= replace(scope, valid_at=span.start, valid_until=span.end).visible_of_kinds(*kinds)
         return mask
 
-    def _find_question(self, signals: Sequence[SearchSignal], fusion: Fusion) -> Question | None:
+    def find_question(self, signals: Sequence[SearchSignal], fusion: Fusion) -> Question | None:
         """Return the question if the signals are one, that is, words and embedding of one text with the default fusion.
         Return None if they are separate signals, which are combined without context."""
         words, meanings = ([each for each in signals if each.method == method] for method in ("words", "meaning"))

@@ -110,20 +110,32 @@ SENTENCE_WEIGHTS = {
 
 SECTION_WEIGHTS = {
     "bias": -9.0,
-    "meaning": 3.0,  # The cosine of its passage with the request.
-    "words": 4.0,  # Its share of the request's words, with those of its headings.
-    "meaning of its section": 1.5,  # That of the best passage.
-    "words of its section": 4.0,
-    "meaning before it": 3.0,  # An answer follows what introduces its subject, also in the next section.
-    "words of its lead-in": 2.0,  # Of a question, a heading, or a line that ends in a colon.
-    "section": 0.8,  # The z-score of its section in the search.
+    "meaning": 2.4,  # The cosine of its passage with the request.
+    "words": 4.7,  # Its share of the request's words, with those of its headings.
+    "meaning of its section": 1.8,  # That of the best passage.
+    "words of its section": 2.4,
+    "meaning before it": 3.8,  # An answer follows what introduces its subject, also in the next section.
+    "words of its lead-in": 1.9,  # Of a question, a heading, or a line that ends in a colon.
+    "section": 0.7,  # The z-score of its section in the search.
     "second hop": 1.0,  # What it gains as the answer in a target; see `HOP_SENTENCE_WEIGHTS`.
-    "question": -0.7,
-    "length": 0.6,
+    "question": -1.4,
+    "length": 0.7,
     "time": 1.2,
     "caller's weights": 1.0,
 }
 """The score of a sentence of a document, on the same scale."""
+
+SPREAD_WEIGHTS = {
+    "bias": -0.07,
+    "own share": 0.46,  # Of the logarithm of its share of all odds, by `SECTION_WEIGHTS`.
+    "just before it": 0.33,  # Likewise, with what is left of the shares of the sentences before it.
+    "before it": 0.05,
+    "after it": 0.02,
+    "question": -0.35,
+    "hops": 2.58,  # The share of all second hops.
+    "own share, with hops": 3.3,  # A chain of documents needs one sentence of each, and little around it.
+}
+"""The log odds that a sentence in or near a found section is needed."""
 
 HOP_SENTENCE_WEIGHTS = {
     "rest of the words": 3.1,  # The root of its share of the request's words that the origin lacks.
@@ -161,7 +173,11 @@ SELECTION_WEIGHTS = {
     "floor": -1.0,  # A sentence with a lower score is left out even if there is room, unless it is close.
     "share": 0.0005,  # So is any with less of all odds than this times its rank.
     "several": 1.5,  # How much lower both limits are if several things are asked for, and between people.
-    "range": 5.5,  # A sentence of a document is left out if it scores so much less than the best sentence.
+    "documents": -1.0,  # The log odds from which a request gets documents: a missed answer costs more than a line.
+    "turns": 0.5,  # The weight of the turns before a request, in a search of documents.
+    "range": 8.0,  # A part of a document is left out if its log odds are so much less than those of the best.
+    "whole section": 4.0,  # Times its share of the budget, so that a small one gets single sentences.
+    "length of a part": 0.5,  # Of the logarithm of its length.
     "second hop": 0.5,  # The log odds of a certain hop, against those of all sentences of documents together.
     "doubtful hop": 1.5,  # The exponent of its probability: a hop costs a heading and the bridge too.
     "leftover": 2.0,  # Likewise after one that didn't fit: being short is no reason to get the last bytes.
@@ -172,7 +188,6 @@ SELECTION_WEIGHTS = {
     "length": 1.2,  # Of the logarithm of its length beyond a usual one, since it takes more of the budget.
     "same message": 0.7,  # Times the root of the sentences that the text has of the same message.
     "same conversation": 0.3,  # For a request about several things: other instances were told on other days.
-    "section": 0.3,  # The share of these three that a section loses, since its sentences belong together.
 }
 """How a context spends its budget."""
 
@@ -190,6 +205,19 @@ NEED_WEIGHTS = {
 }
 """The log odds that a request needs the memory. They are a logistic regression, of requests with evidence in their
 histories against the first messages of strangers' chats."""
+
+DOCUMENT_NEED_WEIGHTS = {
+    "bias": -14.25,
+    "meaning": 27.66,  # The cosine of the nearest section with the request alone.
+    "words": 6.77,  # The best share of its words in a section, beyond that of chance.
+    "length": 0.12,  # Of the logarithm of its words: a long request has a smaller share of them in any section.
+    "few sections": 0.92,  # Of the logarithm of their shortfall: among few, a match is less likely to be chance.
+    "after turns": -4.61,
+    "short, after turns": 7.75,  # "And what does it cost?" resembles no section.
+    "meaning of the turns": 19.25,  # Their cosine with the request.
+    "words of their sections": 3.08,  # The share of its words in the sections that are nearest to the turns.
+}
+"""The log odds that a request needs the documents."""
 
 FACT_WEIGHTS = {
     "words": 0.25,

@@ -4,7 +4,7 @@ A context scores hundreds of sentences, so each signal is an array with an entry
 """
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypeAlias
 
@@ -16,10 +16,8 @@ from engine.database.projections.vectors.projection import SENTENCES
 from engine.database.search.passages import find_passages
 from engine.database.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
 from engine.database.search.signals import CALLERS_SIGNALS
-from engine.database.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
-from engine.memory.context.chains import find_rises, list_targets
+from engine.database.search.weights import SENTENCE_WEIGHTS
 from engine.memory.context.corpus import Corpus
-from engine.memory.context.document_sentences import read_document_signals, remove_copies
 from engine.memory.context.history import History
 from engine.memory.context.messages import Sentence
 from engine.memory.context.model_notes import add_note_matches, match_notes
@@ -35,11 +33,7 @@ _MIN_MESSAGES, _TOKENS_PER_MESSAGE = 30, 25
 """The sentences of the best 30 + tokens / 25 hits are scored."""
 _MAX_SPOKEN_CHARACTERS = 4_000
 """Of a longer message, as of an assistant's reply, only the best passage competes."""
-_SECTION_OVERSAMPLING = 3
-"""The factor by which more hits are read for sections, since many may be copies of each other."""
 _USUAL_CHARACTERS = 100
-_MIN_SECTION_RELEVANCE = 0.25
-"""Among the many sections of a manual, some resemble any request."""
 _MIN_RELEVANCE = 0.2
 """Twice that of a hit."""
 _CLEAR_SIGNAL = 0.4
@@ -72,7 +66,7 @@ def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history:
     notes, messages = match_notes(corpus), _find_messages(corpus, request, ranking, history)
     messages = np.union1d(messages, [each.memory.dense for each in notes]) if notes else messages
     items = [item for item in corpus.view.items(messages.tolist()) if not is_section(item)]
-    sentences = list(_read_sentences(corpus, [*items, *_find_sections(corpus, request, ranking)]))
+    sentences = list(read_sentences(corpus, items))
     if not sentences:
         return []
     cosines = np.zeros(len(sentences), np.float32)
@@ -81,23 +75,17 @@ def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history:
         add_note_matches(sentences, cosines, notes)
         cosines = corpus.calibration.convert_matches(cosines)
     has_match = bool(ranking.default_min_relevance < math.inf or cosines.max() >= MIN_BEST_RELEVANCE)
-    hits = _Hits(ranking, sentences)
-    # The sentences of sections come last.
-    count = sum(not each.message.is_section for each in sentences)
-    in_sections = dict(zip(sentences[count:], cosines[count:].tolist(), strict=True))
-    candidates = [
-        *_score_sections(corpus, request, ranking, hits, in_sections, has_match),
-        *_score_messages(corpus, request, hits, sentences[:count], cosines[:count].astype(np.float64), has_match),
-    ]
+    hits = Hits(ranking, sentences)
+    return sort_candidates(_score_messages(corpus, request, hits, sentences, cosines.astype(np.float64), has_match))
+
+
+def sort_candidates(candidates: Iterable[Candidate]) -> list[Candidate]:
     return sorted(candidates, key=lambda candidate: (-candidate.score, -candidate.sentence.message.item.root))
 
 
 def _score_messages(
-    corpus: Corpus, request: Request, hits: "_Hits", sentences: Sequence[Sentence], cosines: _Values, has_match: bool
+    corpus: Corpus, request: Request, hits: "Hits", sentences: Sequence[Sentence], cosines: _Values, has_match: bool
 ) -> Iterator[Candidate]:
-    """Yield the candidates among the sentences of messages."""
-    if not sentences:
-        return
     needs, shares, rows = _read_needs(request), corpus.words.word_shares, hits.find_rows(sentences)
     terms = frozenset(shares)
     words = np.array([math.fsum(map(shares.__getitem__, each.terms & terms)) for each in sentences])
@@ -133,52 +121,7 @@ def _score_messages(
     yield from map(Candidate, sentences, scores.tolist(), is_relevant.tolist(), named, is_between_people.tolist())
 
 
-def _score_sections(
-    corpus: Corpus,
-    request: Request,
-    ranking: Ranking,
-    hits: "_Hits",
-    cosines: Mapping[Sentence, float],
-    has_match: bool,
-) -> Iterator[Candidate]:
-    """Yield the candidates among the sentences of documents. The classifier knows talk, so they have no labels."""
-    if not cosines:
-        return
-    sentences = dict(read_document_signals(corpus, cosines))
-    rows = hits.find_rows(list(sentences))
-    found = {"section": hits.scores[rows], **hits.read_signals(rows)}
-    for number, sentence in enumerate(sentences):
-        sentences[sentence] |= {name: values.item(number) for name, values in found.items()}
-        sentences[sentence] |= {"length": measure_length(sentence), "bias": 1}
-    scores = {
-        sentence: sum(SECTION_WEIGHTS[name] * value for name, value in signals.items())
-        for sentence, signals in sentences.items()
-    }
-    rises = find_rises([*list_targets(corpus, ranking, sentences)], scores)
-    relevances = hits.read_relevances(rows, np.array([each["meaning"] for each in sentences.values()])).tolist()
-    for (sentence, signals), own_relevance in zip(sentences.items(), relevances, strict=True):
-        signals["second hop"], bridge = rises.get(sentence, (0, None))
-        if request.min_relevance is not None:
-            is_relevant = own_relevance >= request.min_relevance
-        else:
-            relevance = max(own_relevance, signals["meaning before it"], signals["words of its lead-in"])
-            is_relevant = has_match and relevance >= (_MIN_SECTION_RELEVANCE if signals["meaning"] else MIN_RELEVANCE)
-        yield Candidate(sentence, scores[sentence] + signals["second hop"], is_relevant, signals, bridge=bridge)
-
-
-def _find_sections(corpus: Corpus, request: Request, ranking: Ranking) -> list[ItemState]:
-    """Return the sections among the best hits without their copies."""
-    count, hits = _count_hits(request), corpus.select(ranking.dense_ids)
-    is_shared = np.isin(hits, corpus.view.scope.shared.granted)
-    sections = []
-    for dense_ids in (hits[~is_shared], hits[is_shared]):
-        if found := list(filter(is_section, corpus.view.items(dense_ids[:count].tolist()))):
-            further = filter(is_section, corpus.view.items(dense_ids[count : count * _SECTION_OVERSAMPLING].tolist()))
-            sections += remove_copies(corpus, [*found, *further])[: min(len(found), count // 2)]
-    return sections
-
-
-def _count_hits(request: Request) -> int:
+def count_hits(request: Request) -> int:
     return _MIN_MESSAGES + request.max_tokens // _TOKENS_PER_MESSAGE
 
 
@@ -192,7 +135,7 @@ def _select_wanted(sentences: Sequence[Sentence], signals: Mapping[str, _Values]
 
 def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: History) -> Numbers:
     """Return the best hits, and the messages that a search misses: with one fitting sentence, or fitting labels."""
-    count, query, view = _count_hits(request), corpus.query, corpus.view
+    count, query, view = count_hits(request), corpus.query, corpus.view
     hits = corpus.select(ranking.dense_ids)
     is_shared = np.isin(hits, view.scope.shared.granted)
     found = [hits[~is_shared][:count], hits[is_shared][:count]]
@@ -215,7 +158,7 @@ def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: 
     return np.unique(np.concatenate([*found, history.rows["dense"][history.sort_rows(scores)[: count // 2]]]))
 
 
-def _read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sentence]:
+def read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sentence]:
     view, spans = corpus.view, []
     for item in items:
         span = 0, len(view.catalog.text_of(item.kind, item.properties))
@@ -232,7 +175,7 @@ def _read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sent
         yield from [sentence for sentence in sentences if not sentence.is_noise] or sentences[:1]
 
 
-class _Hits:
+class Hits:
     """What the search says about the messages of sentences. Each array has a row for each hit, and a last one with 0
     for all other messages."""
 

@@ -1,8 +1,9 @@
 """Write the context for a request: the user's own words, found and dated, for the agent's model to judge.
 
 hits of the search
-  → candidates         sentences with their scores                     history, candidates, chains
+  → candidates         sentences with their scores                     history, candidates
   → need               how many of them the request may get            memory_need
+  → documents          sections, if the request needs any              documents/
   → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/
   → nodes              the typed nodes that the request is about       records/
@@ -22,6 +23,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Ranking
 from engine.database.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
 from engine.memory.context.corpus import Corpus
+from engine.memory.context.documents.search import SectionSearch
 from engine.memory.context.draft import MATCH, Cause, Reason
 from engine.memory.context.messages import name_labels
 from engine.memory.context.omissions import Omission
@@ -75,20 +77,27 @@ class WrittenContext:
 
 
 def write_context(
-    view: ReadView, request: Request, keep: Mask, ranking: Ranking, profile: Profile | None, *, is_own_profile: bool
+    view: ReadView,
+    request: Request,
+    keep: Mask,
+    ranking: Ranking,
+    sections: SectionSearch,
+    profile: Profile | None,
+    *,
+    is_own_profile: bool,
 ) -> WrittenContext:
-    """Return the context from the items of the mask `keep`, of which `ranking` has all candidates of the search.
+    """Return the context from the items of the mask `keep`, of which `ranking` has all candidates but the `sections`.
     `is_own_profile`: the principal wants its own, even if there is none yet. That of another entity is shown whole."""
     corpus, max_bytes = Corpus(view, keep, ranking.passage_query, request.zone), request.max_tokens * BYTES_PER_TOKEN
     remarks = "".join(f"\n({remark})" for remark in request.remarks)
     remarks = remarks if 2 * measure_size(remarks) <= max_bytes else ""
     budget = max_bytes - measure_size(remarks)
-    sources = Sources(corpus, request, ranking, profile, budget, is_own_profile=is_own_profile)
+    sources = Sources(corpus, request, ranking, sections.ranking, profile, budget, is_own_profile=is_own_profile)
     fill_budget(sources)
-    return _describe(sources, remarks)
+    return _describe(sources, remarks, sections.rejected)
 
 
-def _describe(sources: Sources, remarks: str) -> WrittenContext:
+def _describe(sources: Sources, remarks: str, rejected: Sequence[int]) -> WrittenContext:
     draft, selection, candidates = sources.draft, sources.selection, sources.candidates
     profile_lines = [
         Line(
@@ -134,7 +143,8 @@ def _describe(sources: Sources, remarks: str) -> WrittenContext:
         for message in (each.sentence.message for each in candidates)
         if message not in draft.entries and message not in draft.restated
     }
-    omissions |= {copy.dense: Omission.REPEATED for copies in draft.copies.values() for copy in copies}
+    omissions |= {copy.dense: Omission.REPEATED for copies in sources.copies.values() for copy in copies}
+    omissions |= dict.fromkeys(rejected, Omission.IRRELEVANT)
     text = (draft.text + remarks).lstrip("\n")
     quotes_match = any(each.is_relevant and each.is_close and each.sentence in draft.sentences for each in candidates)
     omitted_pins = [line.item for line in sources.pinned if not selection.has_pinned(line)]

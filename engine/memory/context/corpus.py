@@ -42,6 +42,14 @@ class Corpus:
         corpus.keep, corpus._neighbours = self.view.scope.columns.remove_erased(keep), {}
         return corpus
 
+    def with_query(self, query: PassageQuery) -> "Corpus":
+        """Return a corpus of the same items and messages for another query of the same model."""
+        corpus = copy(self)
+        corpus.query = query
+        corpus.words = query.look_up_words(self.view)
+        corpus.width = 0 if query.vector is None else len(query.vector)
+        return corpus
+
     def select(self, dense_ids: Numbers) -> Numbers:
         """Return those of the versions that a context may quote, in their order."""
         dense_ids = dense_ids[dense_ids < len(self.keep)]

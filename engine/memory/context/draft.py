@@ -15,7 +15,6 @@ from engine.memory.context.text import (
     Entry,
     Note,
     create_entry,
-    describe_copies,
     format_entries,
     format_title,
     note_attachments,
@@ -90,7 +89,6 @@ class Draft:
         """Those on whose matter a later one in the text has the last word."""
         self.dated = dated
         """Matches, each with the sentence that tells its time. That gets notes with its dates."""
-        self.copies = corpus.copies
         self.changes = Changes(corpus)
         self.profile_text = self.state_text = self.text = self._entries_text = ""
         self.size = 0
@@ -174,8 +172,7 @@ class Draft:
         self._read_stream_names({item.stream})
         notes = [note.text for note in self.find_notes(sentences)]
         stream, zone, is_shared = self._stream_names[item.stream], self._corpus.zone, self._view.is_granted(item)
-        entry = create_entry(sentences, stream, notes, zone, is_shared=is_shared, has_links=self._has_links)
-        return replace(entry, copies=describe_copies(copies)) if (copies := self.copies.get(item.dense)) else entry
+        return create_entry(sentences, stream, notes, zone, is_shared=is_shared, has_links=self._has_links)
 
     def _format_profile(
         self,

@@ -19,7 +19,6 @@ from engine.text.labels.labels import Ask
 _ECHO_SHARE = 0.6
 """Share of a sentence's words from which it only repeats the request, or the message to which it replies."""
 _MAX_TURN_CHARACTERS = 500
-_RIVALS = 5
 
 
 class Omission(Enum):
@@ -42,10 +41,6 @@ def select_likely(request: Request, candidates: Sequence[Candidate]) -> Iterator
     for rank, candidate in enumerate(candidates, 1):
         # Each further line needs a larger share than the one before, or a vague request would get everything.
         min_score = max(total + math.log(weights["share"] * rank), -math.inf if candidate.is_close else floor)
-        if candidate.sentence.message.is_section:
-            # Documents may contradict each other, and the best match needn't be the one that holds.
-            is_rival = rank <= _RIVALS and candidate.is_close
-            min_score = -math.inf if is_rival else candidates[0].score - weights["range"]
         if candidate.score >= min_score - leniency:
             yield replace(candidate, min_score=min_score - leniency)
 

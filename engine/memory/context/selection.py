@@ -10,12 +10,6 @@ from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.candidates import Candidate, measure_length
 from engine.memory.context.changes import read_doubt_sentences
 from engine.memory.context.corpus import Corpus
-from engine.memory.context.document_sentences import (
-    find_answer_start,
-    find_wrapped,
-    repeats_other_document,
-    select_content,
-)
 from engine.memory.context.draft import MATCH, Cause, Draft, Reason, Unit
 from engine.memory.context.later_statements import LaterStatements, is_judged, says_the_same
 from engine.memory.context.messages import Message, Sentence, find_terms
@@ -33,10 +27,8 @@ from engine.text.time_expressions import mentions_time
 
 _WHOLE_TURNS = 3
 """Between people, a turn is about one thing, and the sentence that matches often only leads up to the answer."""
-_WHOLE_SECTIONS, _SECTION_SHARE = 2, 0.25
-"""The best matches that bring their whole section, if it takes no more than this share of the budget."""
 _WHOLE_REPLIES = 2
-_MAX_FAILURES = 8
+MAX_FAILURES = 8
 """Units that didn't fit, after which the text counts as full."""
 _MIN_LINE_BYTES = 12
 _MAX_LOG_LINES = 3
@@ -86,8 +78,8 @@ class Selection:
         self._add_doubts(unit, (), sentence.message.item.root)
         return self._draft.add(unit)
 
-    def add_sentence(self, sentence: Sentence, cause: Cause = MATCH, bridge: Sentence | None = None) -> bool:
-        """Add a sentence with what it needs, such as its `bridge`, unless the text says the same already."""
+    def add_sentence(self, sentence: Sentence, cause: Cause = MATCH) -> bool:
+        """Add a sentence with what it needs, unless the text says the same already."""
         draft = self._draft
         if statement := self._find_restating(sentence):
             self.omissions.setdefault(sentence.message, Omission.REPEATED)
@@ -98,13 +90,13 @@ class Selection:
         if sentence not in draft.sentences and not draft.may_fit([sentence], draft.limit):
             return False
         needed = find_needed(self._corpus, sentence)
-        if not sentence.message.is_section and (words := _read_log_words(sentence)):
+        if words := _read_log_words(sentence):
             needed = [each for each in needed if each is sentence or _read_log_words(each) != words]
-        if sentence.message.is_section:
-            needed += find_answer_start(self._corpus, sentence)
-            needed += find_needed(self._corpus, bridge) if bridge else ()
-            needed += [part for each in needed for part in find_wrapped(each)]
-        return draft.add(self._create_unit(needed, cause))
+        return self.add_sentences(needed, cause)
+
+    def add_sentences(self, sentences: Sequence[Sentence], cause: Cause) -> bool:
+        """Add a sentence, which comes first, and those around it, with what has changed them since."""
+        return self._draft.add(self._create_unit(sentences, cause))
 
     def add_candidates(self, candidates: Sequence[Candidate], min_score: float = -math.inf) -> None:
         """Add the relevant candidates that fit, the best first. Shared ones leave room for the user's own."""
@@ -152,7 +144,7 @@ class Selection:
         queue = [(-each.score, next(ties), each, MATCH) for each in candidates]
         heapq.heapify(queue)
         min_score = -math.inf
-        while queue and failures < _MAX_FAILURES and draft.size + _MIN_LINE_BYTES < draft.limit:
+        while queue and failures < MAX_FAILURES and draft.size + _MIN_LINE_BYTES < draft.limit:
             self._corpus.view.check_deadline()
             priority, _, candidate, cause = heapq.heappop(queue)
             sentence, score = candidate.sentence, candidate.score
@@ -163,7 +155,7 @@ class Selection:
                 self.omissions.setdefault(sentence.message, omission)
             elif (lowered := score - self._find_penalty(sentence)) < -priority:
                 heapq.heappush(queue, (-lowered, next(ties), candidate, cause))
-            elif draft.sentences.get(sentence) != cause and not self.add_sentence(sentence, cause, candidate.bridge):
+            elif draft.sentences.get(sentence) != cause and not self.add_sentence(sentence, cause):
                 failures += 1
                 if match_count and self._request.min_relevance is None:
                     min_score = max(min_score, score - SELECTION_WEIGHTS["leftover"])
@@ -172,7 +164,7 @@ class Selection:
                 for rest in self._find_rests(sentence, match_count):
                     self._add_rest(sentence, rest)
                 for later, odds in self._find_possible_changes(sentence):
-                    entry = replace(candidate, sentence=later, bridge=None, score=score + math.log(odds))
+                    entry = replace(candidate, sentence=later, score=score + math.log(odds))
                     if entry.score >= entry.min_score:
                         cause = Cause(Reason.LATER, sentence.message.item.root)
                         heapq.heappush(queue, (-entry.score, next(ties), entry, cause))
@@ -185,14 +177,11 @@ class Selection:
             yield find_needed(self._corpus, dated)
         if rank <= _WHOLE_TURNS and is_turn_between_people(self._corpus, message):
             yield [each for each in message.sentences if not (each.is_noise or each.is_question)]
-        if rank <= _WHOLE_SECTIONS and message.is_section and len(message.text) <= _SECTION_SHARE * self._draft.budget:
-            yield [each for each in select_content(message) if not self._find_omission(each)]
 
     def _find_omission(self, sentence: Sentence) -> Omission | None:
-        corpus, request = self._corpus, self._request
-        if self._is_covered(sentence) or repeats_other_document(corpus, sentence, self._draft.sentences, request.terms):
+        if self._is_covered(sentence):
             return Omission.REPEATED
-        return find_omission(corpus, request, sentence)
+        return find_omission(self._corpus, self._request, sentence)
 
     def _is_covered(self, sentence: Sentence) -> bool:
         """Return whether computed lines say what a sentence does, or leave it out since it is over. A request that
@@ -227,7 +216,7 @@ class Selection:
         if self._request.asks_for_several and message.item.stream and self._draft.sentences:
             neighbours = sum(each.item.stream == message.item.stream for each in self._draft.entries)
             penalty += weights["same conversation"] * neighbours**0.5
-        return float(penalty) * (weights["section"] if message.is_section else 1)
+        return float(penalty)
 
     def _create_unit(self, sentences: Sequence[Sentence], cause: Cause) -> Unit:
         """Return the unit of a sentence, which comes first, and of those around it."""

@@ -1,5 +1,6 @@
 """The sources of a context's lines, and the order and shares in which they get its budget."""
 
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -8,8 +9,10 @@ from typing import NamedTuple
 
 from engine.database.search.ranking import Ranking
 from engine.database.search.weights import SELECTION_WEIGHTS
-from engine.memory.context.candidates import Candidate, find_candidates
+from engine.memory.context.candidates import Candidate, find_candidates, sort_candidates
 from engine.memory.context.corpus import Corpus
+from engine.memory.context.documents.candidates import find_section_candidates
+from engine.memory.context.documents.selection import SectionSelection
 from engine.memory.context.draft import Draft
 from engine.memory.context.history import Histories
 from engine.memory.context.later_statements import LaterStatements
@@ -37,6 +40,9 @@ _PORTRAIT_MATCHES = 5
 """A request that may get fewer matches gets no home, work or tastes for its subject alone."""
 _TOKENS_PER_SUPPLEMENT, _CLEAR_SIGNAL = 150, 0.55
 _CLEAR_MATCH = SELECTION_WEIGHTS["clear match"]
+_EVEN_SECTION_SHARE, _SECTION_SHARE_PER_POINT = 0.6, 0.05
+"""The part of the room that is kept for sections if they score like the best memory, and for each point more."""
+_MIN_SECTION_SHARE, _MAX_SECTION_SHARE = 0.3, 0.85
 _TOKENS_PER_LINE = 25
 """For each so many tokens, one of the best candidates is likely to be quoted."""
 
@@ -45,8 +51,8 @@ class Sources:
     """What the memory has for one request. Each method adds lines, the best first, as far as the draft has room."""
 
     def __init__(
-        self, corpus: Corpus, request: Request, ranking: Ranking, profile: Profile | None, budget: int, *,
-        is_own_profile: bool,
+        self, corpus: Corpus, request: Request, ranking: Ranking, section_ranking: Ranking | None,
+        profile: Profile | None, budget: int, *, is_own_profile: bool,
     ) -> None:  # fmt: skip
         view, own_profile = corpus.view, profile if is_own_profile else None
         histories = Histories(corpus, [*request.labels.select(Subject)], ranking.dense_ids)
@@ -54,7 +60,15 @@ class Sources:
         candidates = [] if request.is_overview else find_candidates(corpus, request, ranking, history)
         self._corpus, self._request, self._is_own_profile = corpus, request, is_own_profile
         self._match_limit = limit_matches(request, candidates)
-        self.candidates = _keep_best(candidates, self._match_limit)
+        self._messages = _keep_best(candidates, self._match_limit)
+        self._sections: list[Candidate] = []
+        if section_ranking and not request.is_overview:
+            section_corpus = corpus.with_query(section_ranking.passage_query)
+            self._sections = find_section_candidates(section_corpus, request, section_ranking)
+        self.candidates = sort_candidates([*self._messages, *self._sections])
+        self.copies = corpus.copies
+        self.reserved = 0
+        """The bytes that are kept free for sections."""
         self._is_whole = not is_own_profile or request.asks_about_user
         self._is_personal = self._match_limit is None or self._match_limit >= _PORTRAIT_MATCHES
         now = next(time for time in (request.now, view.scope.valid_at, view.now) if time is not None)
@@ -75,7 +89,7 @@ class Sources:
         self.draft = Draft(corpus, profile, budget, select_dated(request, self.candidates))
         self.draft.outdated = self._portrait.find_outdated(self.candidates)
         self.selection = Selection(corpus, request, LaterStatements(histories), self.draft)
-        likely = [each.sentence for each in self.candidates if each.is_relevant][
+        likely = [each.sentence for each in self._messages if each.is_relevant][
             : request.max_tokens // _TOKENS_PER_LINE
         ]
         self.draft.prepare([each.message for each in (*likely, *(line.sentences[0] for line in self.pinned))])
@@ -111,7 +125,7 @@ class Sources:
     def add_noted_facts(self) -> None:
         for number, fact in enumerate(self._noted.facts[: _LEADING_FACTS if self._is_answered else self._match_limit]):
             if number == _LEADING_FACTS:
-                close = [each for each in self.candidates[:_LEADING_MATCHES] if each.is_close]
+                close = [each for each in self._messages[:_LEADING_MATCHES] if each.is_close]
                 self.selection.add_candidates(close, _CLEAR_MATCH)
             self.selection.add_statement(fact)
 
@@ -157,13 +171,28 @@ class Sources:
 
     def add_clear_matches(self) -> None:
         if self._list_missing_pins(Priority.OTHER) or self._portrait.wanted_tastes:  # Else they come next anyway.
-            self.selection.add_candidates(self._select_matches(), _CLEAR_MATCH)
+            self.selection.add_candidates(self._select_matches(self._messages), _CLEAR_MATCH)
 
     def add_matches(self) -> None:
-        matches = self._select_matches()
-        for message in {each.sentence.message for each in self.candidates} - {it.sentence.message for it in matches}:
-            self.selection.omissions.setdefault(message, Omission.IRRELEVANT)
-        self.selection.add_candidates(matches)
+        self.selection.add_candidates(self._select_matches(self._messages))
+
+    def reserve_sections(self) -> None:
+        """Divide the room between documents and memories by their best scores, so that neither crowds out the other."""
+        section = next((each for each in self._select_matches(self._sections) if each.is_relevant), None)
+        if section:
+            best_message = next((each.score for each in self._messages if each.is_relevant), -math.inf)
+            share = _EVEN_SECTION_SHARE + _SECTION_SHARE_PER_POINT * (section.score - best_message)
+            share = min(max(share, _MIN_SECTION_SHARE), _MAX_SECTION_SHARE)
+            self.reserved = int(share * (self.draft.budget - self.draft.size))
+
+    def add_sections(self) -> None:
+        """Add the sections, and then give the memories the room that these didn't need."""
+        self.reserved = 0
+        self.draft.limit = self.draft.budget
+        if sections := self._select_matches(self._sections):
+            SectionSelection(self._corpus, self._request, sections, self.selection, self.draft).add_parts()
+            self.add_other_pins()
+            self.add_matches()
 
     def add_praise(self) -> None:
         self._portrait.add_praise(self.selection)
@@ -191,17 +220,23 @@ class Sources:
         facts = [each for each in self._facts if not each.is_always and (is_wanted or each.line.has_own_words)]
         return self._portrait.select_facts(facts, self.draft) if self._is_own_profile else facts
 
-    def _select_matches(self) -> list[Candidate]:
-        """An answer from the user's state gets only the best few, in case that the request was misread, and those whose
-        labels say that the answer has missed them."""
+    def _select_matches(self, candidates: Sequence[Candidate]) -> Sequence[Candidate]:
+        """An answer from the user's state gets only the best few of all, in case that the request was misread, and
+        those whose labels say that the answer has missed them."""
         if not self._is_answered or self._request.min_relevance is not None:
-            return self.candidates
+            return candidates
+
         count = max(1, self._request.max_tokens // _TOKENS_PER_SUPPLEMENT)
-        return [
+        best = {each.sentence for each in self.candidates[:count]}
+        matches = [
             each
-            for rank, each in enumerate(self.candidates)
-            if rank < count or any(each.signals.get(name, 0) >= _CLEAR_SIGNAL for name in ("task", "about the user"))
+            for each in candidates
+            if each.sentence in best
+            or any(each.signals.get(name, 0) >= _CLEAR_SIGNAL for name in ("task", "about the user"))
         ]
+        for message in {each.sentence.message for each in candidates} - {each.sentence.message for each in matches}:
+            self.selection.omissions.setdefault(message, Omission.IRRELEVANT)
+        return matches
 
 
 class Source(NamedTuple):
@@ -228,10 +263,12 @@ SOURCES = (
     Source(Sources.add_goals, 0.8),
     Source(Sources.add_requested_nodes, 0.6),
     Source(Sources.add_mentioned_nodes, 1),
+    Source(Sources.reserve_sections, 1),
     Source(Sources.add_clear_matches, 1),
     Source(Sources.add_other_pins, 1),
     Source(Sources.add_tastes, 0.92),
     Source(Sources.add_matches, 1),
+    Source(Sources.add_sections, 1),
     Source(Sources.add_requested_nodes, 1),
     Source(Sources.add_praise, 0.92),
     Source(Sources.add_other_facts, 1),
@@ -242,12 +279,13 @@ SOURCES = (
 
 def fill_budget(sources: Sources) -> None:
     for add, share in SOURCES:
-        sources.draft.limit = int(share * sources.draft.budget)
+        budget = sources.draft.budget
+        sources.draft.limit = min(int(share * budget), budget - sources.reserved)
         add(sources)
 
 
 def _keep_best(candidates: Sequence[Candidate], count: int | None) -> list[Candidate]:
-    """Return the candidates with at most `count` relevant ones, besides sections: a document may serve any work."""
-    relevant = [each.sentence for each in candidates if each.is_relevant and not each.sentence.message.is_section]
+    """Return the candidates with at most `count` relevant ones."""
+    relevant = [each.sentence for each in candidates if each.is_relevant]
     surplus = set(() if count is None else relevant[count:])
     return [replace(each, is_relevant=False) if each.sentence in surplus else each for each in candidates]

@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from itertools import islice, takewhile
 
 from engine.memory.context.corpus import Corpus
-from engine.memory.context.document_sentences import find_announced
 from engine.memory.context.messages import NEGATIONS, Message, Sentence
 from engine.text.english import cues
 from engine.text.labels.labels import Act
@@ -45,8 +44,6 @@ def find_needed(corpus: Corpus, sentence: Sentence, *, is_pinned: bool = False) 
 def find_continuation(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
     """Return what is added if there is room: the rest of a list or of code, a reply, who "he" is, more about "it"."""
     sentences = sentence.message.sentences
-    if sentence.message.is_section and (announced := find_announced(corpus, sentence)):
-        return announced
     if sentence.text.rstrip("*").endswith(":") or _is_in_block(sentence):
         before = takewhile(_is_in_block, reversed(sentences[: sentence.number + 1]))
         return [*before, *takewhile(_is_in_block, sentences[sentence.number + 1 :])]

@@ -44,7 +44,6 @@ NOT_THE_USERS = ", not the user's words"
 """What ends the heading of the first document."""
 _SOURCE_NAMES = {Attribution.FICTION: "fiction", Attribution.MATERIAL: "pasted text"}
 _ATTACHMENT_NAMES = {"image": "a picture", "audio": "a recording", "video": "a video", "file": "a file"}
-_NAMED_COPIES = 3
 _CODE_OR_LINK = re.compile(
     r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>[^\[\]\n]{0,300})\]\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
 )
@@ -83,8 +82,10 @@ class Entry:
     """Whether sections of its document are left out between the entry before and this one."""
     document: int = 0
     """The root of its document's stream. Two documents never share a heading, even with the same title."""
-    copies: str = ""
-    """The note on other documents with the same section."""
+    place: str = ""
+    """The headings and the page of a section."""
+    short_body: str = ""
+    """The body without its `place`, for a section that follows another at the same place."""
     conversation: int = 0
     """The root of its stream. The lines of two conversations must not read as one dialogue, so each has a heading."""
 
@@ -122,17 +123,29 @@ def create_entry(
     if message.is_section and "|" in text:
         text = _TABLE_ROW.sub(lambda row: _PADDING.sub(lambda run: run[0][:3] if run[1] else " ", row[0]), text)
     text = f"\n{INDENT}> ".join(filter(str.strip, _quote(text).splitlines()))
-    if not speaker and begins_with_label(text):
-        speaker, text = "§ text" if message.is_section else "note", f"“{text}”"
-    body = (f"{join_lines(speaker)}: " if speaker else "") + text
     weekday = (
         f" ({day:%A})"
         if not message.is_section and any(sentence.has(cues.RELATIVE_DAY) for sentence in sentences)
         else ""
     )
-    body += "".join(f"\n{INDENT}({join_lines(note)})" for note in notes)
-    document = (item.stream or item.root) if message.is_section else 0
-    return Entry(heading, weekday, body, document=document, conversation=item.stream)
+    remarks = "".join(f"\n{INDENT}({join_lines(note)})" for note in notes)
+    body = _label_text(message, speaker, text) + remarks
+    if not message.is_section:
+        return Entry(heading, weekday, body, conversation=item.stream)
+
+    # Each shared line says whose it is.
+    short_body = body if is_shared or mark else _label_text(message, "", text) + remarks
+    document = item.stream or item.root
+    return Entry(heading, "", body, document=document, place=speaker, short_body=short_body, conversation=item.stream)
+
+
+def _label_text(message: Message, speaker: str, text: str) -> str:
+    """Return a text after its speaker. Without one, its own start must not pass for one."""
+    if speaker:
+        return f"{join_lines(speaker)}: {text}"
+    if begins_with_label(text):
+        return f"{'§ text' if message.is_section else 'note'}: “{text}”"
+    return text
 
 
 def note_attachments(message: Message) -> list[Note]:
@@ -170,13 +183,6 @@ def _describe_team(item: ItemState) -> str:
     return f"the team {quote_name(to_team_name(item.owner))}"
 
 
-def describe_copies(sections: Sequence[ItemState]) -> str:
-    """Return the note on other documents that have the same section."""
-    titles = sorted({join_lines(str(read_metadata(each).get("title") or "")) for each in sections})
-    rest = f" and {len(titles) - _NAMED_COPIES} more" if len(titles) > _NAMED_COPIES else ""
-    return f"also in {', '.join(map(quote_name, titles[:_NAMED_COPIES]))}{rest}"
-
-
 def _format_name(name: str) -> str:
     """Return the name of a file or a conversation; in quotes if it could pass for another part of a heading."""
     name = join_lines(name)
@@ -205,12 +211,12 @@ def format_entries(entries: Sequence[Entry], first_number: int) -> str:
     for (heading, document, _), group in groupby(entries, key=lambda it: (it.heading, it.document, it.conversation)):
         members = list(group)
         rows.append(heading + NOT_THE_USERS * (document == first_document) + max(entry.weekday for entry in members))
-        for index, entry in enumerate(members):
-            rows += [*([_GAP] if entry.follows_gap else []), f"[{next(numbers)}] {entry.body}"]
-            if entry.copies:
-                rows.append(
-                    f"{INDENT}({'also there' if index and members[index - 1].copies == entry.copies else entry.copies})"
-                )
+        place = ""
+        for entry in members:
+            if entry.follows_gap:
+                rows.append(_GAP)
+            rows.append(f"[{next(numbers)}] {entry.short_body if place and entry.place == place else entry.body}")
+            place = entry.place
     return "\n".join(rows)
 
 

@@ -78,7 +78,13 @@ class TextTraits:
 
     @property
     def _arrays(self) -> list[NDArray[np.integer]]:
-        return [self._question_percents, self._name_counts, self._passage_counts, self._word_counts, self._section_flags]
+        return [
+            self._question_percents,
+            self._name_counts,
+            self._passage_counts,
+            self._word_counts,
+            self._section_flags,
+        ]
 
     def add(self, documents: DocumentNumbers) -> None:
         """Add the traits of these documents, with all passages of a long text: it has those of the passage that asks

@@ -3,7 +3,7 @@
 import asyncio
 import hashlib
 import math
-from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from enum import Enum
@@ -320,27 +320,24 @@ class FinishedSearch(NamedTuple):
     ranking: Ranking
 
 
-def run_search(
-    builder: ResponseBuilder,
-    input_: SearchInput,
-    now: datetime | None = None,
-    excluded: Collection[int] = (),
-    *,
-    rescores_sentences: bool = True,
-) -> FinishedSearch:
-    """Search the view of the builder, without the `excluded` versions. `SearchSession` has the other arguments."""
+def run_search(builder: ResponseBuilder, input_: SearchInput) -> FinishedSearch:
+    session, mask = prepare_search(builder, input_)
+    signals, fusion = read_signals(builder, input_)
+    ranking = session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance)
+    return FinishedSearch(session, mask, ranking)
+
+
+def prepare_search(
+    builder: ResponseBuilder, input_: SearchInput, now: datetime | None = None, *, rescores_sentences: bool = True
+) -> tuple[SearchSession, Mask]:
+    """Return a session in the view of the builder, and the items to search. `SearchSession` has the other arguments."""
     view, kinds = builder.view, _check_search(builder, input_)
     given_vector = unwrap(read_query_embedding(view, input_.embedding)) if input_.embedding else None
     session = SearchSession(view, given_vector, now, rescores_sentences=rescores_sentences)
     items = find_searched_items(view, input_, kinds, session)
     if not input_.kinds and view.scope.shared.owners:
         kinds = (*kinds, "Fact")
-    mask = apply_filter(builder, kinds, input_.where, items)
-    if excluded:
-        mask = mask & ~np.isin(np.arange(len(mask)), list(excluded))
-    signals, fusion = _read_signals(builder, input_)
-    ranking = session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance)
-    return FinishedSearch(session, mask, ranking)
+    return session, apply_filter(builder, kinds, input_.where, items)
 
 
 def _check_search(builder: ResponseBuilder, input_: SearchInput) -> Sequence[str]:
@@ -370,7 +367,7 @@ def find_searched_items(
     return items
 
 
-def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[SearchSignal], Fusion]:
+def read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[SearchSignal], Fusion]:
     """Return the requested signals with a weight above 0, and how to combine them."""
     weights = input_.weights or SearchWeights()
     for name in ("text", "vector", "graph", "hop", "importance", "recency", "use"):

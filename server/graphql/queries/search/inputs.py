@@ -104,8 +104,9 @@ class SearchInput:
     fuse: SearchFusion | None = optional_field("How to combine the signals. Default: ZSUM.")
     where: ItemFilter | None = optional_field(f"{WHERE} The filter is applied before the items are ranked.")
     conversation: ItemReferenceInput | None = optional_field(
-        "The stream in which the request is made. A context quotes a stream that is fiction only if this or "
-        "`where.stream` names it. Only `promptContext` uses it."
+        "The stream in which the request is made. Without `recentTurns`, its last messages count in the search of "
+        "documents. A context quotes a stream that is fiction only if this or `where.stream` names it. Only "
+        "`promptContext` uses it."
     )
     arbitrate: bool | None = optional_field(
         "Lets the server's language model leave out the hits of a page, or lines of a context, that a later one "

@@ -35,6 +35,7 @@ from server.graphql.connections.where import apply_filter
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
 from server.graphql.queries.search.arbitration import Hit, arbitrate_hits
+from server.graphql.queries.search.context_search import search_for_context
 from server.graphql.queries.search.context_types import (
     MAX_OMITTED,
     ContextItem,
@@ -53,7 +54,6 @@ from server.graphql.queries.search.hits import (
     find_searched_items,
     prepare_read,
     query_key_of,
-    run_search,
 )
 from server.graphql.queries.search.inputs import DEFAULT_KINDS, Search, SearchInput
 from server.graphql.queries.search.node_hits import NodeHits
@@ -97,7 +97,8 @@ Now = Annotated[
 RecentTurns = Annotated[
     list[str] | None,
     strawberry.argument(
-        description="The messages before the request, oldest first. The last two complete one like `and for him?`."
+        description="The messages before the request, oldest first. The last four count in the search of documents, "
+        "and the last two complete a request like `and for him?`."
     ),
 ]
 Expected = Annotated[
@@ -153,8 +154,7 @@ async def create_prompt_context(
         nodes = NodeHits(builder, completed, options.max_tokens)
         completed = nodes.rest
         max_tokens = options.max_tokens - nodes.tokens
-        # A sentence may be relevant although its message isn't.
-        search = run_search(builder, replace(completed, min_relevance=0.0), now, excluded, rescores_sentences=False)
+        search = search_for_context(builder, completed, input_.text, options.recent_turns, now, excluded)
         zone = search.session.zone
         remarks = [] if options.now is None else [f"Today is {to_zone(options.now, zone):%A, %Y-%m-%d}."]
         remarks += [_PENDING_REMARK] if context.lacks_recent_memories else []
@@ -171,8 +171,12 @@ async def create_prompt_context(
             _find_profile(view, options.profile_of, request.scope) if options.profile or options.profile_of else None
         )
         is_own_profile = options.profile and not options.profile_of
-        written = write_context(view, request, search.mask, search.ranking, profile, is_own_profile=is_own_profile)
-        result = _build_context(builder, written, search.ranking, query_checksum(query_key_of(builder, input_)), fields)
+        written = write_context(
+            view, request, search.mask, search.ranking, search.sections, profile, is_own_profile=is_own_profile
+        )
+        result = _build_context(
+            builder, written, search.all_hits, query_checksum(query_key_of(builder, input_)), fields
+        )
         nodes.add_to(result)
         result.expected = list(_explain_expected(builder, context, completed, written, options.expected))
         result.notices += [NO_PROFILE_NOTICE] if options.profile and not profile else []

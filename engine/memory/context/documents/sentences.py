@@ -1,12 +1,8 @@
-"""The sentences of documents as candidates: which compete, and the signals of each.
-
-A sentence of a manual seldom repeats its subject. So it is scored with its passage and its section, and
-with the sentence before it, which may be the question that it answers.
-"""
+"""What the sentences of documents need of each other, and which of them say nothing new."""
 
 import re
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence, Set
+from collections.abc import Collection, Sequence, Set
 from itertools import islice, pairwise, takewhile
 
 from engine.memory.context.corpus import Corpus
@@ -62,39 +58,7 @@ def repeats_other_document(corpus: Corpus, sentence: Sentence, shown: Collection
 
 def select_content(section: Message) -> list[Sentence]:
     """Return the sentences of a section without its lists of links."""
-    return [each for each in section.sentences if not _is_link_list(each)]
-
-
-def read_document_signals(
-    corpus: Corpus, cosines: Mapping[Sentence, float]
-) -> Iterator[tuple[Sentence, dict[str, float]]]:
-    """Yield those of the sentences that can answer something, with their signals."""
-    best_cosines: defaultdict[Message, float] = defaultdict(float)
-    for sentence, cosine in cosines.items():
-        best_cosines[sentence.message] = max(best_cosines[sentence.message], cosine)
-    sections = {each.message.item.dense: each.message for each in cosines}
-    corpus.load_neighbours(list(sections))
-    shares = corpus.words.word_shares
-
-    def match_words(terms: frozenset[str]) -> float:
-        return sum(shares[term] for term in sorted(terms.intersection(shares)))
-
-    section_words = {each: match_words(each.terms | each.heading_terms) for each in sections.values()}
-    for sentence, cosine in cosines.items():
-        section = sentence.message
-        if _is_link_list(sentence):
-            continue
-        previous = (
-            section if sentence.number else sections.get(corpus.find_neighbour_id(section.item.dense, is_next=False))
-        )
-        before = previous.sentences[sentence.number - 1] if previous and previous.sentences else None
-        signals = {"meaning": cosine, "words": match_words(sentence.terms | section.heading_terms)}
-        signals["meaning of its section"] = best_cosines[section]
-        signals["words of its section"] = section_words[section]
-        signals["meaning before it"] = cosines.get(before, cosine) if before else cosine
-        signals["words of its lead-in"] = match_words(before.terms) if before and is_lead_in(before) else 0
-        signals["question"] = sentence.is_question
-        yield sentence, signals
+    return [each for each in section.sentences if not is_link_list(each)]
 
 
 def is_lead_in(sentence: Sentence) -> bool:
@@ -145,7 +109,7 @@ def _is_wrapped(one: Sentence, other: Sentence) -> bool:
     return is_next_line and is_open and len(line) >= _MIN_WRAPPED_LINE and first.is_prose
 
 
-def _is_link_list(sentence: Sentence) -> bool:
+def is_link_list(sentence: Sentence) -> bool:
     """Return whether a sentence is one of several lines that are only links, as under "See also"."""
     if not _LINK_LINE.fullmatch(sentence.text):
         return False

@@ -1,0 +1,89 @@
+"""Decide whether a request needs the documents. Among the many sections of a handbook, some resemble any message.
+
+The request alone is compared with the sections: together with its conversation, every aside would match.
+"""
+
+import math
+from typing import NamedTuple
+
+import numpy as np
+
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.projections.texts.terms import tokenize_query
+from engine.database.projections.texts.word_query import WordQuery
+from engine.database.read.read_view import ReadView
+from engine.database.search.query_vectors import QueryVectors
+from engine.database.search.signals import Vector
+from engine.database.search.weights import DOCUMENT_NEED_WEIGHTS, SELECTION_WEIGHTS
+from engine.memory.context.documents.turns import Turns
+from engine.runtime.refusals import unwrap
+
+_NEAREST_SECTIONS = 10
+_CHANCE_WORDS = 0.3
+"""The share of a request's words that some section has by chance. Less is no sign against it: the request may be in
+other words, or in another language."""
+_USUAL_SECTIONS = 1_000
+"""The weights were fitted on handbooks up to about this size. A larger one counts as this, so that the gate doesn't
+close further than was measured."""
+
+
+class DocumentNeed(NamedTuple):
+    """The signals of `DOCUMENT_NEED_WEIGHTS`, and the sections that come nearest to the request."""
+
+    signals: dict[str, float]
+    nearest: Numbers
+
+    @property
+    def is_likely(self) -> bool:
+        log_odds = sum(DOCUMENT_NEED_WEIGHTS[name] * value for name, value in self.signals.items())
+        return log_odds >= SELECTION_WEIGHTS["documents"]
+
+
+def measure_need(
+    view: ReadView, query_vectors: QueryVectors, text: str, sections: Mask, turns: Turns
+) -> DocumentNeed | None:
+    """Compare a prepared text with the mask `sections`. Return None without vectors, since words alone can't tell."""
+    vector = query_vectors.vector_of(text) if query_vectors.can_read(text) else None
+    if vector is None or query_vectors.missing_count:
+        return None
+
+    vector = vector / np.linalg.norm(vector)
+    by_meaning, cosines = _find_nearest(view, query_vectors, vector, sections)
+    if not len(by_meaning):
+        return None
+
+    words = view.word_query(text)
+    by_words, _ = words.search(mask=sections, limit=_NEAREST_SECTIONS)
+    nearest = np.union1d(by_meaning, by_words)
+    best_words = float((words.find_words(nearest) @ _list_shares(words)).max())
+
+    term_count = len(tokenize_query(text))
+    signals = {
+        "bias": 1.0,
+        "meaning": float(cosines.max()),
+        "words": max(best_words - _CHANCE_WORDS, 0),
+        "length": math.log1p(term_count),
+        "few sections": max(math.log(_USUAL_SECTIONS / len(view.scope.list_versions(sections))), 0),
+    }
+    if turns.vector is not None:
+        discussed, _ = _find_nearest(view, query_vectors, turns.vector, sections)
+        similarity = query_vectors.calibration.convert_matches(turns.vector[None] @ vector)
+        signals["after turns"] = 1.0
+        signals["short, after turns"] = 1 / math.sqrt(1 + term_count)
+        signals["meaning of the turns"] = similarity.item()
+        signals["words of their sections"] = float(words.find_words(discussed).any(axis=0) @ _list_shares(words))
+    return DocumentNeed(signals, nearest)
+
+
+def _find_nearest(
+    view: ReadView, query_vectors: QueryVectors, vector: Vector, sections: Mask
+) -> tuple[Numbers, Vector]:
+    """Return the nearest sections, and their cosines on the scale of the reference model."""
+    vectors, rows = view.stores.vectors, view.scope.rows
+    hits = vectors.search(query_vectors.model, vector, mask=sections, limit=_NEAREST_SECTIONS, within=rows)
+    dense_ids, cosines = unwrap(hits)
+    return dense_ids, query_vectors.calibration.convert_matches(cosines)
+
+
+def _list_shares(words: WordQuery) -> Vector:
+    return np.array(list(words.word_shares.values()), np.float32)

@@ -1,0 +1,126 @@
+"""Quote the likeliest parts of documents: whole sections where they are worth their room, and else single sentences."""
+
+import math
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from engine.database.search.weights import SELECTION_WEIGHTS
+from engine.memory.context.candidates import Candidate
+from engine.memory.context.corpus import Corpus
+from engine.memory.context.documents.sentences import find_answer_start, find_wrapped, repeats_other_document
+from engine.memory.context.documents.spread import spread_scores
+from engine.memory.context.draft import MATCH, Cause, Draft, Reason
+from engine.memory.context.messages import Message, Sentence
+from engine.memory.context.omissions import Omission
+from engine.memory.context.request import USUAL_TOKENS, Request
+from engine.memory.context.selection import MAX_FAILURES, Selection
+from engine.memory.context.surroundings import find_needed
+
+_USUAL_CHARACTERS, _LINE_CHARACTERS = 100, 30
+"""The length of a sentence, and what it takes beside that."""
+
+
+class _Part(NamedTuple):
+    """One sentence, or all of a section."""
+
+    priority: float
+    sentences: Sequence[Sentence]
+
+
+class SectionSelection:
+    """Adds the sections of `candidates`, given the best first, and the text around them to a draft."""
+
+    def __init__(
+        self, corpus: Corpus, request: Request, candidates: Sequence[Candidate], selection: Selection, draft: Draft
+    ) -> None:
+        self._corpus = corpus
+        self._request = request
+        self._selection = selection
+        self._draft = draft
+        self._matches = {each.sentence: each for each in candidates if each.is_relevant}
+
+        scores = spread_scores(corpus, list(self._matches.values())) if self._matches else {}
+        if request.min_relevance is not None:
+            relevant = {sentence.message for sentence in self._matches}
+            scores = {sentence: score for sentence, score in scores.items() if sentence.message in relevant}
+
+        parts = sorted(_list_parts(scores, draft.budget), key=lambda part: -part.priority)
+        floor = self._find_floor(parts[0].priority) if parts else 0
+        self._parts = [part for part in parts if part.priority >= floor]
+
+        likely = {part.sentences[0].message for part in self._parts}
+        unlikely = {each.sentence.message for each in candidates} - likely
+        selection.omissions |= dict.fromkeys(unlikely, Omission.IRRELEVANT)
+
+    def add_parts(self) -> None:
+        """Add the parts that fit into the draft's limit, the likeliest first."""
+        self._draft.prepare(list({part.sentences[0].message for part in self._parts}))
+        failures = 0
+        min_priority = -math.inf
+        for priority, sentences in self._parts:
+            self._corpus.view.check_deadline()
+            if priority < min_priority or failures == MAX_FAILURES:
+                return
+            if self._add_part(sentences):
+                continue
+
+            failures += 1
+            # Being short is no reason to get the last bytes.
+            if len(sentences) == 1 and self._draft.entries and self._request.min_relevance is None:
+                min_priority = max(min_priority, priority - SELECTION_WEIGHTS["leftover"])
+
+    def _find_floor(self, best: float) -> float:
+        if self._request.min_relevance is not None:
+            return -math.inf
+        leniency = 2 * math.log(max(1, self._request.max_tokens / USUAL_TOKENS))
+        return best - SELECTION_WEIGHTS["range"] - leniency
+
+    def _add_part(self, sentences: Sequence[Sentence]) -> bool:
+        """Add the sentences that say something new, with what they need. Return False if there is no room."""
+        draft, section = self._draft, sentences[0].message
+        new = [each for each in sentences if each not in draft.sentences and not self._is_repeat(each)]
+        if not new:
+            self._selection.omissions.setdefault(section, Omission.REPEATED)
+            return True
+        if not draft.may_fit(new, draft.limit):
+            return False
+
+        needed = [each for sentence in new for each in self._find_needed(sentence)]
+        return self._selection.add_sentences(list(dict.fromkeys(needed)), self._find_cause(section))
+
+    def _is_repeat(self, sentence: Sentence) -> bool:
+        if self._request.min_relevance is not None:
+            return False
+        return repeats_other_document(self._corpus, sentence, self._draft.sentences, self._request.terms)
+
+    def _find_needed(self, sentence: Sentence) -> list[Sentence]:
+        needed = [*find_needed(self._corpus, sentence), *find_answer_start(self._corpus, sentence)]
+        if (match := self._matches.get(sentence)) and match.bridge:
+            needed += find_needed(self._corpus, match.bridge)
+        return [*needed, *(line for each in needed for line in find_wrapped(each))]
+
+    def _find_cause(self, section: Message) -> Cause:
+        """A section without a match is there because of a neighbour."""
+        if not any(sentence in self._matches for sentence in section.sentences):
+            for is_next in (False, True):
+                neighbour = self._corpus.find_neighbour(section, is_next=is_next)
+                if neighbour and neighbour in self._draft.entries:
+                    return Cause(Reason.NEEDED, neighbour.item.root)
+        return MATCH
+
+
+def _list_parts(scores: Mapping[Sentence, float], budget: int) -> Iterator[_Part]:
+    """Yield each sentence, and each section of several. A section has the mean odds of its characters."""
+    sections: defaultdict[Message, list[_Part]] = defaultdict(list)
+    for sentence, score in scores.items():
+        size = (len(sentence.text) + _LINE_CHARACTERS) / (_USUAL_CHARACTERS + _LINE_CHARACTERS)
+        part = _Part(score - SELECTION_WEIGHTS["length of a part"] * math.log(size), [sentence])
+        sections[sentence.message].append(part)
+        yield part
+
+    for parts in (each for each in sections.values() if len(each) > 1):
+        sentences = [part.sentences[0] for part in parts]
+        odds = sum(math.exp(part.priority) * len(part.sentences[0].text) for part in parts)
+        length = sum(len(sentence.text) for sentence in sentences)
+        yield _Part(math.log(odds / length) - SELECTION_WEIGHTS["whole section"] * length / budget, sentences)

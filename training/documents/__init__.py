@@ -1,0 +1,1 @@
+"""Fit the weights by which contexts choose what to quote of documents."""
