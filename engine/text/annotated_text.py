@@ -127,7 +127,10 @@ class AnnotatedText:
         return bisect_right(self.sentences, character, key=lambda sentence: sentence.end)
 
     def _split(self) -> Iterator[tuple[int, int, str]]:
-        return ((*span, part) for span in find_sentences(self.text) if (part := self.excerpt(*span)))
+        # Stored labels and vectors are those of the sentences as they were cut then.
+        stored = self.annotation.sentences if self.annotation else ()
+        spans = find_sentences(self.text, starts={sentence.start - self.offset for sentence in stored})
+        return ((*span, part) for span in spans if (part := self.excerpt(*span)))
 
     @cached_property
     def _clean(self) -> CleanText:

@@ -8,7 +8,7 @@ from rapidfuzz.distance import OSA
 from rapidfuzz.fuzz import partial_ratio
 
 from engine.text.control_characters import remove_control_characters
-from engine.text.sentences import find_sentences, split_sentences
+from engine.text.sentences import find_sentence_parts, find_sentences, split_sentences
 from memql.text.cleaning import clean_message
 
 _LONG_WORD = 7
@@ -27,10 +27,10 @@ def still_says(correction: str, original: str, span: tuple[int, int] | None = No
     cleaned = clean_message(original)
     start, end = cleaned.move(*(span or (0, len(original))))
     correction, original = clean_message(correction).text, cleaned.text
-    sentences = set(map(join_words, split_sentences(correction)))
+    sentences = {join_words(correction[slice(*span)]) for span in find_sentence_parts(correction, len(correction))}
     return all(
         words in sentences
-        for first, last in find_sentences(original, len(original))
+        for first, last in find_sentence_parts(original, len(original))
         if first < end and start < last and (words := join_words(original[first:last]))
     )
 
@@ -39,7 +39,8 @@ def locate_sentences(text: str, sentences: Iterable[str]) -> list[tuple[int, int
     """Return the characters at which a text has any of these sentences."""
     wanted = {join_words(each) or each for each in sentences}
     # A very long sentence is split where a message is annotated, and whole where it is compared.
-    spans = {*find_sentences(text), *find_sentences(text, len(text))}
+    splitters = find_sentences, find_sentence_parts
+    spans = {span for find_spans in splitters for span in (*find_spans(text), *find_spans(text, len(text)))}
     return sorted(span for span in spans if (join_words(part := text[slice(*span)]) or part) in wanted)
 
 
@@ -62,7 +63,7 @@ def find_removed_sentences(original: str, correction: str) -> list[str]:
     before, after = join_words(original), f" {join_words(correction)} "
     if not set(after.split()) <= set(before.split()):
         return []
-    sentences = (original[start:end] for start, end in find_sentences(original))
+    sentences = (original[start:end] for start, end in find_sentence_parts(original))
     return [each for each in sentences if join_words(each) and f" {join_words(each)} " not in after]
 
 

@@ -1,10 +1,12 @@
 """Split a message into sentences. Line breaks separate too, as in lists, but not within a paragraph that was wrapped.
 
-Stored vectors refer to these spans, so the results for a text must not change."""
+Stored vectors and annotations refer to these spans. Releases up to 0.6 also cut after most abbreviations, so a sentence
+may be stored in parts. No other cut may be added or moved."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 
+from engine.text.abbreviations import continues_sentence
 from engine.text.english.grammar import ABBREVIATION
 from engine.text.passages import Span
 
@@ -19,10 +21,21 @@ def split_sentences(text: str) -> list[str]:
     return [text[start:end] for start, end in find_sentences(text, len(text))]
 
 
-def find_sentences(text: str, max_characters: int = MAX_SENTENCE_CHARACTERS) -> list[Span]:
-    """Return the spans of the sentences in their order, without the white space around them."""
+def find_sentences(text: str, max_characters: int = MAX_SENTENCE_CHARACTERS, starts: Container[int] = ()) -> list[Span]:
+    """Return the spans of the sentences in their order, without the white space around them. `starts` are the
+    characters at which stored sentences begin, even after an abbreviation."""
+    ends = (end for end in _find_ends(text) if end in starts or not continues_sentence(text, end))
+    return _cut(text, ends, max_characters)
+
+
+def find_sentence_parts(text: str, max_characters: int = MAX_SENTENCE_CHARACTERS) -> list[Span]:
+    """Return the spans of the smallest parts that any release has annotated or hidden as a sentence."""
+    return _cut(text, _find_ends(text), max_characters)
+
+
+def _cut(text: str, ends: Iterator[int], max_characters: int) -> list[Span]:
     spans, start = [], 0
-    for end in (*_find_ends(text), len(text)):
+    for end in (*ends, len(text)):
         while start < end:
             cut = end
             if end - start > max_characters:

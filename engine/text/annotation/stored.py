@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from engine.text.annotation.annotation import Annotation, Duration, SentenceAnnotation
 from engine.text.annotation.spans import MarkedSpan, SpanKind
-from engine.text.sentences import find_sentences
+from engine.text.sentences import find_sentence_parts, find_sentences
 from memql.catalog.catalog import ANNOTATION_PROPERTY
 from memql.types.values import Value
 
@@ -51,10 +51,12 @@ def keep_annotation(before: Mapping[str, Value], after: Mapping[str, Value]) -> 
     annotation = read_annotation(before) if is_inherited else None
     if annotation is None or not (isinstance(old_text, str) and isinstance(text, str)):
         return after
-    known = {old_text[start:end]: annotation.find(start) for start, end in find_sentences(old_text)}
+    old_spans = find_sentences(old_text, starts={sentence.start for sentence in annotation.sentences})
+    known = {old_text[start:end]: annotation.find(start) for start, end in old_spans}
+    known_starts = {start for start, end in find_sentence_parts(text) if text[start:end] in known}
     sentences = [
         replace(sentence, start=start, end=end)
-        for start, end in find_sentences(text)
+        for start, end in find_sentences(text, starts=known_starts)
         if (sentence := known.get(text[start:end]))
     ]
     return {**after, ANNOTATION_PROPERTY: format_annotation(replace(annotation, sentences=sentences), text)}
