@@ -131,13 +131,21 @@ def _list_segments(context: StepContext, batch: Batch) -> list[Segment]:
         segments = list(_find_segments(view, batch, extractor))
     if not isinstance(extractor, ModelFactExtractor):
         return segments
-    parser, events = extractor.fallback, {event.id: event for event in batch.events}
-    parsed = (
-        it for each in segments if parser for it in _extract(context, batch, replace(each, extractor=parser)).facts
-    )
+
+    # The model is asked only what people say of themselves, so the parser goes on reading documents.
+    parser = extractor.fallback
+    events = {event.id: event for event in batch.events}
+    section_ids = {event.id for event in batch.events if is_section(event)}
+    chats = [replace(each, new_ids=ids) for each in segments if (ids := each.new_ids - section_ids)]
+    documents = [
+        Segment(each.events, ids, parser) for each in segments if parser and (ids := each.new_ids & section_ids)
+    ]
+
+    parsed = (it for each in chats if parser for it in _extract(context, batch, replace(each, extractor=parser)).facts)
     parsed_ids = {fact.event for fact in parsed if _is_meant(fact, events[fact.event], batch)}
     with context.read_view() as view:
-        return [it for each in segments for it in prepare_segments(view, batch, each, extractor, parsed_ids)]
+        prepared = [it for each in chats for it in prepare_segments(view, batch, each, extractor, parsed_ids)]
+    return [*documents, *prepared]
 
 
 def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> Iterator[Segment]:
@@ -151,7 +159,7 @@ def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> It
         streams[event.stream][0].append(event)
     for plan in batch.plans:
         is_spoken = find_speaker(plan.event) and read_role(plan.event.properties.get("role")) in ("user", "assistant")
-        if is_spoken or (is_section(plan.event) and not isinstance(extractor, ModelFactExtractor)):
+        if is_spoken or is_section(plan.event):
             streams[plan.event.stream][1].add(plan.event.id)
     for stream, (events, new_ids) in streams.items():
         if new_ids and stream not in batch.fiction:
