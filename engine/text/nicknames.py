@@ -1,4 +1,4 @@
-"""The short forms of first names, and how people are addressed by them."""
+"""The short forms of names, and how people are addressed by them."""
 
 import re
 from itertools import dropwhile
@@ -12,6 +12,7 @@ _MIN_LENGTH = 3
 
 
 _TITLES = read_words("words.nicknames.titles")
+_LEGAL_FORMS = read_words("words.names.legal_forms")
 
 
 def find_first_name(name: str) -> str:
@@ -25,6 +26,36 @@ def find_first_name(name: str) -> str:
 def strip_title(name: str) -> str:
     """Return "Byron" for "Dr. Byron", and a name without a form of address as it is."""
     return FORMS_OF_ADDRESS.sub("", name)
+
+
+def is_legal_form(word: str) -> bool:
+    """Return whether a word is one such as "Ltd." or "S.A."."""
+    return word.replace(".", "") in _LEGAL_FORMS
+
+
+def strip_legal_form(name: str) -> str:
+    """Return "Norda" for "Norda Co., Ltd.", and another name as it is."""
+    words = name.replace(",", " ").split()
+    rest = list(dropwhile(is_legal_form, reversed(words)))
+    return name if len(rest) == len(words) else " ".join(reversed(rest))
+
+
+def has_fewer_middle_names(short: str, long: str) -> bool:
+    """Return whether a person's name is another one without its middle names, or with their initials.
+
+    >>> [has_fewer_middle_names(each, "Ada Mae Vik") for each in ("Ada Vik", "Ada M. Vik", "Ada K. Vik", "Mae Vik")]
+    [True, True, False, False]
+    """
+    words, long_words = (fold(compose(name)).text.replace(".", " ").split() for name in (short, long))
+    if not 2 <= len(words) <= len(long_words) or words == long_words:
+        return False
+    if (words[0], words[-1]) != (long_words[0], long_words[-1]):
+        return False
+
+    middle, long_middle = words[1:-1], long_words[1:-1]
+    if len(middle) != len(long_middle):
+        return not middle
+    return all(word in (other, other[0]) for word, other in zip(middle, long_middle, strict=True))
 
 
 def short_forms(name: str) -> set[str]:

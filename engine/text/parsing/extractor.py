@@ -21,10 +21,18 @@ from engine.text.english.answers import (
 from engine.text.english.grammar import HE_OR_SHE
 from engine.text.event_text import read_content
 from engine.text.fact_conversion import convert_fact, create_message, create_speech
-from engine.text.fact_extractor import CONTEXT_EVENTS, NO_MESSAGES, ExtractedFact, Extraction, Messages
+from engine.text.fact_extractor import (
+    CONTEXT_EVENTS,
+    NO_MESSAGES,
+    EntityDescription,
+    ExtractedFact,
+    Extraction,
+    Messages,
+)
 from engine.text.facts import Antecedents, Fact, Speech, extract_procedures
 from engine.text.facts.fact import Mention
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
+from engine.text.parsing.names import find_names, find_section_category
 from engine.text.parsing.parser import MAX_PARSED_CHARACTERS, Parser
 from engine.text.parsing.text_facts import TextReader
 from engine.text.speakers import find_speaker, is_from_person
@@ -118,7 +126,8 @@ class ParserFactExtractor:
                 and (converted := convert_fact(event, fact))
             ):
                 entity = None if fact.object_entity and _is_bare_noun(fact.object_entity) else converted.object_entity
-                yield replace(converted, ends=(), exclusivity="none", object_entity=entity)
+                subject = _correct_category(converted.subject_entity, speech.message)
+                yield replace(converted, ends=(), exclusivity="none", subject_entity=subject, object_entity=entity)
 
     def _create_reader(self, speech: Speech) -> TextReader:
         finish(self.parser.parse_messages([message := speech.message]))
@@ -139,6 +148,20 @@ class ParserFactExtractor:
         for fact in reader.read():
             if fact.predicate.name in PREDICATES:
                 yield replace(fact, start=completion.start, end=completion.end)
+
+
+def _correct_category(subject: EntityDescription | None, section: AnnotatedText) -> EntityDescription | None:
+    """Return the subject of a fact as an organization if its section calls it one: firms own and hire as people do."""
+    if subject is None or subject.category != "person" or section.parse is None:
+        return subject
+
+    categories = (
+        find_section_category(sentence, name)
+        for sentence in section.parse.sentences
+        for name in find_names(sentence)
+        if name.text == subject.name
+    )
+    return replace(subject, category="organization") if "organization" in categories else subject
 
 
 def _is_bare_noun(mention: Mention) -> bool:

@@ -9,7 +9,7 @@ from engine.text.english.names import BEFORE_PARTNER
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_name, is_title
 from engine.text.facts.vocabulary import SOFTWARE, TRAITS
-from engine.text.nicknames import strip_title
+from engine.text.nicknames import is_legal_form, strip_title
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 from engine.text.parse_tree import Sentence, Token, join_tokens
 from engine.text.parsing.vocabulary import HUMAN_VERBS, TASTE_VERBS
@@ -48,6 +48,7 @@ _CODE_SHAPE = re.compile(
     r"[_!=(){}<>\[\]\\@:;*$%|~\"]|\A[a-z]{2,}[A-Z]|(?:Error|Exception|Warning)\Z|\A\W|\A\d+[A-Z]{1,2}\Z"
 )
 """Identifiers and amounts, which have capitals too."""
+_INITIAL = re.compile(r"(?:[A-Z]\.)+")
 _PLACE_WORDS = read_words("words.names.place_words")
 _ORGANIZATION_WORDS = read_words("words.names.organization_words")
 
@@ -71,6 +72,35 @@ def find_names(sentence: Sentence) -> list[Name]:
     runs = [*titles, *(run for run in others if not any(run[0] in title for title in titles))]
     runs.sort(key=lambda run: run[0].index)
     return [Name(join_tokens(run), _find_category(sentence, run), run[0].index, run[-1].index) for run in runs]
+
+
+def find_section_category(sentence: Sentence, name: Name) -> str:
+    """Return the category of a name in a document. Edited text says what things are, and there the model's guess of a
+    place is mostly right. Its guess of an organization isn't: that fits about every second name."""
+    run = sentence.tokens[name.first : name.last + 1]
+    head = run[-1]
+    verb = sentence.head(head)
+    noun = verb.child("attr") if (head.dep, verb.lemma) == ("nsubj", "be") and not verb.child("neg") else None
+    noun = noun or head.child("appos")
+    # The parser ends "a design and printing company" at its first noun.
+    descriptions = {token.text for token in (noun, *noun.find_children("conj"))} if noun else set()
+    if descriptions & _ORGANIZATION_WORDS:
+        return "organization"
+    if descriptions & _PLACE_WORDS:
+        return "place"
+    if name.category != "thing":
+        return name.category
+
+    types = {token.entity_type for token in run}
+    has_given_name = _is_given_name(run[0])
+    has_initial = any(_INITIAL.fullmatch(token.text) for token in run[:-1])
+    if types == {"PERSON"} and len(run) > 1 and (has_given_name or has_initial):
+        return "person"
+
+    # The model takes a single word that it doesn't know for a place as often as for a person.
+    is_familiar = len(run) > 1 or (head.is_common and head.index > 0)
+    is_place = types == {"GPE"} or (types == {"LOC"} and len(run) > 1)
+    return "place" if is_place and is_familiar and not has_given_name else "thing"
 
 
 def _find_titles(tokens: Sequence[Token]) -> Iterator[Sequence[Token]]:
@@ -132,8 +162,9 @@ def _find_continuation(tokens: Sequence[Token], last: int) -> int:
             continue
         is_one_entity = bool(token.entity_type) and all(each.entity_type == token.entity_type for each in between)
         is_attached = all(each.start == tokens[each.index - 1].end for each in (*between, token))
-        if not between:
-            return index
+        if not between:  # The full stop of "Inc." may end the sentence too.
+            has_ended = tokens[last].text.endswith(".") and is_legal_form(tokens[last].text)
+            return 0 if has_ended and not is_legal_form(token.text) else index
         if all(each.text in _MARKS or each.text.isdigit() for each in between):
             is_hyphenated = is_attached and between[0].text == "-"
             is_person = "PERSON" in (token.entity_type, tokens[last].entity_type) and between[0].text != "."
@@ -147,6 +178,9 @@ def _find_continuation(tokens: Sequence[Token], last: int) -> int:
 def _is_name(sentence: Sentence, run: Sequence[Token]) -> bool:
     text, head = join_tokens(run), run[-1]
     if not 1 < len(text) <= MAX_NAME_LENGTH or (sum(map(str.isalpha, text)) < 2 and not text.endswith(("++", "#"))):
+        return False
+    is_suffix = head.text.endswith(".") or sentence.word_at(run[0].index - 1) == ","
+    if is_suffix and all(is_legal_form(token.text) for token in run):
         return False
     if _is_given_name(run[0]) or any(_PRODUCT_SHAPE.search(token.text) for token in run):
         return True
@@ -178,6 +212,8 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     head, before, after = run[-1], sentence.word_at(run[0].index - 1), sentence.word_at(run[-1].index + 1)
     if before in ('"', "“") and after in ('"', "”", ",", ".", "!"):
         return "work"
+    if _has_legal_form(sentence, run):
+        return "organization"
     if head.lower in ("festival", "conference", "summit", "marathon", "parade") and len(run) > 1:
         return "event"
     if head.lower in _PLACE_WORDS and len(run) > 1:
@@ -220,6 +256,15 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     else:
         is_supported = guess == "organization" and before in _BEFORE_ORGANIZATION
     return guess if is_supported else "thing"
+
+
+def _has_legal_form(sentence: Sentence, run: Sequence[Token]) -> bool:
+    """Return whether a name is written as "Norda Ltd." or "Norda, Ltd.". In "Perth, SA", that is a state."""
+    head = run[-1]
+    following = [token.text for token in sentence.tokens[head.index + 1 : head.index + 3]]
+    if len(run) > 1 and is_legal_form(head.text):
+        return True
+    return len(following) == 2 and following[0] == "," and is_legal_form(following[1]) and len(following[1]) > 2
 
 
 def _has_given_name(sentence: Sentence, run: Sequence[Token], guess: str) -> bool:

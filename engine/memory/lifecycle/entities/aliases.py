@@ -18,16 +18,25 @@ from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.memory.lifecycle.proposals.proposal_writer import write_proposal
 from engine.memory.profiles.own_profile import choose_own_entities, find_authored_events, find_own_names
 from engine.memory.reads.overrides import find_overrides, is_untouched
-from engine.model.commands import Link, NameEntity, Propose, ReviseItem, SupersedeItem
+from engine.model.commands import Link, NameEntity, Propose, ReviseItem, SupersedeItem, Values
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.text.gazetteer import BLOCKED, ORGANIZATION, EntityRef, Gazetteer, fold_for_lookup, is_extracted
-from engine.text.nicknames import addresses, find_first_name, is_other_name, short_forms
+from engine.text.nicknames import (
+    addresses,
+    find_first_name,
+    has_fewer_middle_names,
+    is_other_name,
+    short_forms,
+    strip_legal_form,
+)
 from engine.text.speakers import is_from_other, is_from_owner, is_unnamed_speaker
 
 _CATEGORY = "alias"
 _MAX_EVIDENCE = 200
 """The last mentions of a name that are read."""
+_MAX_NAMESAKES = 200
+"""The last entities with the same first word with which a new name is compared."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +47,8 @@ class _Alias:
     person: ItemState
     evidence: tuple[str, ...]
     is_certain: bool
+    needs_all_evidence: bool = False
+    """Whether each event gave only one of the names. The proposal has both, so it ends or is erased with any."""
 
 
 def propose_aliases(context: StepContext, batch: Batch) -> None:
@@ -51,6 +62,7 @@ def propose_aliases(context: StepContext, batch: Batch) -> None:
             *_find_aliases(view, context.state.gazetteer, batch),
             *_find_first_names(view, context.state.gazetteer, batch),
             *_find_abbreviations(view, context.state.gazetteer, batch),
+            *_find_longer_names(view, context.state.gazetteer, batch),
         ]
     for alias in aliases:
         write_proposal(context, _create_proposal(alias), accept=alias.is_certain)
@@ -58,6 +70,7 @@ def propose_aliases(context: StepContext, batch: Batch) -> None:
 
 def _create_proposal(alias: _Alias) -> Propose:
     entity, person = alias.entity, alias.person
+    properties: Values = {"essential": True} if alias.needs_all_evidence else {}
     return Propose(
         text=f"{entity.properties['name']} is {person.properties['name']}",
         command=SupersedeItem.__name__,
@@ -66,7 +79,7 @@ def _create_proposal(alias: _Alias) -> Propose:
         owner=entity.owner,
         domain=entity.domain,  # type: ignore[arg-type]
         external_key=_proposal_key(entity.id, person.id),
-        links=tuple(Link(kind="DERIVED_FROM", target=event) for event in alias.evidence),
+        links=tuple(Link(kind="DERIVED_FROM", target=event, properties=properties) for event in alias.evidence),
     )
 
 
@@ -124,6 +137,43 @@ def _find_abbreviations(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> I
         short, full = (view.item(ref.id) if ref and ref.id else None for ref in refs)
         if short and full and short.root != full.root and short.properties["name"] == mention.abbreviation:
             yield _Alias(short, full, (event.id,), is_certain=is_untouched(view, short))
+
+
+def _find_longer_names(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> Iterator[_Alias]:
+    """Yield the pairs of a new entity and just one other, whose names differ only in middle names or a legal form. No
+    pair is certain: a son may have his father's name, and a subsidiary that of its parent."""
+    for event, new in ((plan.event, each) for plan in batch.plans for each in plan.entities):
+        if not isinstance(new, NameEntity) or not (words := new.name.split()):
+            continue
+        names = gazetteer.lexicons(event.owner, event.domain)[event.domain == ORGANIZATION]
+        if (own := names.get(new.name)) is None or own is BLOCKED:
+            continue
+
+        others = [*names.get_by_part(words[0])[-_MAX_NAMESAKES:], *names.get_all(strip_legal_form(new.name))]
+        pairs = {
+            (short.id, long.id)
+            for other in others
+            for short, long in ((own, other), (other, own))
+            if _is_shorter_name(short, long)
+        }
+        if len(pairs) != 1:
+            continue
+
+        short_item, long_item = (view.item(id_ or "") for id_ in pairs.pop())
+        if short_item and long_item and is_untouched(view, short_item):
+            sources = view.expand([short_item.root, long_item.root], "out", ["DERIVED_FROM"]).ends
+            current = (each.id for each in view.last_known_items(sources.tolist()) if not (each.retired or each.erased))
+            evidence = tuple(dict.fromkeys([event.id, *current]))
+            yield _Alias(short_item, long_item, evidence, is_certain=False, needs_all_evidence=True)
+
+
+def _is_shorter_name(short: EntityRef, long: EntityRef) -> bool:
+    categories = {short.category, long.category} - {None, "thing"}
+    if categories == {"person"}:
+        return has_fewer_middle_names(short.name, long.name)
+    # Without its legal form, a firm is often taken for a person.
+    is_firm = long.category == "organization" and short.category != "place"
+    return is_firm and long.name != short.name == strip_legal_form(long.name)
 
 
 def _read_company(view: ReadView, entity: ItemState) -> tuple[Numbers, Numbers]:

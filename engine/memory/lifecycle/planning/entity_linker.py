@@ -135,7 +135,8 @@ class EntityLinker:
                 break
             if entity := self._find_or_create(name, category):
                 # The first mention of a person may not show that it is one.
-                is_clearer = entity.category is None or (entity.category, category) == ("thing", "person")
+                is_clear = category == "person" or (is_section(self._event) and category in ("organization", "place"))
+                is_clearer = entity.category is None or (entity.category == "thing" and is_clear)
                 entity = self._set_category(entity, category) if is_clearer else entity
                 self.names.setdefault(written_name, entity)
                 self._meant.setdefault(fold_for_lookup(written_name), entity)
