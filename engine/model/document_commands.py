@@ -15,6 +15,8 @@ class SectionInput(FrozenModel):
     page: int | None = None
     links: tuple[TextLink, ...] = ()
     """Those of which the text has only the words."""
+    heading_markup: tuple[str, ...] = ()
+    """The headings that begin above it and have an ID or links, as they are written in Markdown."""
 
 
 class DocumentCommand(Command):

@@ -17,6 +17,8 @@ DOCUMENT_KEY = "memql_document"
 """The entry in the metadata of a stream that makes it a document."""
 LINKS_KEY = "memql_links"
 """The entry in the metadata of a section with the links of which its text has only the words."""
+HEADING_MARKUP_KEY = "memql_heading_markup"
+"""The entry in the metadata of a section with the headings that begin above it and have an ID or links, as written."""
 SEPARATOR = " › "
 _MARKDOWN_HEADINGS = re.compile(r"\A(?:(?: {0,3}#{1,6} [^\n]*|[^\n]+\n {0,3}(?:=+|-+) *)\n\s*)+")
 
@@ -58,6 +60,11 @@ def read_headings(metadata: Mapping[str, Value]) -> Sequence[str]:
     headings = metadata.get("headings")
     texts = [str(metadata.get("title") or ""), *map(str, headings if isinstance(headings, list) else ())]
     return [text for text, _ in groupby(texts)][1:]
+
+
+def read_heading_markup(metadata: Mapping[str, Value]) -> Sequence[str]:
+    markup = metadata.get(HEADING_MARKUP_KEY)
+    return [str(each) for each in markup] if isinstance(markup, list) else []
 
 
 def format_header(metadata: Mapping[str, Value]) -> str:

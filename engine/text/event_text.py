@@ -3,9 +3,10 @@ invisible characters, and nothing that a program has injected. The event itself 
 
 from weakref import WeakValueDictionary
 
-from engine.model.documents import format_header, is_section, read_metadata
+from engine.model.documents import LINKS_KEY, format_header, is_section, read_metadata
 from engine.model.state import ItemState
 from engine.text.event_attachments import read_attachments
+from engine.text.links import blank_link_syntax, move_link, parse_links
 from engine.text.noise_filter import detect_noise
 from memql.text.cleaning import CleanText, clean_message
 
@@ -35,3 +36,14 @@ def read_memory_text(event: ItemState) -> str:
 def read_content(event: ItemState) -> str:
     """Return the clean text of an event; empty if it has none."""
     return clean_content(event).text
+
+
+def read_prose(event: ItemState) -> str:
+    """Return the clean text of an event in which to find names: that of a section without the syntax of wiki links."""
+    text = read_content(event)
+    if not is_section(event):
+        return text
+
+    content = str(event.properties.get("content") or "")
+    links = parse_links(read_metadata(event).get(LINKS_KEY), content)
+    return blank_link_syntax(text, [moved for link in links for moved in move_link(link, content, text)])

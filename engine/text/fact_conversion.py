@@ -11,7 +11,7 @@ from engine.text.annotation import Annotation
 from engine.text.announcements import can_instruct, is_announced
 from engine.text.control_characters import blank_control_characters
 from engine.text.english.predicates import EXCLUDED_STATES, SINGLE
-from engine.text.event_text import clean_content, read_content
+from engine.text.event_text import clean_content, read_prose
 from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.facts import Fact, Mention, Speech
 from engine.text.facts.changes import find_exclusivity, tells_of_change
@@ -35,7 +35,7 @@ def create_event(text: str, author: str, moment: int) -> ItemState:
 
 def create_message(event: ItemState, annotation: Annotation | None = None) -> AnnotatedText:
     """Return the clean text of an event, to be analysed."""
-    text = blank_control_characters(read_content(event))
+    text = blank_control_characters(read_prose(event))
     return AnnotatedText(text, find_speaker(event) or "", annotation=annotation)
 
 

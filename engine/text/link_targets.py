@@ -14,12 +14,18 @@ _ENCODED = re.compile(r"(?:%[0-9a-fA-F]{2})+")
 _PAGE_SUFFIXES = (".md", ".markdown", ".mdx", ".html", ".htm", ".txt", ".rst")
 _FOLDER_PAGES = ("readme", "index", "_index")
 _HEADING_LINK = re.compile(r"\]\([^()]*\)")
+_OTHER_SCHEME = re.compile(r"(?i)[a-z][a-z\d+.-]*:\S")
+"""The start of an address that is no path, such as "mailto:"."""
+_NOTION_ID = re.compile(r"(?:\A|[ /-])([0-9a-f]{32})\Z")
+_CONFLUENCE_FILE_ID = re.compile(r"(?:\A|[_/])(\d{5,})\.html\Z")
+_CONFLUENCE_URL_ID = re.compile(r"(?:/pages/|[?&]pageId=)(\d{5,})(?!\w)")
 
 
 class Match(IntEnum):
     """How a link fits a document, the best first."""
 
     PATH, PAGE, FOLDER = auto(), auto(), auto()
+    PAGE_ID, SITE_PATH, ROOT_PATH = auto(), auto(), auto()
     PATH_END, FILE_NAME, TITLE = auto(), auto(), auto()
 
 
@@ -58,6 +64,22 @@ class Address:
         folder, name = posixpath.split(self.page)
         return folder if name in _FOLDER_PAGES else self.page
 
+    @property
+    def page_id(self) -> str:
+        """The ID that Notion or Confluence has in both the URL of a page and the name of its exported file, if any."""
+        is_notion = not self.host or "notion." in self.host
+        notion = _NOTION_ID.search(self.page) if is_notion else None
+        if self.host:
+            match = notion or _CONFLUENCE_URL_ID.search(f"/{self.path}?{self.query}")
+        else:
+            match = notion or _CONFLUENCE_FILE_ID.search(self.path)
+        return match[1] if match else ""
+
+    @property
+    def keys(self) -> set[str]:
+        """Short forms, one of which each other address of the same page has too."""
+        return {fold_anchor(posixpath.basename(self.folder)), *filter(None, [self.page_id])}
+
 
 @dataclass(frozen=True, slots=True)
 class DocumentNames:
@@ -70,18 +92,20 @@ class DocumentNames:
     @property
     def keys(self) -> set[str]:
         """Short forms, one of which each link to the document has too."""
-        return {fold_anchor(self.title), *(fold_anchor(posixpath.basename(each.folder)) for each in self.addresses)}
+        return {fold_anchor(self.title), *(key for address in self.addresses for key in address.keys)}
 
 
 @dataclass(frozen=True, slots=True)
 class Destination:
-    """Where a link leads. `name` is its target without the fragment, and empty within its own document."""
+    """Where a link leads. `name` is its target without the fragment, and empty within its own document.
+    `site_addresses` are where it leads on a built site, which makes a folder of each page."""
 
     name: str
     fragment: str
     addresses: Sequence[Address]
     is_wiki: bool
     collection: str | None
+    site_addresses: Sequence[Address] = ()
 
     @classmethod
     def create(cls, link: TextLink, source: DocumentNames) -> "Destination":
@@ -89,11 +113,19 @@ class Destination:
         name, fragment = name.strip(), _decode(fragment.rpartition("#")[2])
         escaped = name.replace("?", "%3F") if link.is_wiki else name
         addresses = [each.join(escaped) for each in source.addresses if name]
-        return cls(name, fragment, addresses, link.is_wiki, source.collection)
+
+        is_for_site = name.startswith("../") and not link.is_wiki and not name.lower().endswith(_PAGE_SUFFIXES)
+        folders = (Address(each.host, f"{each.folder}/") for each in source.addresses if is_for_site)
+        return cls(name, fragment, addresses, link.is_wiki, source.collection, [each.join(name) for each in folders])
+
+    @property
+    def is_local(self) -> bool:
+        """Whether it is a path or the name of a page, and no URL."""
+        return not (_SCHEME.match(self.name) or (_OTHER_SCHEME.match(self.name) and not self.is_wiki))
 
     @property
     def keys(self) -> set[str]:
-        names = {fold_anchor(posixpath.basename(each.folder)) for each in self.addresses}
+        names = {key for address in (*self.addresses, *self.site_addresses) for key in address.keys}
         return names | {fold_anchor(_decode(self.name))} if names else names
 
     def match(self, document: DocumentNames) -> Match | None:
@@ -115,13 +147,23 @@ class Destination:
                 yield Match.PAGE
             elif own.folder == address.folder:
                 yield Match.FOLDER
+        page_id = "" if address.host else address.page_id
+        if page_id and any(own.page_id == page_id for own in self.addresses):
+            yield Match.PAGE_ID
+        if any((own.host, own.folder) == (address.host, address.folder) for own in self.site_addresses):
+            yield Match.SITE_PATH
+
         written = Address("", _normalize(_decode(self.name.partition("?")[0]))).folder
         if is_url or not (written and address.folder):
             return
         # A wiki finds a page in any folder, and the root of a site is rarely that of the imported files.
         is_rooted, own_path, other_path = self.name.startswith("/"), f"/{written}", f"/{address.folder}"
-        if (self.is_wiki or (is_rooted and not address.host)) and other_path.endswith(own_path):
-            yield Match.PATH_END
+        # Obsidian does so for Markdown links too, unless they say that they are relative.
+        is_relative = self.name.startswith(("./", "../"))
+        if (self.is_wiki or not (is_relative or address.host)) and other_path.endswith(own_path):
+            yield Match.ROOT_PATH if other_path == own_path else Match.PATH_END
+        elif self.is_wiki and other_path.replace("-", " ").endswith(own_path):
+            yield Match.FILE_NAME  # GitHub's wiki has hyphens for spaces.
         # A file that was put alone has only its name as its source.
         is_alone = document.collection is None and "/" not in address.path
         if (is_rooted or is_alone) and not address.host and own_path.endswith(other_path):

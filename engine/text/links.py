@@ -20,12 +20,19 @@ _NO_LINKS = re.compile(
 """Escaped marks, code and comments."""
 _LABEL = r"[^\[\]]{1,500}+"
 _TARGET = r"<[^<>\n]{1,2000}+>|(?:[^\s()]|\([^\s()]{0,200}+\)){1,2000}+"
+_TITLE = r"[\"'][^\n]{0,300}?[\"']|\([^()\n]{0,300}+\)"
 _DEFINITION = re.compile(rf"(?m)^[ \t>]{{0,12}}\[(?!\^)({_LABEL})\]:[ \t]*\n?[ \t]*({_TARGET})[ \t]*(?:[\"'(].*)?$")
 _LINK = re.compile(
-    r"\[\[(?P<page>[^\[\]|\n]{1,500}+)(?:\|[^\[\]\n]{0,500}+)?\]\]"
+    r"!?\[\[(?P<page>[^\[\]|\n]{1,500}+)(?:\|[^\[\]\n]{0,500}+)?\]\]"
     rf"|(?P<image>!?)\[(?P<text>(?:[^\[\]]|\[{_LABEL}\]){{0,500}}+)\]"
-    rf"(?:\(\s*(?P<target>{_TARGET})(?:\s+[\"'][^\n]{{0,300}}?[\"'])?\s*\)|\[(?P<label>{_LABEL})?\])?"
+    rf"(?:\(\s*(?P<target>{_TARGET})(?:\s+(?:{_TITLE}))?\s*\)|\[(?P<label>{_LABEL})?\])?"
     r"|(?i:<a\s[^<>]{0,500}?href=[\"'](?P<address>[^\"'<>]{1,2000}+)[\"'][^<>]{0,500}+>(?:[^<]{0,500}+</a>)?)"
+)
+_NOTION_RELATION = re.compile(r"(?<![^\s(])(?:[^\s()]|\([^\s()]{0,200}+\)){1,2000}?%20[0-9a-f]{32}\.md")
+"""Notion exports a relation as the bare path of its page."""
+_FILE_SUFFIX = re.compile(r"\.[a-z][a-z\d]{1,9}\Z")
+_WIKI_PARTS = re.compile(
+    r"(?P<brackets>!?\[\[)?(?:[^#|/]*+/)*+(?P<page>[^#|]*?)(?:\.md)?(?:#[^|]*?)?(?:\|(?P<words>.*?))?(?:\]\])?"
 )
 
 
@@ -44,7 +51,7 @@ def find_links(text: str, look_up: Callable[[str], str | None]) -> Iterator[Text
     >>> [each.target for each in find_links("See [this](a.md#top), [[Page|that]] and [more].", {"more": "b.md"}.get)]
     ['a.md#top', 'Page', 'b.md']
     """
-    if "[" not in text and "://" not in text and "<" not in text:
+    if "[" not in text and "://" not in text and "<" not in text and "%20" not in text:
         return
     prose = _DEFINITION.sub(_blank, _NO_LINKS.sub(_blank, text))
     for match in _LINK.finditer(prose):
@@ -56,8 +63,33 @@ def find_links(text: str, look_up: Callable[[str], str | None]) -> Iterator[Text
             target = look_up(_fold_label(text[slice(*match.span("label" if match["label"] else "text"))]))
         if target and not match["image"]:
             yield TextLink(target, *match.span(), is_wiki=bool(match["page"]))
-    for start, url in find_urls(_LINK.sub(lambda match: " " * len(match[0]), prose).replace("\0", " ")):
+
+    rest = _LINK.sub(lambda match: " " * len(match[0]), prose).replace("\0", " ")
+    for start, url in find_urls(rest):
         yield TextLink(url, start, start + len(url))
+    for match in _NOTION_RELATION.finditer(rest) if "%20" in rest else ():
+        yield TextLink(match[0], *match.span())
+
+
+def blank_link_syntax(text: str, removed_links: Iterable[TextLink]) -> str:
+    """Return a text with spaces in place of all but the words of its wiki links. Of a link without words of its own,
+    the name of the page stays, and of an embedded file nothing. `removed_links` are those of which the text has no
+    brackets. Nothing moves.
+
+    >>> blank_link_syntax("See ![[tools/Tide Gauge#Power]].", ())
+    'See          Tide Gauge        .'
+    """
+    written_links = find_links(text, lambda _: None) if "[[" in text else ()
+    for link in (each for each in (*removed_links, *written_links) if each.is_wiki):
+        written = text[link.start : link.end]
+        parts = _WIKI_PARTS.fullmatch(written)
+        # Of "[[a|b/c]]", a reader has left only words, which are no path.
+        if parts and (parts["brackets"] or written.strip() == link.target):
+            start, end = parts.span("words" if parts["words"] else "page")
+            is_file = written.startswith("!") and _FILE_SUFFIX.search(parts["page"])
+            words = ("" if is_file else written[start:end]).rjust(end).ljust(len(written))
+            text = text[: link.start] + words + text[link.end :]
+    return text
 
 
 def move_link(link: TextLink, old_text: str, new_text: str) -> Iterator[TextLink]:

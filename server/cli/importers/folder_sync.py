@@ -13,6 +13,7 @@ from server.cli.consolidation import show_consolidation
 from server.cli.importers.input_files import print_refused_line, print_skipped
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import OutputFormat, create_progress_bar, print_note, print_rows
+from server.documents.sync.broken_links import FileLink, list_broken_links
 from server.documents.sync.plan import SyncPlan, plan_sync
 from server.documents.sync.stored_documents import (
     REMOVED_QUERY,
@@ -32,6 +33,8 @@ from server.importers.stored_items import find_by_keys, find_principal
 SYNC_COLUMNS = ("folder", *get_args(Outcome))
 QUOTED_ANSWERS = 20
 """Outdated answers that are printed with their texts. The result in JSON has the IDs of all."""
+PRINTED_LINKS = 20
+"""Broken links that are printed. The result in JSON has all."""
 
 ANSWER_QUERY = "query ($id: ID!) { item(id: $id) { ... on AgentAnswer { question content } } }"
 
@@ -62,6 +65,7 @@ class FolderSync:
         except RefusedInputError as error:
             exit_with_problems(error.problems)
         writer = await self._apply(client, plan, target)
+        links = None if self.is_dry_run else await self._check_links(client, plan, target)
         waits = client.is_in_process and writer.position > 0 if self.waits is None else self.waits
         if waits and not self.is_dry_run:
             refusal = await show_consolidation(client.execute, wait_for_memories(client, writer.position))
@@ -69,7 +73,23 @@ class FolderSync:
                 exit_with_problems(refusal.problems)
         row = {"folder": decode_path(self.folder), **{name: writer.counts[name] for name in get_args(Outcome)}}
         sections = {name: writer.counts[name] for name in SECTION_COUNTS}
-        return {**row, **sections, "outdatedAnswerIds": sorted(writer.outdated_answer_ids)}
+        return {**row, **sections, "outdatedAnswerIds": sorted(writer.outdated_answer_ids), "brokenLinks": links}
+
+    async def _check_links(self, client: Client, plan: SyncPlan, target: SyncTarget) -> list[dict[str, Any]] | None:
+        """Print the links that lead nowhere, and return them for the result; None if they couldn't be checked."""
+        filters = {"collection": target.collection, "domain": target.domain}
+        owner = target.owner or (None if target.domain == "ORGANIZATION" else await find_principal(client))
+        if isinstance(owner, str):
+            filters["owner"] = owner
+
+        try:
+            links = await list_broken_links(client, self.folder, plan.paths, **filters)
+        except ImportAbortedError as error:  # The files are synced all the same.
+            print_note(f"the links were not checked: {error.refusal.problems[0].message}")
+            return None
+
+        _print_broken_links(links)
+        return [{"file": link.file, "target": link.target, "isAmbiguous": link.is_ambiguous} for link in links]
 
     async def _plan(self, client: Client) -> tuple[SyncPlan, SyncTarget]:
         collection = self.collection or decode_path(self.folder.resolve())
@@ -145,6 +165,16 @@ def sync_folders(connection: ConnectionOptions, syncs: Sequence[FolderSync], out
 
 def _print_notice(path: str, text: str) -> None:
     print_note(f"{path}: {text}")
+
+
+def _print_broken_links(links: Sequence[FileLink]) -> None:
+    if links:
+        print_note(f"links that lead nowhere: {len(links):,}")
+    for link in links[:PRINTED_LINKS]:
+        target = " ".join(link.target.split())[:TEXT_CHARACTERS]
+        print_note(f"  {link.file} → {target}{' (it fits several documents)' if link.is_ambiguous else ''}")
+    if len(links) > PRINTED_LINKS:
+        print_note(f"  and {len(links) - PRINTED_LINKS:,} more, which --format json lists")
 
 
 def _print_namesakes(documents: Sequence[StoredDocument]) -> None:

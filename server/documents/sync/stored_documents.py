@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from memql.errors import Reason, Refusal, conflict
 from server.graphql_calls import GraphQLClient
@@ -13,6 +14,7 @@ from server.importers.recorder import ImportAbortedError
 PAGE_SIZE = 1_000
 """Documents in one response, if the server allows as many."""
 DIGEST_PREFIX = "sync-sha256:"
+_SIZE_CODES = ("LIMIT_EXCEEDED", "COST_EXCEEDED")
 
 DOCUMENTS_QUERY = """
     query ($owner: String, $domain: Domain, $first: Int, $after: String) {
@@ -52,18 +54,23 @@ async def list_documents(
     client: GraphQLClient, query: str = DOCUMENTS_QUERY, /, **filters: str
 ) -> list[StoredDocument]:
     """Return all documents with this `owner` or `domain`. Raise `ImportAbortedError`."""
-    documents: list[StoredDocument] = []
+    return [StoredDocument(**node) for node in await read_nodes(client, query, **filters)]
+
+
+async def read_nodes(client: GraphQLClient, query: str, /, **filters: str) -> list[dict[str, Any]]:
+    """Return the nodes of all pages of a query for documents. Raise `ImportAbortedError`."""
+    documents: list[dict[str, Any]] = []
     size, cursor = PAGE_SIZE, None
     while True:
         response = await client.execute(query, first=size, after=cursor, **filters)
         if not isinstance(response, Refusal):
-            documents += (StoredDocument(**node) for node in response["documents"]["nodes"])
+            documents += response["documents"]["nodes"]
             if not response["documents"]["pageInfo"]["hasNextPage"]:
                 return documents
             cursor = response["documents"]["pageInfo"]["endCursor"]
         elif response.reason is Reason.NOT_FOUND:  # The first write may create the tenant.
             return []
-        elif size > 1 and (response.reason is Reason.LIMIT or response.problems[0].code == "LIMIT_EXCEEDED"):
+        elif size > 1 and (response.reason is Reason.LIMIT or response.problems[0].code in _SIZE_CODES):
             size //= 10
         else:
             raise ImportAbortedError(response)

@@ -148,4 +148,6 @@ def _to_input(document: Document) -> dict[str, Any]:
 def _to_section_input(section: Section) -> dict[str, Any]:
     links = [{"target": it.target, "start": it.start, "end": it.end, "isWiki": it.is_wiki} for it in section.links]
     fields = {"text": section.text, "headings": section.headings, "page": section.page}
-    return fields | {"links": links} if links else fields
+    # A server of an earlier release takes the sections that need neither.
+    additions = {"links": links, "headingMarkup": section.heading_markup}
+    return fields | {name: value for name, value in additions.items() if value}

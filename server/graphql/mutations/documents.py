@@ -69,6 +69,9 @@ class DocumentSectionInput:
     headings: list[str] | None = optional_field("The headings above it, from the outermost.")
     page: int | None = optional_field("The page on which it begins.")
     links: list[DocumentLinkInput] | None = optional_field("Its links, besides those that `text` has in Markdown.")
+    heading_markup: list[str] | None = optional_field(
+        "The headings that begin above it and have an ID or links, as written: `Visit of [[Ada]] {#visit}`."
+    )
 
 
 @strawberry.input(
@@ -234,7 +237,13 @@ def _create_command(input_: PutDocumentInput, tenant: Tenant, limits: ImportLimi
 def _create_section(section: Any) -> SectionInput:
     """Convert a section of the input, or one that was read from a file."""
     links = tuple(TextLink(each.target, each.start, each.end, each.is_wiki) for each in section.links or ())
-    return SectionInput(text=section.text, headings=tuple(section.headings or ()), page=section.page, links=links)
+    return SectionInput(
+        text=section.text,
+        headings=tuple(section.headings or ()),
+        page=section.page,
+        links=links,
+        heading_markup=tuple(section.heading_markup or ()),
+    )
 
 
 def _read_bytes(input_: PutDocumentInput) -> tuple[str, bytes]:

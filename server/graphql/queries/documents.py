@@ -5,6 +5,7 @@ from typing import Annotated, Any
 import strawberry
 
 from engine.database.read.documents import read_documents
+from engine.memory.lifecycle.documents.links import LinkChecker
 from engine.model.documents import read_document_details
 from engine.model.state import ItemState
 from engine.runtime.refusals import unwrap
@@ -54,7 +55,8 @@ async def list_documents(
             has_next_page=len(cursors) < len(remaining), has_previous_page=len(remaining) < len(streams),
             start_cursor=min(cursors, default=None), end_cursor=max(cursors, default=None),
         )  # fmt: skip
-        nodes = [create_document(view, streams[cursor], fields) for cursor in cursors]
+        checker = LinkChecker(view)
+        nodes = [create_document(view, streams[cursor], fields, checker) for cursor in cursors]
         return DocumentPage(nodes=nodes, total_count=len(streams), page_info=page_info)
 
     return await info.context.read(read_page, read_options(info.context, as_of, None, at_least, False))

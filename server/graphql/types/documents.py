@@ -8,6 +8,7 @@ from strawberry.scalars import JSON
 
 from engine.database.read.documents import read_sections
 from engine.database.read.read_view import ReadView
+from engine.memory.lifecycle.documents.links import LinkChecker
 from engine.model.documents import DOCUMENT_KEY, read_body, read_document_details, read_headings, read_metadata
 from engine.model.state import ItemState
 from memql.types.values import to_json
@@ -24,6 +25,12 @@ class DocumentSection:
     text: str = field("The text, without the headings.")
     headings: list[str] = field("The headings above it, from the outermost.")
     page: int | None = field("The page on which it begins; null if the file has no pages.")
+
+
+@strawberry.type(description="A link of a document that leads to no other document.")
+class BrokenLink:
+    target: str = field("The path or the name of a page, as it is written, without its `#fragment`.")
+    is_ambiguous: bool = field("Whether it fits several documents equally well, instead of none.")
 
 
 @strawberry.type(description="A text with a key and versions. It is a stream, and each section is a memory.")
@@ -43,6 +50,10 @@ class Document:
     sections: list[DocumentSection] = strawberry.field(
         description="Its sections in their order, without forgotten ones.", directives=[Cost(weight=100)]
     )
+    broken_links: list[BrokenLink] = strawberry.field(
+        description="Its links that fit none of the documents that you may see, or several. URLs aren't checked.",
+        directives=[Cost(weight=50, assumed_size=1)],
+    )
 
 
 @strawberry.type(description="A page of documents.")
@@ -52,9 +63,14 @@ class DocumentPage:
     page_info: PageInfo = field("The cursors of the page.")
 
 
-def create_document(view: ReadView, stream: ItemState, fields: Sequence[RequestedField]) -> Document:
+def create_document(
+    view: ReadView, stream: ItemState, fields: Sequence[RequestedField], checker: LinkChecker | None = None
+) -> Document:
+    """Return a document with the requested fields. Those of a page share their `checker`, which reads all names."""
     details = read_document_details(stream)
     memories = read_sections(view, stream) if any(each.name == "sections" for each in fields) else []
+    wants_links = any(each.name == "brokenLinks" for each in fields)
+    links = (checker or LinkChecker(view)).find_broken_links(stream) if wants_links else []
     texts = {name: str(details[name]) if name in details else None for name in ("source", "collection", "digest")}
     metadata: Any = to_json({name: value for name, value in read_metadata(stream).items() if name != DOCUMENT_KEY})
     return Document(
@@ -68,6 +84,7 @@ def create_document(view: ReadView, stream: ItemState, fields: Sequence[Requeste
         updated_at=Timestamp(stream.recorded_at),
         section_count=int(str(details["sections"])),
         sections=[_create_section(memory) for memory in memories],
+        broken_links=[BrokenLink(target=link.target, is_ambiguous=link.is_ambiguous) for link in links],
         **texts,
     )
 

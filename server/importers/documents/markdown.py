@@ -22,24 +22,28 @@ _PLACEHOLDER = re.compile(r"(?i)\{\{ ?(?:date|time|title)(?:[:+-][^{}\n]{0,80})?
 _TEMPLATE_FOLDER = re.compile(r"(?i)(?:^|/)[\W\d_]*templates?(?:/|$)")
 _DAY_IN_NAME = re.compile(r"\d{4}-\d\d-\d\d")
 _TIME_PROPERTIES = ("date", "created", "created_at")
+_PROPERTIES_HEADING = "Properties"
 
 
 @dataclass(frozen=True, slots=True)
 class Note:
     """A text and what its front matter says. `text` has empty lines in the place of the front matter, and `errors` say
-    why that could not be read. A template is a form for new notes, with placeholders such as `{{date}}`."""
+    why that could not be read. A template is a form for new notes, with placeholders such as `{{date}}`.
+    `properties` lacks those that gave the title, the author and the time, and `front_matter` only the title."""
 
     text: str
     title: str
     author: str
     time: str | None
     properties: Mapping[str, Any]
+    front_matter: Mapping[str, Any]
     notices: Sequence[Notice]
     errors: Sequence[RefusedLine]
     is_template: bool
 
     def describe_properties(self, title: str) -> str:
-        """Return the text of a note that has only properties, as those about a book or a person often do."""
+        """Return the text of a note that has only properties, as those about a book or a person often do. Keys of
+        imported notes are made from it, so its form must stay."""
         return "\n".join([title, *_describe_properties(self.properties)]) if self.properties else ""
 
 
@@ -48,11 +52,18 @@ def read_markdown(source: Source, options: ReadOptions) -> Document:
     note = parse_note(source, options)
     if note.is_template:
         return Document(source.path.stem, [], notices=[Notice("it is a template for notes, and was left out")])
-    sections = split_sections(note.text) or split_sections(note.describe_properties(note.title or source.path.stem))
-    sections = [_take_wiki_links(section) for section in sections]
+
+    body = split_sections(note.text)
+    description = "" if body else note.describe_properties(note.title or source.path.stem)
+    sections = [_take_wiki_links(section) for section in body or split_sections(description)]
     top_headings = {section.headings[0] for section in sections if section.headings}
     has_title = len(top_headings) == 1 and re.search(r"(?m)^(?:# |=+$)", note.text)
     title = note.title or (top_headings.pop() if has_title else source.path.stem)
+
+    # They come last, since the first section stands for the document in a second hop.
+    if sections:
+        sections += map(_take_wiki_links, _split_properties(note.front_matter, description))
+
     time = note.time
     if time and (moment := datetime.fromisoformat(time)).tzinfo is None:
         time = moment.replace(tzinfo=options.zone or UTC).isoformat()
@@ -79,8 +90,32 @@ def parse_note(source: Source, options: ReadOptions) -> Note:
         if parsed is not None:
             properties = {name: value for name, value in parsed.items() if value}
             text = "\n" * match[0].count("\n") + text[match.end() :]
-    title, author = _take_text(properties, "title"), _take_text(properties, "author")
-    return Note(text, title, author, _take_time(properties, source, options), properties, notices, errors, is_template)
+
+    title = _take_text(properties, "title")
+    front_matter = dict(properties)
+    author = _take_text(properties, "author")
+    time = _take_time(properties, source, options)
+    return Note(text, title, author, time, properties, front_matter, notices, errors, is_template)
+
+
+def _split_properties(properties: Mapping[str, Any], description: str) -> list[Section]:
+    """Return the sections that list properties, without the lines that a `description` has already."""
+    lines = (" ".join(f"{name}: {_format_value(value)}".split()) for name, value in properties.items())
+    described = set(description.split("\n"))
+    items = "\n".join(f"- {line}" for line in lines if line not in described)
+    return [replace(section, headings=(_PROPERTIES_HEADING,)) for section in split_sections(items)]
+
+
+def _format_value(value: Any) -> str:
+    match value:
+        case [[str(page)]]:  # YAML reads a link without quotation marks as a list in a list.
+            return f"[[{page}]]"
+        case list():
+            return ", ".join(map(_format_value, value))
+        case dict():
+            entries = (f"{name}: {_format_value(each)}" for name, each in value.items())
+            return f"({', '.join(entries)})"
+    return str(value)
 
 
 def _take_wiki_links(section: Section) -> Section:
@@ -142,4 +177,4 @@ def _take_time(properties: dict[str, Any], source: Source, options: ReadOptions)
 
 def _describe_properties(properties: Mapping[str, Any]) -> Iterator[str]:
     for name, value in properties.items():
-        yield remove_links(f"{name}: {', '.join(map(str, value)) if isinstance(value, list) else value}")
+        yield f"{name}: {', '.join(map(str, value)) if isinstance(value, list) else value}"

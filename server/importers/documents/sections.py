@@ -1,6 +1,7 @@
 """Split Markdown into sections of about one block each, so that editing a paragraph changes only its own section."""
 
 import re
+from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate, pairwise
@@ -24,6 +25,7 @@ _LISTS = ("bullet_list_open", "ordered_list_open")
 _STRUCTURES = (*_LISTS, "table_open", "fence", "code_block")
 _LIST_MARKER = re.compile(r"\s*(?:[-+*]|\d+[.)])(?:[ \t]{1,4}|$)")
 _HEADING_ID = re.compile(r"\{ ?#[\w.-]+ ?\}$")
+_HEADING_MARKUP = re.compile(rf"{_HEADING_ID.pattern}|\[\[|\][(\[]|<a\s")
 _BREAKS = (re.compile(r"(?s).*(?:[.!?]\s|[。！？])"), re.compile(r"(?s).*\n"), re.compile(r"(?s).*\s"))
 
 _Part = tuple[int, str]
@@ -33,13 +35,15 @@ _Part = tuple[int, str]
 @dataclass(frozen=True, slots=True)
 class Section:
     """A block of a document, or a part of a long one. `headings` are those above it, outermost first. `page` and `line`
-    are where it begins, from 1. Of its `links`, the text has only the words."""
+    are where it begins, from 1. Of its `links`, the text has only the words. `heading_markup` has the headings
+    that begin above it and have an ID or links, as they are written."""
 
     text: str
     headings: tuple[str, ...]
     page: int | None
     line: int
     links: tuple[TextLink, ...] = ()
+    heading_markup: tuple[str, ...] = ()
 
 
 @dataclass(slots=True)
@@ -62,8 +66,9 @@ class _OuterTokens(list[Token]):
 def split_sections(markdown: str) -> list[Section]:
     r"""Return the sections of a text. A form feed ends a page; a text without any has no pages.
 
-    >>> split_sections("# Returns\n\nTo return it:\n\n1. Pack it.\n2. Send it.")
-    [Section(text='To return it:\n\n1. Pack it.\n2. Send it.', headings=('Returns',), page=None, line=3, links=())]
+    >>> (section,) = split_sections("# Returns\n\nTo return it:\n\n1. Pack it.\n2. Send it.")
+    >>> section.text, section.headings, section.line
+    ('To return it:\n\n1. Pack it.\n2. Send it.', ('Returns',), 3)
     """
     lines = re.split(r"\r\n?|\n", markdown.removeprefix("\ufeff"))
     pages: list[int] = []
@@ -73,12 +78,22 @@ def split_sections(markdown: str) -> list[Section]:
             page + len(line) - len(line.lstrip(PAGE_END)) for page, line in zip(previous_pages, lines, strict=False)
         ]
         lines = [line.strip(PAGE_END).replace(PAGE_END, " ") for line in lines]
-    return [
-        Section(text.rstrip(), headings, pages[index] if pages else None, index + 1)
-        for headings, parts in _split_at_headings(lines)
-        for index, text in parts
-        if text.strip()
-    ]
+
+    blocks = _parse_blocks(lines)
+    marked_headings = deque(each for each in blocks if _is_heading(each) and _HEADING_MARKUP.search(each.content))
+    sections = []
+    for headings, parts in _split_at_headings(blocks, lines):
+        for index, text in (part for part in parts if part[1].strip()):
+            markup = []
+            while marked_headings and marked_headings[0].start <= index:
+                markup.append(marked_headings.popleft().content)
+            page = pages[index] if pages else None
+            sections.append(Section(text.rstrip(), headings, page, index + 1, heading_markup=tuple(markup)))
+    return sections
+
+
+def _is_heading(block: _Block) -> bool:
+    return block.token.type == "heading_open" and len(block.content) <= MAX_HEADING_CHARACTERS
 
 
 def _parse_blocks(lines: Sequence[str]) -> list[_Block]:
@@ -94,12 +109,14 @@ def _parse_blocks(lines: Sequence[str]) -> list[_Block]:
     return [block for block in blocks if block.token.type != "hr"]
 
 
-def _split_at_headings(lines: Sequence[str]) -> Iterator[tuple[tuple[str, ...], Iterable[_Part]]]:
+def _split_at_headings(
+    blocks: Sequence[_Block], lines: Sequence[str]
+) -> Iterator[tuple[tuple[str, ...], Iterable[_Part]]]:
     """Yield the parts below each heading. A heading with nothing below it is a part itself."""
     path: list[tuple[str, _Part]] = []
     body: list[_Block] = []
-    for block in [*_parse_blocks(lines), None]:
-        if block and (block.token.type != "heading_open" or len(block.content) > MAX_HEADING_CHARACTERS):
+    for block in [*blocks, None]:
+        if block and not _is_heading(block):
             body.append(block)
             continue
         title = " ".join(_HEADING_ID.sub("", block.content).split()) if block else ""

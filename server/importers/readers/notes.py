@@ -39,7 +39,8 @@ def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
     is_diary = bool(note.author or _DAY.fullmatch(source.path.stem))  # Its "I" is somebody.
     paragraphs = list(_split_paragraphs(note.text))
     if not paragraphs and (text := note.describe_properties(title)):
-        paragraphs = [(Section(text, (), None, 1), text)]
+        words, links = take_links(mark_links(text), is_wiki=True)
+        paragraphs = [(Section(words, (), None, 1, links), words)]
     if not paragraphs:
         yield Skipped("empty notes")
     for paragraph, key_text in paragraphs:

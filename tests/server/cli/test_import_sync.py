@@ -7,6 +7,7 @@ import signal
 import pytest
 
 import memql as client
+from server.cli.importers.folder_sync import PRINTED_LINKS
 from server.cli.options import ExitCode
 from tests.harness.clients.command_line import counts, start_command
 from tests.harness.clients.command_line import memql as memql_fixture
@@ -155,3 +156,31 @@ def test_killed_sync_leaves_whole_versions_and_the_next_completes_it(memql):
     done = sum(version == "new" for *_, version in sections) // 2
     assert sync(memql, folder) == {"unchanged": done, "changed": 40 - done, "removed": 1}
     assert list_texts(memql) == sorted(f"{n} {part} new" for n in range(40) for part in ("first", "second"))
+
+
+@pytest.mark.slow
+def test_links_that_lead_nowhere_are_reported(memql):
+    many = " ".join(f"[[Page {number:02}]]" for number in range(PRINTED_LINKS))
+    files = {
+        "a.md": "[[b]] [c](lost%20too.md#top) [[setup]] ![[clip.mp4]] [d](../outside.txt) [[Gone\x07]]",
+        "b.md": many,
+        "media/clip.mp4": "\0",
+        "x/setup.md": "One.",
+        "y/setup.md": "Two.",
+        "../outside.txt": "Three.",
+    }
+    folder = write(memql, files)
+
+    lines = memql.run("import", "--sync", folder).stderr.splitlines()
+    report = lines[lines.index("links that lead nowhere: 23") :]
+    assert report[1].startswith("  a.md → Gone")
+    assert report[2:4] == ["  a.md → lost%20too.md", "  a.md → setup (it fits several documents)"]
+    assert report[PRINTED_LINKS + 1] == "  and 3 more, which --format json lists"
+    assert all(map(str.isprintable, lines))
+
+    write(memql, {"lost too.md": "Found."})
+    (row,) = memql.import_files("--sync", folder)
+    assert (len(row["brokenLinks"]), row["brokenLinks"][-1]) == (
+        22,
+        {"file": "b.md", "target": "Page 19", "isAmbiguous": False},
+    )

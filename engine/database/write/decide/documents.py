@@ -18,6 +18,7 @@ from engine.model.document_commands import DocumentCommand, PutDocument, RemoveD
 from engine.model.documents import (
     DOCUMENT_KEY,
     DOCUMENT_ROLE,
+    HEADING_MARKUP_KEY,
     LINKS_KEY,
     format_header,
     is_section,
@@ -259,6 +260,7 @@ class _SectionWriter:
             "page": section.page,
             "source": command.source,
             LINKS_KEY: format_links(section.links, section.text),
+            HEADING_MARKUP_KEY: list(section.heading_markup),
         }
         return {
             **self._metadata,

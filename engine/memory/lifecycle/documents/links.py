@@ -11,7 +11,7 @@ import numpy as np
 
 from engine.database.projections.columns.adjacency import Direction
 from engine.database.projections.columns.visibility import Numbers
-from engine.database.read.documents import read_sections
+from engine.database.read.documents import read_documents, read_sections
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import StepContext
 from engine.memory.lifecycle.documents.relations import plan_relations, write_commands
@@ -22,15 +22,16 @@ from engine.model.documents import (
     is_versioned,
     read_body,
     read_document_details,
-    read_headings,
+    read_heading_markup,
     read_metadata,
 )
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.runtime.turns import InTurns
+from engine.text.anchors import Anchors
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.link_index import LinkIndex
-from engine.text.link_targets import Address, Destination, DocumentNames, fold_anchor
+from engine.text.link_targets import Address, Destination, DocumentNames
 from engine.text.links import find_definitions, find_links, move_link, parse_links
 from memql.catalog.catalog import LINKED_STATE, LINKS_TO
 
@@ -75,10 +76,8 @@ class _Document:
         return find_definitions(map(read_body, self.sections))
 
     @cached_property
-    def anchors(self) -> dict[str, ItemState]:
-        """The first section below each heading."""
-        sections = reversed(self.sections)
-        return {fold_anchor(heading): each for each in sections for heading in read_headings(read_metadata(each))}
+    def anchors(self) -> Anchors:
+        return Anchors(self.names.title, self.sections)
 
     @cached_property
     def names(self) -> DocumentNames:
@@ -96,7 +95,18 @@ class _Document:
         offset = len(text) - len(body)
         links = [*find_links(body, self._look_up), *self._read_removed_links(memory, body)]
         for link in sorted(links, key=lambda each: each.start):
-            yield replace(link, start=link.start + offset, end=link.end + offset), Destination.create(link, self.names)
+            yield replace(link, start=link.start + offset, end=link.end + offset), self._locate(link, body)
+
+        header = text[:offset].rstrip()
+        for heading in read_heading_markup(read_metadata(memory)):
+            for link in find_links(heading, self._look_up):
+                yield _place_in_header(link, heading, header or body), self._locate(link, heading)
+
+    def _locate(self, link: TextLink, text: str) -> Destination:
+        # GitHub clones a wiki into such a folder. Its links have the words first, and the page last.
+        if link.is_wiki and (self.names.collection or "").endswith(".wiki"):
+            link = replace(link, target=_read_words(link, text))
+        return Destination.create(link, self.names)
 
     def _look_up(self, label: str) -> str | None:
         """Definitions may be in any section, so they are only read for a link that needs one."""
@@ -110,6 +120,50 @@ class _Document:
         content = str(event.properties.get("content") or "")
         for link in parse_links(read_metadata(memory if is_versioned(memory) else event).get(LINKS_KEY), content):
             yield from move_link(link, content, body)
+
+
+def _read_words(link: TextLink, text: str) -> str:
+    """Return a link as it is written, or of a wiki link what follows its bar."""
+    written = text[link.start : link.end]
+    return written.removeprefix("!").strip("[]").rpartition("|")[2] if link.is_wiki else written
+
+
+def _place_in_header(link: TextLink, heading: str, header: str) -> TextLink:
+    """Return a link of a heading at the place of its words in a header, or else as all of that."""
+    words = _read_words(link, heading)
+    start = header.rfind(words) if words else -1
+    return replace(link, start=start, end=start + len(words)) if start >= 0 else replace(link, start=0, end=len(header))
+
+
+@dataclass(frozen=True, slots=True)
+class BrokenLink:
+    """A link that fits no document, or several. `target` is as it is written, without its fragment."""
+
+    target: str
+    is_ambiguous: bool
+
+
+class LinkChecker:
+    """Finds the links that lead to none of the documents that a view shows. It needn't wait for consolidation."""
+
+    def __init__(self, view: ReadView) -> None:
+        self._view = view
+
+    def find_broken_links(self, stream: ItemState) -> list[BrokenLink]:
+        """Return each such link of a document once, in their order. A URL is none: it may lead anywhere."""
+        self._view.check_deadline()
+        document = _Document(self._view, stream)
+        destinations = (it for section in document.sections for _, it in document.find_links(section))
+        local = {each.name: each for each in destinations if each.name and each.is_local}
+        counts = {name: len(self._linker.find_best_documents(document, each)) for name, each in local.items()}
+        return [BrokenLink(name, is_ambiguous=count > 1) for name, count in counts.items() if count != 1]
+
+    @cached_property
+    def _linker(self) -> "_Linker":
+        index = LinkIndex()
+        for stream in read_documents(self._view):
+            index.add_document(stream.root, _Document(self._view, stream).names.keys)
+        return _Linker(self._view, index)
 
 
 class _Linker:
@@ -152,24 +206,24 @@ class _Linker:
 
     def _resolve(self, source: _Document, destination: Destination) -> ItemState | None:
         """Return the stream or the memory that a link means; None if there is none, or if several fit equally."""
-        document = self._choose_document(source, destination) if destination.name else source
-        if document is None:
+        documents = self.find_best_documents(source, destination) if destination.name else [source]
+        if len(documents) != 1:
             return None
-        anchor = fold_anchor(destination.fragment)
-        return document.anchors.get(anchor, document.stream) if anchor else document.stream
+        section = documents[0].anchors.find(destination.fragment) if destination.fragment else None
+        return section or documents[0].stream
 
-    def _choose_document(self, source: _Document, destination: Destination) -> _Document | None:
-        """Whoever reads the source must be able to read the target, so a shared document links to no private one."""
+    def find_best_documents(self, source: _Document, destination: Destination) -> list[_Document]:
+        """Return the documents that fit a link best. Whoever reads the source must be able to read the target, so a
+        shared document links to no private one."""
         own, column, ranked = source.stream, self._view.scope.columns.column, []
         for root in self._index.find_documents(destination.keys):
             has_domain = column("domain")[root] == column("domain")[own.root]
             is_own = has_domain and column("owner")[root] == column("owner")[own.root]
             document = self._find_document(root) if is_own or DOMAINS[column("domain")[root]] == ORGANIZATION else None
             if document and (match := destination.match(document.names)):
-                ranked.append(((match, not has_domain, document.names.collection != destination.collection), root))
-        ranked.sort()
-        is_clear = len(ranked) == 1 or (len(ranked) > 1 and ranked[0][0] < ranked[1][0])
-        return self._find_document(ranked[0][1]) if is_clear else None
+                ranked.append(((match, not has_domain, document.names.collection != destination.collection), document))
+        best = min((rank for rank, _ in ranked), default=None)
+        return [document for rank, document in ranked if rank == best]
 
     def _find_document(self, root: int) -> _Document | None:
         if root not in self._documents:

@@ -4,7 +4,7 @@ Only people and documents introduce names, and not in fiction. What an assistant
 exist, and a tool adds addresses and tickets.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from engine.memory.lifecycle.batch import Batch, StepContext
@@ -22,11 +22,11 @@ from engine.text.entity_patterns import (
     find_marked_names,
     sort_mentions,
 )
-from engine.text.event_text import read_content
+from engine.text.event_text import read_content, read_prose
 from engine.text.label_matching import blank_spans
 from engine.text.machine_text import blank_machine_text
 from engine.text.parse_tree import ParsedText, Sentence
-from engine.text.parsing.names import Name, find_names
+from engine.text.parsing.names import Name, find_names, find_section_category
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
 from engine.text.spellings import find_abbreviations
@@ -57,7 +57,7 @@ def _find_mentions(event: ItemState, message: AnnotatedText) -> list[EntityMenti
         return []
     sentences = message.annotation.sentences if message.annotation else ()
     fiction = ((each.start, each.end) for each in sentences if each.source is Attribution.FICTION)
-    prose = blank_machine_text(compose(remove_control_characters(blank_spans(read_content(event), fiction))))
+    prose = blank_machine_text(compose(remove_control_characters(blank_spans(read_prose(event), fiction))))
     marked_names, rest = find_marked_names(prose)
     names = find_capitalized_names(rest) if message.parse is None else _locate_names(event, message.parse, rest)
     mentions = sort_mentions([*marked_names, *names])
@@ -75,18 +75,30 @@ def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[E
     """Yield the names of a parsed text that are still in `rest`, the text without code and marked names."""
     text = blank_addresses(read_content(event)) if is_section(event) else None
     names = [
-        (name.text, name.category)
+        (name.text, name.category if text is None else find_section_category(sentence, name))
         for sentence in parsed.sentences
         for name in find_names(sentence)
         if text is None or not _is_common_word(sentence, name, text)
     ]
     for start, end in parsed.foreign:
-        paragraph = find_marked_names(compose(read_content(event)[start:end]))[1]
+        paragraph = find_marked_names(compose(read_prose(event)[start:end]))[1]
         names += [(mention.name, "thing") for mention in find_capitalized_names(paragraph)]
+    if text is not None:
+        names = _unify_categories(names)
+
     rest = rest.replace("’", "'")
     for name, category in dict.fromkeys(names):
         if (start := rest.find(compose(name))) >= 0:
             yield EntityMention(compose(name), category, start)
+
+
+def _unify_categories(names: Sequence[tuple[str, str]]) -> list[tuple[str, str]]:
+    """Give each name of a section its surest category. A firm acts like a person in most sentences."""
+    categories: dict[str, str] = {}
+    for name, category in names:
+        if categories.get(name, "thing") == "thing" or category == "organization":
+            categories[name] = category
+    return list(categories.items())
 
 
 def _is_common_word(sentence: Sentence, name: Name, text: str) -> bool:

@@ -42,6 +42,7 @@ def convert_web_page(data: bytes, encoding: str | None) -> Conversion:
         raise RefusedInputError(Problem("UNSUPPORTED_FORMAT", message, "", "export the chat as JSON"))
     title, has_scripts = page.title.get_text() if page.title else "", page.script is not None
     _restore_notion_blocks(page)
+    title = _remove_confluence_space(page) or title
     mains = page.find_all("main") or page.find_all(True, role="main")
     root = mains[0] if len(mains) == 1 and mains[0].get_text(strip=True) else page
     navigation = root.find_all(_is_navigation)
@@ -88,6 +89,20 @@ def _is_navigation(tag: Tag) -> bool:
     other_length = len(tag.get_text(strip=True)) - link_length
     # A chapter about navigation has that ID too.
     return other_length < link_length or bool(names & _NAVIGATION_NAMES and not tag.find(["p", *HEADINGS]))
+
+
+def _remove_confluence_space(page: Tag) -> str:
+    """Take the space out of the heading "Space : Page" of a page from Confluence. Return what remains, if any."""
+    heading = page.select_one("#title-heading #title-text")
+    if heading is None:
+        return ""
+
+    title = " ".join(heading.get_text().split())
+    # Both names may have a colon, so the first breadcrumb says where the space ends.
+    breadcrumb = page.select_one("#breadcrumbs a")
+    space = " ".join(breadcrumb.get_text().split()) if breadcrumb else title.partition(" : ")[0]
+    heading.string = name = title.removeprefix(f"{space} : ")
+    return name
 
 
 def _restore_notion_blocks(page: Tag) -> None:
