@@ -77,6 +77,10 @@ OUTSIDE_ENGINE = frozenset(
 ENGLISH = "engine.text.english"
 """The package with the words by which the engine reads English."""
 NO_ENGLISH_READING = (
+    # Markup, and the addresses of pages.
+    "engine.text.anchors._ID",
+    "engine.text.link_targets._CONFLUENCE_FILE_ID",
+    "engine.text.link_targets._CONFLUENCE_URL_ID",
     # Error messages of stores and APIs, and Cypher.
     "engine.database.backup.store_errors",
     "engine.openai_api.client",

@@ -7,14 +7,13 @@ import re
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.english import read_words
+from engine.text.english.grammar import ONLY_CONSONANTS
 
 IN_NAMES = read_words("words.abbreviations.in_names")
 OF_MONTHS_AND_STATES = read_words("words.abbreviations.of_months_and_states")
 
 _SHORT_WORD = re.compile(r"(?<![\w'’-])([A-Z][a-z]{1,5})\. \Z")
 _SHORT_WORD_CHARACTERS = 8
-_CONSONANTS = re.compile(r"(?!Hm|Mm)[B-DF-HJ-NP-TV-XZ][b-df-hj-np-tv-xz]+")
-"""No word, as "Sgt" and "Blvd". Somebody who hesitates writes "Hmm"."""
 _NUMBER = re.compile(r"\d++(?![.)] )")
 """It isn't that of an item in a list."""
 _MAX_LABEL_LETTERS = 3
@@ -33,7 +32,7 @@ def continues_sentence(text: str, start: int) -> bool:
         return False
 
     word = before[1]
-    is_in_name = word in IN_NAMES or _CONSONANTS.fullmatch(word) is not None
+    is_in_name = word in IN_NAMES or ONLY_CONSONANTS.fullmatch(word) is not None
     is_abbreviation = is_in_name or word in OF_MONTHS_AND_STATES
     if _NUMBER.match(text, start):
         return is_abbreviation or len(word) <= _MAX_LABEL_LETTERS

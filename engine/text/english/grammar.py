@@ -122,3 +122,5 @@ GERMAN = compile_lazily(
     r"\b(?:[Dd](?:er|as|em|es)|Die|die(?= [A-ZÄÖÜ])|eine?[mnrs]?|und|ist|sind|wird|nicht|für|mit|bei|zu[mr]?|auf"
     r"|[Ii]ch|[Ww]ir)\b"
 )
+ONLY_CONSONANTS = compile_lazily(r"(?!Hm|Mm)[B-DF-HJ-NP-TV-XZ][b-df-hj-np-tv-xz]+")
+"""An abbreviation such as "Sgt" or "Blvd". Somebody who hesitates writes "Hmm"."""
