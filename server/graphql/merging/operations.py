@@ -140,7 +140,7 @@ TABLE: Mapping[Rule, str] = {
         "Merges the pages, counts and aggregates of all journals. It reads only one if it is filtered by an owner, a "
         "private stream or the domain ORGANIZATION.",
     ): "items answers blockedSharers entities events facts goals grants insights memories proposals streams tasks",
-    Rule(pages.read_documents, "Merges all journals, unless it names an `owner` or the organization."): "documents",
+    Rule(pages.read_documents, "Merges all journals, unless it has an `id`, `owner` or the organization."): "documents",
     Rule(merges.read_nodes, "Looks in all journals."): "nodes",
     Rule(merges.list_users, "Merges the users of all partitions."): "users",
     Rule(merges.read_analytics, "Adds up all journals, and merges their rankings."): "analytics",

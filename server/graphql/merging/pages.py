@@ -138,7 +138,7 @@ def _merge_groups(field: RootField, parts: Sequence[ItemGroups]) -> ItemGroups:
 
 async def read_documents(field: RootField) -> Any:
     place = await find_place(field, list_references(field.arguments))
-    if place == HOME or field.read("owner"):
+    if place == HOME or field.read("owner") or field.read("id"):
         return await field.run_alone(place)
     pages: list[DocumentPage] = [each.value for each in await field.run_in_all()]
     documents = sorted(((f"{it.key} {it.id}", it) for page in pages for it in page.nodes), key=lambda pair: pair[0])

@@ -25,13 +25,14 @@ from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME
 from memql.errors import Reason, Refusal, invalid
 from server.config.import_limits import ImportLimits
+from server.graphql.connections.documents import create_document
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
 from server.graphql.journal_calls.answers import find_outdated
 from server.graphql.journal_calls.calls import JournalCalls
 from server.graphql.mutations.field import create_mutation
-from server.graphql.types.documents import Document, create_document
+from server.graphql.types.documents import Document
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.receipts import Receipt, receipt_fields
@@ -129,7 +130,7 @@ async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocu
         streams = builder.view.last_known_items([stream.root] if stream and not stream.erased else [])
         if streams and (missing := section_count - len(find_sections(builder.view, streams[0]))) > 0:
             notices.append(f"{missing:,} of {section_count:,} sections stay forgotten until their text changes")
-        return create_document(builder.view, streams[0], fields) if streams and selected else None
+        return create_document(builder, streams[0], fields) if streams and selected else None
 
     document = await context.read(read_document, ReadOptions(as_of=receipt.position)) if receipt.ids else None
     added = sum(isinstance(event, ItemRecorded) and event.kind == "Event" for event in events)

@@ -10,6 +10,7 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.query.answers.changes import find_changed_queries, list_query_answers
 from engine.database.read import lookup
 from engine.database.read.answers import find_outdated_answers, find_uses
+from engine.database.read.documents import find_all_roots
 from engine.database.read.read_view import ReadView
 from memql.catalog.catalog import ANSWER_KIND, is_lookalike
 from server.graphql.connections.listing import Listing, vector_stores
@@ -28,6 +29,12 @@ ReliedOn = Annotated[
     list[strawberry.ID] | None,
     strawberry.argument(description="Only answers that relied on one of these items, also on forgotten ones."),
 ]
+OfDocument = Annotated[
+    strawberry.ID | None,
+    strawberry.argument(
+        description="Only answers that relied on a section of any version of the document with this ID."
+    ),
+]
 InStream = Annotated[
     ItemReferenceInput | None, strawberry.argument(description="Only answers in this stream. Default: all.")
 ]
@@ -37,7 +44,7 @@ async def read_answers(
     info: ResolverInfo, outdated: Outdated = None, relied_on: ReliedOn = None, stream: InStream = None,
     where: Where = None, order_by: OrderBy = None,
     first: First = None, after: After = None, last: Last = None, before: Before = None,
-    as_of: AsOfArgument = None, at_least: AtLeast = None,
+    as_of: AsOfArgument = None, at_least: AtLeast = None, document: OfDocument = None,
 ) -> Any:  # fmt: skip
     paging, fields = parse_paging(first, last, after, before), requested_fields(info._raw_info)
     listing = Listing((ANSWER_KIND,), where, tuple(order_by or ()), paging, fields, part=info.context.merged_part)
@@ -46,6 +53,9 @@ async def read_answers(
         view = builder.view
         stream_root = lookup.find_stream(view, read_reference(stream, "stream"), "stream") if stream else 0
         roots = _select_answers(view, outdated, relied_on)
+        if document is not None:
+            uses = find_uses(view, find_all_roots(view, document))
+            roots = roots[np.isin(roots, uses.ends)]
         return replace(listing, roots=roots).page(builder, stream_root)
 
     options = read_options(info.context, as_of, None, at_least, False, paging.cursor)

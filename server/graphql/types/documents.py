@@ -1,21 +1,38 @@
 """The types of documents and their sections."""
 
-from collections.abc import Sequence
-from typing import Any
+from typing import Annotated, Any
 
 import strawberry
 from strawberry.scalars import JSON
 
-from engine.database.read.documents import read_sections
-from engine.database.read.read_view import ReadView
-from engine.model.documents import DOCUMENT_KEY, read_body, read_document_details, read_headings, read_metadata
-from engine.model.state import ItemState
-from memql.types.values import to_json
-from server.graphql.execution.selection import RequestedField
+from engine.database.read.document_versions import MAX_EDITS
+from server.graphql.execution.selection import Path, path_of
 from server.graphql.policy.cost import Cost
 from server.graphql.types.fields import field
+from server.graphql.types.nodes import Change
 from server.graphql.types.paging import PageInfo
 from server.graphql.types.scalars import Domain, Timestamp
+
+PART_SECTIONS = 200
+"""Sections of one part of a document: at most some 300 kB, which a browser renders at once."""
+DEFAULT_VERSIONS = 10
+MAX_VERSIONS = 50
+
+PartNumber = Annotated[int, strawberry.argument(description="Its number, from 1. Beyond the end, it is the last part.")]
+Containing = Annotated[
+    strawberry.ID | None,
+    strawberry.argument(description="ID of a section's memory or event. If it is current, its part is returned."),
+]
+FirstVersions = Annotated[int, strawberry.argument(description=f"Maximum number of versions; at most {MAX_VERSIONS}.")]
+AfterVersion = Annotated[str | None, strawberry.argument(description="Returns the versions after this cursor.")]
+
+
+@strawberry.type(description="A link from a section to a document or a section that you may see.")
+class DocumentLink:
+    start: int = field("Where it begins in the section's `text`, in code points from 0.")
+    end: int = field("Where it ends.")
+    document_id: strawberry.ID = field("ID of the document to which it leads.")
+    section_id: strawberry.ID | None = field("ID of the section to which it leads; null for the whole document.")
 
 
 @strawberry.type(description="A paragraph, list, table or block of code of a document.")
@@ -24,6 +41,53 @@ class DocumentSection:
     text: str = field("The text, without the headings.")
     headings: list[str] = field("The headings above it, from the outermost.")
     page: int | None = field("The page on which it begins; null if the file has no pages.")
+    links: list[DocumentLink] = strawberry.field(
+        description="Its relations `LINKS_TO`. Of several links to one target, only the first is listed.",
+        directives=[Cost(weight=1, assumed_size=2)],
+    )
+
+
+@strawberry.type(description="A heading of a document.")
+class DocumentHeading:
+    text: str = field("Its text.")
+    level: int = field("Its depth below the title, from 1.")
+    section_id: strawberry.ID = field("ID of the first section below it.")
+
+
+@strawberry.type(description=f"Up to {PART_SECTIONS} consecutive sections of a document.")
+class DocumentPart:
+    number: int = field("Its number, from 1.")
+    part_count: int = field("Number of the document's parts.")
+    sections: list[DocumentSection] = strawberry.field(
+        description="Its sections in their order.", directives=[Cost(weight=1, assumed_size=PART_SECTIONS)]
+    )
+    contained_id: strawberry.ID | None = field("ID of the section that `containing` means; null if there is none.")
+    link_definitions: JSON = field("The targets that lines such as `[guide]: setup.md` define in any part, by label.")
+
+
+@strawberry.type(description="A section that a version has added, removed or reworded.")
+class DocumentEdit:
+    before: DocumentSection | None = field("The removed section, or the one that `after` resembles; null if it is new.")
+    after: DocumentSection | None = field("The added section; null if one was only removed.")
+
+
+@strawberry.type(description="A version of a document, and how it differs from the one before.")
+class DocumentVersion:
+    version: int = field("Its number. An undo brings an earlier number back.")
+    title: str = field("The title that it had.")
+    change: Change = field("Who put it, and when.")
+    added_sections: int = field("Number of the new or changed sections.")
+    removed_sections: int = field("Number of the sections that were changed or left out.")
+    moved_sections: int = field("Number of the unchanged sections that got another place.")
+    edits: list[DocumentEdit] = field(f"Its first {MAX_EDITS} edits: added and reworded sections, then removed ones.")
+    has_more_edits: bool = field("Whether `edits` leaves some out.")
+
+
+@strawberry.type(description="A page of the versions of a document.")
+class DocumentVersionPage:
+    nodes: list[DocumentVersion] = field("The versions, newest first.")
+    total_count: int = field("Number of the versions on all pages.")
+    page_info: PageInfo = field("The cursors of the page.")
 
 
 @strawberry.type(description="A text with a key and versions. It is a stream, and each section is a memory.")
@@ -43,6 +107,24 @@ class Document:
     sections: list[DocumentSection] = strawberry.field(
         description="Its sections in their order, without forgotten ones.", directives=[Cost(weight=100)]
     )
+    outline: list[DocumentHeading] = strawberry.field(
+        description="Its headings in their order.", directives=[Cost(weight=100)]
+    )
+    loaded_fields: strawberry.Private[dict[Path, Any]]
+
+    @strawberry.field(description="One part of its sections, to read a long document.", directives=[Cost(weight=100)])
+    def part(self, info: strawberry.Info, number: PartNumber = 1, containing: Containing = None) -> DocumentPart:
+        part: DocumentPart = self.loaded_fields[path_of(info.path)]
+        return part
+
+    @strawberry.field(
+        description="Its versions up to this one, newest first.", directives=[Cost(weight=100, multipliers=["first"])]
+    )
+    def versions(
+        self, info: strawberry.Info, first: FirstVersions = DEFAULT_VERSIONS, after: AfterVersion = None
+    ) -> DocumentVersionPage:
+        versions: DocumentVersionPage = self.loaded_fields[path_of(info.path)]
+        return versions
 
 
 @strawberry.type(description="A page of documents.")
@@ -50,32 +132,3 @@ class DocumentPage:
     nodes: list[Document] = field("The documents, in the order of their keys.")
     total_count: int = field("Number of the documents on all pages.")
     page_info: PageInfo = field("The cursors of the page.")
-
-
-def create_document(view: ReadView, stream: ItemState, fields: Sequence[RequestedField]) -> Document:
-    details = read_document_details(stream)
-    memories = read_sections(view, stream) if any(each.name == "sections" for each in fields) else []
-    texts = {name: str(details[name]) if name in details else None for name in ("source", "collection", "digest")}
-    metadata: Any = to_json({name: value for name, value in read_metadata(stream).items() if name != DOCUMENT_KEY})
-    return Document(
-        id=strawberry.ID(stream.id),
-        key=str(stream.properties["external_key"]),
-        title=str(stream.properties.get("name", "")),
-        version=int(str(details["version"])),
-        owner=stream.owner,
-        domain=Domain(stream.domain),
-        metadata=metadata,
-        updated_at=Timestamp(stream.recorded_at),
-        section_count=int(str(details["sections"])),
-        sections=[_create_section(memory) for memory in memories],
-        **texts,
-    )
-
-
-def _create_section(memory: ItemState) -> DocumentSection:
-    metadata = read_metadata(memory)
-    page = metadata.get("page")
-    return DocumentSection(
-        id=strawberry.ID(memory.id), text=read_body(memory), headings=list(read_headings(metadata)),
-        page=page if isinstance(page, int) else None,
-    )  # fmt: skip

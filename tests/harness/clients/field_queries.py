@@ -236,7 +236,11 @@ QUERIES: Mapping[str, Sequence[str]] = {
     ],
     "documents": [
         f"{{ documents({arguments}) {{ totalCount pageInfo {{ hasNextPage }} nodes {{ id key title source collection "
-        "digest version owner domain metadata updatedAt sectionCount sections { id text headings page } } } }"
+        "digest version owner domain metadata updatedAt sectionCount sections { id text headings page } "
+        "outline { text level sectionId } part { number partCount containedId linkDefinitions "
+        "sections { id links { start end documentId sectionId } } } "
+        "versions { totalCount nodes { version title change { actor } addedSections removedSections movedSections "
+        "hasMoreEdits edits { before { id text } after { id text } } } } } } }"
         for arguments in ("first: 5", 'owner: "bob"', 'key: "manual"')
     ],
     "fact": item_queries("fact", "fact", "private-fact", "private-fact-of-all"),
