@@ -28,7 +28,7 @@ def test_document_is_put_replaced_and_removed(page: Page) -> None:
     page.get_by_role("option", name="The whole organization").click()
     save.click()
     expect(main).to_contain_text("returns.md · for the organization · version 1")
-    main.locator("summary").click()
+    main.get_by_role("link", name="Returns").click()
     expect(main).to_contain_text("PériodeWithin 30 days.")
     expect(main).to_contain_text("<img src=x onerror=alert(1)>")
 
@@ -40,6 +40,7 @@ def test_document_is_put_replaced_and_removed(page: Page) -> None:
     expect(main).not_to_contain_text("30 days")
     assert find_violations(page) == []
 
+    page.go_back()
     main.get_by_role("button", name="Remove").click()
     page.get_by_role("button", name="Remove").last.click()
     expect(main).to_contain_text("There are no documents.")

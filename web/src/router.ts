@@ -4,7 +4,7 @@ import { answersRoute, consequencesRoute } from "./pages/answers/route";
 import { askRoute } from "./pages/ask/route";
 import { auditRoute } from "./pages/audit/route";
 import { changesRoute } from "./pages/changes/route";
-import { documentsRoute } from "./pages/documents/route";
+import { documentRoute, documentsRoute } from "./pages/documents/route";
 import { graphRoute } from "./pages/graph/route";
 import { homeRoute } from "./pages/home/route";
 import { importRoute } from "./pages/import/route";
@@ -36,6 +36,7 @@ const routeTree = rootRoute.addChildren([
   reviewRoute,
   sharingRoute,
   documentsRoute,
+  documentRoute,
   importRoute,
   typesRoute,
   auditRoute,

@@ -1,4 +1,6 @@
 import type { ItemSummaryFragment } from "../api/operations";
+import { plainText } from "./markdown";
+import { isSection, sectionText } from "./sections";
 
 interface KindStyle {
   plural: string;
@@ -64,8 +66,15 @@ export function itemTitle(item: ItemSummaryFragment): string {
   );
 }
 
-/** Return the text of an item; its id if it has none. */
+/** Return the text of an item as people read it: that of a document's section has no Markdown. */
 export function itemText(item: ItemSummaryFragment): string {
+  const text = storedText(item);
+  if (!isSection(item)) return text;
+  return item.__typename === "Memory" ? sectionText(text) : plainText(text);
+}
+
+/** Return the text of an item, to which the offsets of passages refer; its id if it has none. */
+export function storedText(item: ItemSummaryFragment): string {
   if (item.erased) return "Erased";
   switch (item.__typename) {
     case "Event":

@@ -1,5 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ProfileSectionFragment } from "../api/operations";
+import { plainText } from "../domain/markdown";
+import { isSection } from "../domain/sections";
 import { DoubtMark } from "./DoubtMark";
 import styles from "./profile.module.css";
 
@@ -26,7 +28,7 @@ export function Profile({ sections, isBrief = false }: ProfileProps) {
               </span>
               {!isBrief && source && passage && (
                 <Link to="/item/$id" params={{ id: source.id }} className={styles.source}>
-                  <q>{passage.text}</q>
+                  <q>{isSection(source) ? plainText(passage.text) : passage.text}</q>
                 </Link>
               )}
             </dd>

@@ -3,6 +3,7 @@ import { useState } from "react";
 import { useRead } from "../../api/hooks";
 import { EventContext } from "../../api/operations";
 import { markQuote } from "../../domain/marks";
+import { turnText } from "../../domain/sections";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { Empty, Loaded } from "../../ui/States";
@@ -32,7 +33,7 @@ export function Conversation({ event, quote }: { event: string; quote: string })
                     {turn.author ?? turn.role} <Time value={turn.validFrom} />
                   </span>
                   <p>
-                    <Marked segments={markQuote(turn.content ?? "", turn.id === event ? quote : "")} />
+                    <Marked segments={markQuote(turnText(turn), turn.id === event ? quote : "")} />
                   </p>
                 </li>
               ))}

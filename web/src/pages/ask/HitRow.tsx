@@ -1,9 +1,11 @@
-import { Link, getRouteApi } from "@tanstack/react-router";
+import { Link, getRouteApi, linkOptions } from "@tanstack/react-router";
 import { useState, type ReactNode } from "react";
-import { itemText, privateOwner } from "../../domain/kinds";
+import { privateOwner, storedText } from "../../domain/kinds";
+import { plainText } from "../../domain/markdown";
 import { markWords } from "../../domain/marks";
 import { isTeam, principalName } from "../../domain/principals";
 import { isRaisedByGraph } from "../../domain/scores";
+import { isDocument, isSection, plainHeading, sectionExcerpt, splitSection } from "../../domain/sections";
 import { Button } from "../../ui/Button";
 import { ItemLink, KindMark } from "../../ui/Item";
 import { Time } from "../../ui/Time";
@@ -16,41 +18,54 @@ import type { Hit } from "./useAnswer";
 
 /** A hit: its text with the words of the question, who said it, the facts it tells, and what its rank is made of. */
 export function HitRow({ hit, question, fullBar }: { hit: Hit; question: string; fullBar: number }) {
-  const { node, passage, sources, explanation } = hit;
+  const { node, sources, explanation } = hit;
   const [panel, setPanel] = useState<"conversation" | "scores">();
   const toggle = (name: typeof panel) => ({
     "aria-expanded": panel === name,
     onPress: () => setPanel(panel === name ? undefined : name),
   });
-  const whole = itemText(node);
-  const isExcerpt = passage && passage.text.length < whole.length;
+  const [source] = sources;
+  const excerpt = readExcerpt(hit);
+  const place =
+    source && isDocument(source.stream) && !node.sharedBy
+      ? linkOptions({
+          to: "/documents/$id",
+          params: { id: source.stream.id },
+          search: { section: isSection(node) ? node.id : source.id },
+        })
+      : undefined;
+  const itemPage = linkOptions({ to: "/item/$id", params: { id: node.id } });
   return (
     <li className={styles.hit}>
       <div className={styles.body}>
-        <Link to="/item/$id" params={{ id: node.id }} className={styles.text} data-entry>
+        <Link {...(place && isSection(node) ? place : itemPage)} className={styles.text} data-entry>
           <KindMark kind={node.kind} />
           <span>
-            {isExcerpt && passage.start > 0 && "… "}
-            <Marked segments={markWords(passage?.text ?? whole, question)} />
-            {isExcerpt && passage.end < [...whole].length && " …"}
+            {excerpt.path && (
+              <span className={styles.path}>
+                <Marked segments={markWords(excerpt.path, question)} />:{" "}
+              </span>
+            )}
+            {!excerpt.isStart && "… "}
+            <Marked segments={markWords(excerpt.text, question)} />
+            {!excerpt.isEnd && " …"}
           </span>
         </Link>
         <div className={styles.origin}>
           <Origin hit={hit} />
-          {sources[0] && (
+          {place && <Link {...place}>{text.document}</Link>}
+          {source && !place && (
             <Button emphasis="quiet" {...toggle("conversation")}>
-              {text.conversation}
+              {isSection(source) ? text.document : text.conversation}
             </Button>
           )}
           <Button emphasis="quiet" {...toggle("scores")}>
             {text.scores}
           </Button>
         </div>
-        <Way explanation={explanation} />
+        <Way hit={hit} />
         <Facts facts={hit.facts} />
-        {panel === "conversation" && sources[0] && (
-          <Conversation event={sources[0].id} quote={passage?.text ?? whole} />
-        )}
+        {panel === "conversation" && source && <Conversation event={source.id} quote={excerpt.text} />}
         {panel === "scores" && (
           <>
             <div className={styles.why}>
@@ -65,6 +80,24 @@ export function HitRow({ hit, question, fullBar }: { hit: Hit; question: string;
       </div>
     </li>
   );
+}
+
+/** Return the words of a hit to show, whether they begin and end its text, and the headings of a section. */
+function readExcerpt({ node, passage }: Hit): {
+  path?: string;
+  text: string;
+  isStart: boolean;
+  isEnd: boolean;
+} {
+  const whole = storedText(node);
+  const length = [...whole].length;
+  const part =
+    passage && passage.text.length < whole.length ? passage : { text: whole, start: 0, end: length };
+  const excerpt = { text: part.text, isStart: part.start === 0, isEnd: part.end >= length };
+
+  if (!isSection(node)) return excerpt;
+  if (node.__typename !== "Memory") return { ...excerpt, text: plainText(part.text) };
+  return { ...excerpt, ...sectionExcerpt(whole, part), path: plainHeading(splitSection(whole).path) };
 }
 
 /** Who said it, whose it is, when and where. The author and the stream restrict the search. */
@@ -128,7 +161,8 @@ function FilterLink({
 }
 
 /** How the graph has led to the hit, if that made a difference for its rank. */
-function Way({ explanation: { way, parts } }: { explanation: Hit["explanation"] }) {
+function Way({ hit: { node, explanation } }: { hit: Hit }) {
+  const { way, parts } = explanation;
   if (!way || !isRaisedByGraph(parts)) return null;
   return (
     <p className={styles.way}>
@@ -136,7 +170,7 @@ function Way({ explanation: { way, parts } }: { explanation: Hit["explanation"] 
       <Link to="/item/$id" params={{ id: way.originId }}>
         {way.text}
       </Link>
-      {way.sentence && <q>{way.sentence}</q>}
+      {way.sentence && <q>{isSection(node) ? plainText(way.sentence) : way.sentence}</q>}
     </p>
   );
 }

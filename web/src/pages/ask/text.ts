@@ -23,6 +23,7 @@ export const text = {
     use: "Prefer often used",
   },
   conversation: "Conversation",
+  document: "Document",
   scores: "Scores",
   facts: "Facts it tells",
   found: "Reached through the graph:",

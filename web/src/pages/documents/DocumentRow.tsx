@@ -1,15 +1,13 @@
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { unwrap } from "../../api/errors";
-import { useRead, useWrite } from "../../api/hooks";
-import { DocumentSections, RemoveDocument, type ListedDocumentFragment } from "../../api/operations";
-import { principalName } from "../../domain/principals";
-import { useReadTime } from "../../shell/useReadTime";
+import { useWrite } from "../../api/hooks";
+import { RemoveDocument, type ListedDocumentFragment } from "../../api/operations";
+import { plainHeading } from "../../domain/sections";
 import { Button } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
-import { Loaded } from "../../ui/States";
-import { Time } from "../../ui/Time";
 import type { Change } from "./ChangeReport";
+import { DocumentOrigin } from "./DocumentOrigin";
 import styles from "./documents.module.css";
 import { PutDialog } from "./PutDialog";
 import { text } from "./text";
@@ -21,10 +19,9 @@ interface DocumentRowProps {
   onChange: (change: Change) => void;
 }
 
-/** A document with its origin and version. It opens to its sections. */
+/** A document with its origin and version. */
 export function DocumentRow({ document, canWrite, onChange }: DocumentRowProps) {
-  const { key, title, source, collection, owner, domain } = document;
-  const [isOpen, setOpen] = useState(false);
+  const { title, collection } = document;
   const [isReplacing, setReplacing] = useState(false);
   const toReference = useReference();
   const write = useWrite(RemoveDocument);
@@ -34,19 +31,13 @@ export function DocumentRow({ document, canWrite, onChange }: DocumentRowProps) 
     );
     onChange({ messages: [text.removed(title)], outdatedAnswerIds });
   }
-  const audience = domain === "ORGANIZATION" ? text.forOrganization : text.forOwner(principalName(owner));
   return (
     <li className={styles.document}>
       <div>
-        <Link to="/item/$id" params={{ id: document.id }}>
-          <strong>{title}</strong>
+        <Link to="/documents/$id" params={{ id: document.id }}>
+          <strong>{plainHeading(title)}</strong>
         </Link>
-        <p className={styles.muted} title={source ?? undefined}>
-          {[source && !isPath(source) ? source : key, collection, audience, text.version(document.version)]
-            .filter(Boolean)
-            .join(" · ")}{" "}
-          · <Time value={document.updatedAt} />
-        </p>
+        <DocumentOrigin document={document} />
       </div>
       {canWrite && (
         <div className={styles.row}>
@@ -58,38 +49,9 @@ export function DocumentRow({ document, canWrite, onChange }: DocumentRowProps) 
           </ConfirmButton>
         </div>
       )}
-      <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-        <summary>{text.sections(document.sectionCount)}</summary>
-        {isOpen && <Sections document={document} />}
-      </details>
       {isReplacing && (
         <PutDialog document={document} onChange={onChange} onClose={() => setReplacing(false)} />
       )}
     </li>
-  );
-}
-
-/** A path on the machine that imported the file says no more than the key. */
-const isPath = (source: string) => /^(\/|file:|[A-Za-z]:\\)/.test(source);
-
-function Sections({ document: { key, owner } }: { document: ListedDocumentFragment }) {
-  const { asOf } = useReadTime();
-  return (
-    <Loaded read={useRead(DocumentSections, { key, owner, asOf })} lines={3}>
-      {({ documents }) => (
-        <ol className={styles.sections}>
-          {documents.nodes[0]?.sections.map(({ id, headings, page, text: body }, index) => (
-            <li key={id}>
-              <Link to="/item/$id" params={{ id }} className={styles.muted}>
-                {[text.section(index + 1), headings.join(" › "), page && text.page(page)]
-                  .filter(Boolean)
-                  .join(" · ")}
-              </Link>
-              <p>{body}</p>
-            </li>
-          ))}
-        </ol>
-      )}
-    </Loaded>
   );
 }

@@ -12,8 +12,6 @@ export const text = {
   forOwner: (owner: string) => `for ${owner}`,
   version: (version: number) => `version ${String(version)}`,
   sections: (count: number) => counted(count, "section", "sections"),
-  section: (number: number) => `Section ${String(number)}`,
-  page: (page: number) => `page ${String(page)}`,
   remove: "Remove",
   removeTitle: (title: string) => `Remove “${title}”?`,
   removeText:
@@ -24,6 +22,45 @@ export const text = {
   saved: (key: string, added: number, kept: number, removed: number) =>
     `Saved “${key}”: ${counted(added, "section", "sections")} added, ${kept.toLocaleString()} kept, ${removed.toLocaleString()} removed.`,
   outdated: (count: number) => `${counted(count, "answer is", "answers are")} now outdated.`,
+  // The page of a document
+  document: "Document",
+  text: "Text",
+  contents: "Contents",
+  page: (page: number) => `Page ${String(page)}`,
+  part: (number: number, count: number) => `Part ${String(number)} of ${String(count)}`,
+  partsAbove: "Parts",
+  partsBelow: "Parts, after the text",
+  previous: "Previous",
+  next: "Next",
+  noSections: "All sections of this document are forgotten.",
+  sectionMemory: "The memory of this section",
+  sectionGone: "That section is not in this version.",
+  sectionHistory: "See what it said",
+  linksHere: (count?: number) => (count ? `Links here (${count.toLocaleString()})` : "Links here"),
+  noLinks: "No other document links here.",
+  versions: "Versions",
+  noVersions: "There are no versions.",
+  versionTitle: (version: number) => `Version ${String(version)}`,
+  by: (actor: string) => `by ${actor}`,
+  versionCounts: (version: { addedSections: number; removedSections: number; movedSections: number }) =>
+    [
+      version.addedSections && `${counted(version.addedSections, "section", "sections")} added`,
+      version.removedSections && `${counted(version.removedSections, "section", "sections")} removed`,
+      version.movedSections && `${counted(version.movedSections, "section", "sections")} moved`,
+    ]
+      .filter(Boolean)
+      .join(", ") || "The same sections",
+  readVersion: "Read this version",
+  newTitle: "Title:",
+  moreEdits: (count: number) => `These are the first ${String(count)} changes.`,
+  oldTextAnswers: "Answers that relied on the old text",
+  answers: (count?: number, outdated?: number) =>
+    count
+      ? `Answers (${count.toLocaleString()}${outdated ? `, ${outdated.toLocaleString()} outdated` : ""})`
+      : "Answers",
+  onlyOutdated: "Only outdated answers",
+  noAnswers: "No answer that you may see has relied on this document.",
+  noOutdatedAnswers: "None of these answers is outdated.",
   // The dialog
   add: "Add a document",
   replace: "New version",

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "react";
 import { useRead } from "../../api/hooks";
 import { GraphSentences } from "../../api/operations";
 import { markEntities } from "../../domain/entityMarks";
+import { plainText } from "../../domain/markdown";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { Loaded } from "../../ui/States";
@@ -59,7 +60,7 @@ export function CoMentionPanel({ entity, other, owner, onClose }: CoMentionPanel
                 {nodes.map((sentence, index) => (
                   <li key={index}>
                     <Link to="/item/$id" params={{ id: sentence.memory.id }}>
-                      {mark(sentence.text)}
+                      {mark(sentence.heading ? plainText(sentence.text) : sentence.text)}
                     </Link>
                     <small>
                       {sentence.heading ? (

@@ -4,6 +4,7 @@ import { useRead } from "../../api/hooks";
 import { StreamPlace, StreamTurns, type StreamTurnsQuery } from "../../api/operations";
 import { usePages } from "../../api/usePages";
 import { itemText } from "../../domain/kinds";
+import { turnText } from "../../domain/sections";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { ItemLink } from "../../ui/Item";
@@ -75,13 +76,13 @@ function StreamTurn({ turn, isCurrent }: { turn: StreamEvent; isCurrent: boolean
   return (
     <Turn turn={turn} isCurrent={isCurrent}>
       <div ref={row} className={styles.annotated}>
-        <p>{turn.erased ? text.sourceErased : turn.content}</p>
+        <p>{turn.erased ? text.sourceErased : turnText(turn)}</p>
         {turn.derivedItems.length > 0 && (
           <ul className={styles.margin} aria-label={text.derived}>
             {turn.derivedItems.map((item) => (
               <li key={item.id}>
                 <ItemLink item={item}>
-                  {itemText(item) === turn.content ? item.kind : itemText(item)}
+                  {itemText(item) === turnText(turn) ? item.kind : itemText(item)}
                 </ItemLink>
               </li>
             ))}

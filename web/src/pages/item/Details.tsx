@@ -3,6 +3,7 @@ import type { ShownItemFragment } from "../../api/operations";
 import { isOwnKind } from "../../domain/kinds";
 import { principalName } from "../../domain/principals";
 import { propertyLabel } from "../../domain/properties";
+import { isSection } from "../../domain/sections";
 import { ItemLink } from "../../ui/Item";
 import { propertyValue } from "../../ui/propertyValue";
 import { Time } from "../../ui/Time";
@@ -45,7 +46,7 @@ export function Details({ item }: { item: ShownItemFragment }) {
         <Detail name={text.kind}>{item.kind}</Detail>
         <Detail name={text.author}>{author}</Detail>
         {stream && (
-          <Detail name={text.stream}>
+          <Detail name={isSection(item) ? text.document : text.stream}>
             <ItemLink item={stream} />
           </Detail>
         )}

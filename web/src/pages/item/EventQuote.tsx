@@ -1,7 +1,11 @@
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import type { LineageStepFragment } from "../../api/operations";
+import { plainText } from "../../domain/markdown";
+import { markQuote, type Segment } from "../../domain/marks";
 import { markPassages, shortenSegments } from "../../domain/passages";
+import { findQuote } from "../../domain/quote";
+import { isSection, turnText } from "../../domain/sections";
 import { Button } from "../../ui/Button";
 import styles from "./item.module.css";
 import { text } from "./text";
@@ -16,10 +20,13 @@ interface EventQuoteProps {
 export function EventQuote({ event, passages }: EventQuoteProps) {
   const [isWhole, setWhole] = useState(false);
   const { name, externalKey, id } = event.eventStream;
-  const segments = markPassages(event.content ?? "", passages);
+  const segments = isSection(event)
+    ? markSection(event, passages)
+    : markPassages(event.content ?? "", passages);
   const shortened = shortenSegments(segments);
   const isShortened = shortened.some((segment, index) => segment.text !== segments[index]?.text);
-  const turns = event.context.length ? event.context : [event];
+  // The events of a document are in the order of their changes, so their neighbours say nothing.
+  const turns = event.context.length && !isSection(event) ? event.context : [event];
   return (
     <figure className={styles.quote}>
       <figcaption>
@@ -52,4 +59,10 @@ export function EventQuote({ event, passages }: EventQuoteProps) {
       </ol>
     </figure>
   );
+}
+
+/** Mark the first passage in the words of a section. Its offsets count the Markdown too. */
+function markSection(event: EventQuoteProps["event"], passages: EventQuoteProps["passages"]): Segment[] {
+  const { quoted } = findQuote(event.content ?? "", passages[0]);
+  return markQuote(turnText(event), plainText(quoted));
 }

@@ -1,6 +1,7 @@
 import type { ShownItemFragment } from "../../api/operations";
 import { ItemActions } from "../../curation/ItemActions";
 import { isOwnKind, itemTitle, isStatement } from "../../domain/kinds";
+import { isSection } from "../../domain/sections";
 import { useScope } from "../../shell/session";
 import { ButtonLink } from "../../ui/Button";
 import { Page } from "../../ui/Page";
@@ -21,6 +22,7 @@ import { OwnProperties } from "./OwnProperties";
 import { ProposalDetails } from "./ProposalDetails";
 import { Relations } from "./Relations";
 import { EntityNode, NodeFacts } from "./SameThing";
+import { SectionView } from "./SectionView";
 import { Sources } from "./Sources";
 import { text } from "./text";
 import { Versions } from "./Versions";
@@ -42,7 +44,7 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
   const canShare = useScope("WRITE") && isShareable && !item.sharedBy;
   return (
     <Page
-      title={hasTitle ? title : isAnswer ? text.answer : isStatement(item) ? text.statement : item.kind}
+      title={hasTitle ? title : isAnswer ? text.answer : nameKind(item)}
       tabTitle={title.slice(0, 80)}
       actions={
         <>
@@ -65,7 +67,11 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
     >
       <div className={styles.columns}>
         <div className={styles.main}>
-          {!NAMED_KINDS.has(item.__typename) && !isAnswer && <ItemText item={item} />}
+          {isSection(item) ? (
+            <SectionView item={item} />
+          ) : (
+            !NAMED_KINDS.has(item.__typename) && !isAnswer && <ItemText item={item} />
+          )}
           {isOwnKind(item.kind) && <OwnProperties item={item} />}
           {isOwnKind(item.kind) && <NodeFacts id={item.id} />}
           <Body item={item} />
@@ -79,6 +85,11 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
   );
 }
 
+function nameKind(item: ShownItemFragment): string {
+  if (isStatement(item)) return text.statement;
+  return isSection(item) && item.__typename === "Memory" ? text.section : item.kind;
+}
+
 /** What belongs to the kind of the item. */
 function Body({ item }: { item: ShownItemFragment }) {
   switch (item.__typename) {
@@ -88,7 +99,7 @@ function Body({ item }: { item: ShownItemFragment }) {
       return (
         <>
           <DerivedItems id={item.id} />
-          <EventConversation event={item} />
+          {!isSection(item) && <EventConversation event={item} />}
         </>
       );
     case "Entity":
@@ -114,7 +125,8 @@ function Body({ item }: { item: ShownItemFragment }) {
           {item.__typename === "Fact" && <FactDoubts fact={item} />}
           {item.__typename === "Insight" && <InsightDetails insight={item} />}
           {item.__typename === "Proposal" && <ProposalDetails proposal={item} />}
-          <Sources item={item} />
+          {/* The source of a section is its own text. */}
+          {!isSection(item) && <Sources item={item} />}
           <DerivedItems id={item.id} />
         </>
       );

@@ -1,5 +1,7 @@
 import { useRead } from "../../api/hooks";
 import { NewSections as NewSectionsQuery } from "../../api/operations";
+import { plainText } from "../../domain/markdown";
+import { splitSection } from "../../domain/sections";
 import { useReadTime } from "../../shell/useReadTime";
 import { WordDiff } from "../../ui/WordDiff";
 import styles from "./answer.module.css";
@@ -18,7 +20,7 @@ export function NewSections({ section, stream, removedAt }: NewSectionsProps) {
   const variables = { stream, headings, since: removedAt, asOf: useReadTime().asOf };
   const sections = useRead(NewSectionsQuery, variables).data?.memories.nodes ?? [];
   if (!sections.length) return null;
-  const withoutHeadings = (memory: string | null) => memory?.slice(headings.length).trim() ?? "";
+  const withoutHeadings = (memory: string | null) => plainText(splitSection(memory ?? "").body);
   return (
     <>
       <p className={styles.small}>{text.newSections}</p>

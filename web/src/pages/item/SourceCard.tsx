@@ -1,7 +1,9 @@
 import { Link } from "@tanstack/react-router";
 import type { ReliedSourceFragment } from "../../api/operations";
-import { itemText } from "../../domain/kinds";
+import { itemText, storedText } from "../../domain/kinds";
+import { plainText } from "../../domain/markdown";
 import { principalName } from "../../domain/principals";
+import { isSection } from "../../domain/sections";
 import { Badge } from "../../ui/Answer";
 import { KindMark } from "../../ui/Item";
 import { Time } from "../../ui/Time";
@@ -44,19 +46,35 @@ export function SourceCard({ source }: { source: ReliedSourceFragment }) {
             {itemText(item) !== itemText(current) && (
               <WordDiff before={itemText(item)} after={itemText(current)} />
             )}
-            {item.__typename === "Memory" && item.role === "document" && item.stream && current.retiredAt && (
-              <NewSections section={itemText(item)} stream={item.stream.id} removedAt={current.retiredAt} />
+            {item.__typename === "Memory" && isSection(item) && item.stream && current.retiredAt && (
+              <NewSections section={storedText(item)} stream={item.stream.id} removedAt={current.retiredAt} />
             )}
           </div>
         )}
+        {!implied && isSection(item) && item.__typename === "Memory" && item.stream && (
+          <p className={styles.small}>
+            <Link
+              to="/documents/$id"
+              params={{ id: item.stream.id }}
+              search={current.retiredAt ? {} : { section: item.id }}
+            >
+              {current.retiredAt ? text.currentDocument : text.inDocument}
+            </Link>
+          </p>
+        )}
         {!implied &&
+          !isSection(item) &&
           sentences.map(({ item: event, passage }, index) => (
             <p key={index} className={styles.small}>
               <Link to="/item/$id" params={{ id: event.id }}>
                 {text.saidBy(("author" in event && (event.author ?? event.role)) || "")}{" "}
                 <Time value={event.validFrom} />
               </Link>
-              {passage?.text !== itemText(item) && <q className={styles.sentence}>{passage?.text}</q>}
+              {passage?.text !== itemText(item) && (
+                <q className={styles.sentence}>
+                  {isSection(event) ? plainText(passage?.text ?? "") : passage?.text}
+                </q>
+              )}
             </p>
           ))}
         <p className={styles.small}>

@@ -1,6 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { TurnFragment } from "../../api/operations";
+import { turnText } from "../../domain/sections";
 import { Time } from "../../ui/Time";
 import styles from "./item.module.css";
 import { text } from "./text";
@@ -24,7 +25,7 @@ export function Turn({ turn, isCurrent, isBrief, children }: TurnProps) {
           <Time value={turn.validFrom} />
         </Link>
       </span>
-      <div className={styles.speech}>{children ?? (turn.erased ? text.sourceErased : turn.content)}</div>
+      <div className={styles.speech}>{children ?? (turn.erased ? text.sourceErased : turnText(turn))}</div>
     </li>
   );
 }

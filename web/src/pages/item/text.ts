@@ -72,6 +72,10 @@ export const text = {
   derived: "What was derived from it",
   whole: "Show all of it",
   // Answers
+  section: "Section of a document",
+  document: "Document",
+  inDocument: "Show it in the document",
+  currentDocument: "Show the current document",
   statement: "Statement",
   answer: "Answer",
   agent: "Agent",

@@ -1,7 +1,9 @@
 import { Link } from "@tanstack/react-router";
 import type { OpenProposalFragment } from "../../api/operations";
-import { itemText } from "../../domain/kinds";
+import { storedText } from "../../domain/kinds";
+import { plainText } from "../../domain/markdown";
 import { findQuote } from "../../domain/quote";
+import { isSection } from "../../domain/sections";
 import { KindMark } from "../../ui/Item";
 import { Time } from "../../ui/Time";
 import styles from "./review.module.css";
@@ -26,7 +28,10 @@ export function Evidence({ proposal }: { proposal: OpenProposalFragment }) {
 }
 
 function SourceQuote({ source: { target, properties } }: { source: Source }) {
-  const { before, quoted, after } = findQuote(itemText(target), properties);
+  const quote = findQuote(storedText(target), properties);
+  const { before, quoted, after } = isSection(target)
+    ? { before: "", quoted: plainText(quote.quoted), after: "" }
+    : quote;
   const author = "author" in target ? target.author : null;
   const stream = target.__typename === "Event" ? target.stream : null;
   return (

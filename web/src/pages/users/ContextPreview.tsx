@@ -1,10 +1,12 @@
 import { getRouteApi, Link } from "@tanstack/react-router";
+import { useState } from "react";
 import { useRead } from "../../api/hooks";
 import { UserContext, type UserContextQuery } from "../../api/operations";
 import { LineActions } from "../../curation/ItemActions";
 import { splitContext } from "../../domain/contextParts";
+import { isSection, plainContextLine } from "../../domain/sections";
 import { useReadTime } from "../../shell/useReadTime";
-import { Select } from "../../ui/Field";
+import { Checkbox, Select } from "../../ui/Field";
 import { Section } from "../../ui/Page";
 import { QuestionForm } from "../../ui/QuestionForm";
 import { Loaded } from "../../ui/States";
@@ -63,14 +65,23 @@ export function ContextPreview({ user }: { user: string }) {
 }
 
 function ContextText({ context }: { context: Context }) {
+  const [isExact, setExact] = useState(false);
+  const sectionIds = new Set(context.hits.filter(({ node }) => isSection(node)).map(({ node }) => node.id));
   return (
     <>
+      {sectionIds.size > 0 && (
+        <Checkbox isSelected={isExact} onChange={setExact}>
+          {text.exactText}
+        </Checkbox>
+      )}
       <ol aria-label={text.context} className={styles.context}>
         {splitContext(context.text).map((part, index) => {
           const line = context.lines.find(({ label }) => label === part.label);
           return (
             <li key={line ? `${line.label} ${line.id}` : index}>
-              <samp>{part.text}</samp>
+              <samp>
+                {line && sectionIds.has(line.id) && !isExact ? plainContextLine(part.text) : part.text}
+              </samp>
               {line &&
                 (line.query ? (
                   <Computation line={line} query={line.query} />

@@ -39,6 +39,7 @@ export const text = {
   context: "What the agent gets",
   request: "Request of the user",
   show: "Show context",
+  exactText: "Show the Markdown of documents, as the prompt has it",
   contextHint: "Type a request to see the text for the prompt. Looking doesn't count as use.",
   space: "At most",
   tokens: (count: number) => counted(count, "token"),

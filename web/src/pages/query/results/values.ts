@@ -1,6 +1,7 @@
 import type { ItemSummaryFragment } from "../../../api/operations";
 import { valueText } from "../../../domain/csv";
 import { isOwnKind, itemText } from "../../../domain/kinds";
+import { isSection, sectionText } from "../../../domain/sections";
 import { mainLabel } from "../../../drawing/labels";
 import type { ResultRow } from "./rows";
 
@@ -73,6 +74,7 @@ export function withCaptions<Rows>(rows: Rows, captions: unknown): Rows {
 /** Return the text that stands for an item, as on other pages. */
 export function nodeText(node: ResultNode): string {
   const { id, kind, labels } = node;
+  if (isSection(node) && typeof node.text === "string") return sectionText(node.text);
   if (!isOwnKind(kind))
     return valueText(node.text ?? node.content ?? node.name ?? node.title ?? node.external_key ?? id);
   const choice = captionChoices.get(node);
