@@ -31,7 +31,9 @@ def documents(example_server: ServerProcess) -> Iterator[dict[str, str]]:
         db.user("ann").context("Within how many days can customers return a kettle?").answered("In 30 days [1].")
         db.put_document("returns.md", f"# Returns\n\n{LIMIT.format(14)}\n\n{PRICES}\n\n{STEPS}", domain="organization")
         db.put_document("hostile.md", HOSTILE, title="Hostile")
-        db.put_document("long.md", "\n\n".join(f"## Rule {number}\n\nNo {number}." for number in range(201)), title="Long")
+        db.put_document(
+            "long.md", "\n\n".join(f"## Rule {number}\n\nNo {number}." for number in range(201)), title="Long"
+        )
         yield {each.key: f"/documents/{each.id}?tenant={TENANT}" for each in db.documents()}
 
 

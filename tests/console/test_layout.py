@@ -49,6 +49,7 @@ PAGES: Mapping[str, tuple[str, ...]] = {
     "/query?q=MATCH (m:Memory) RETURN m, m.text": ("Open…", "Save…", "Enlarge the diagram"),
     "/query?language=graphql": (),
     "/documents?": ("Add a document", "New version", "Remove"),
+    "/documents/{document}?": (),
     "/import?": (),
     "/analytics?": (),
     "/analytics?show=performance": (),
@@ -79,6 +80,7 @@ def items(example_server: ServerProcess) -> Mapping[str, str]:
         user.update(memory.id, ANSWER, reason=QUESTION)
         user.share(f"other_{USER}", conversation=TITLE, name=TITLE)
         user.put_document(LINK, f"# {TITLE}\n\n{ANSWER}", title=TITLE, source=LINK)
+        (document,) = user.documents()
         fact = next(fact for fact in user.facts() if "shellfish" in fact.text)
         db.add_retention_rule(TITLE, db.preview_retention(template="chats"), erase_after_days=7)
     instruction = {"text": QUESTION, "owner": "memql:consolidation", "domain": "AGENT"}
@@ -89,7 +91,8 @@ def items(example_server: ServerProcess) -> Mapping[str, str]:
     assert execute(example_server, proposal, tenant=TENANT, input=fields)["propose"]["__typename"] == "ProposePayload"
     lists = " ".join(f"{name}(first: 1) {{ nodes {{ id }} }}" for name in ("entities", "events", "streams", "answers"))
     others = execute(example_server, f"{{ {lists} }}", tenant=TENANT)
-    return {"fact": fact.id, "memory": memory.id} | {name: page["nodes"][0]["id"] for name, page in others.items()}
+    own = {"fact": fact.id, "memory": memory.id, "document": document.id}
+    return own | {name: page["nodes"][0]["id"] for name, page in others.items()}
 
 
 class LayoutCheck:

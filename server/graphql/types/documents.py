@@ -85,7 +85,9 @@ class DocumentVersion:
 
 @strawberry.type(description="A page of the versions of a document.")
 class DocumentVersionPage:
-    nodes: list[DocumentVersion] = field("The versions, newest first.")
+    nodes: list[DocumentVersion] = strawberry.field(
+        description="The versions, newest first.", directives=[Cost(weight=0)]
+    )
     total_count: int = field("Number of the versions on all pages.")
     page_info: PageInfo = field("The cursors of the page.")
 
