@@ -114,12 +114,14 @@ class Document:
     )
     loaded_fields: strawberry.Private[dict[Path, Any]]
 
-    @strawberry.field(description="One part of its sections, to read a long document.", directives=[Cost(weight=100)])
+    @strawberry.field(  # type: ignore[untyped-decorator]
+        description="One part of its sections, to read a long document.", directives=[Cost(weight=100)]
+    )
     def part(self, info: strawberry.Info, number: PartNumber = 1, containing: Containing = None) -> DocumentPart:
         part: DocumentPart = self.loaded_fields[path_of(info.path)]
         return part
 
-    @strawberry.field(
+    @strawberry.field(  # type: ignore[untyped-decorator]
         description="Its versions up to this one, newest first.", directives=[Cost(weight=100, multipliers=["first"])]
     )
     def versions(
