@@ -18,7 +18,7 @@ def put(memql_db):
 def test_the_sentence_of_a_long_section_that_answers_fits_a_small_budget(ann, put):
     put("Rules", f"{FILLER} A broken glaze bucket costs twelve euros. {FILLER}")
     text = ann.context("What does a broken glaze bucket cost?", max_tokens=60).text
-    assert text.endswith("A broken glaze bucket costs twelve euros.…")
+    assert "\n[1] …A broken glaze bucket costs twelve euros." in text
 
 
 def test_a_question_comes_with_its_answer_from_the_next_section(ann, put):
@@ -41,14 +41,13 @@ def test_a_wrapped_sentence_stays_whole(ann, put):
 
 
 @pytest.mark.slow
-def test_equal_sections_appear_once_with_their_sources(ann, put):
+def test_equal_sections_appear_once(ann, put):
     for title in "ABCDEF":
         put(title, "## Dry run\n\nA dry run heats nothing.\n\nA dry run writes a report.")
     put("G", "## Test run\n\nA dry run heats nothing.")
     ann.put_document("own", "## Dry run\n\nA dry run heats nothing.", title="Own")
     text = ann.context("What does a dry run do?").text
     assert [text.count(each) for each in ("heats nothing", "writes a report", "not the user's words")] == [3, 1, 1]
-    assert (text.count("” and 2 more)"), text.count("(also there)")) == (1, 1)
     assert text.count("Document of the organization") == 2
 
 

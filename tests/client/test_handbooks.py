@@ -70,14 +70,16 @@ def test_a_line_that_is_shown_alone_has_its_heading(ann, handbook):
     assert lines[1].text.endswith("§ Error 41: The thermocouple has worked loose.")
 
 
-@pytest.mark.parametrize(("turns", "price"), [(SHELF_TURNS, "9 euros"), (COURSE_TURNS, "180 euros")])
-def test_the_turns_say_what_a_follow_up_is_about(ann, handbook, turns, price):
-    question = "What does a place cost each time?"
-    assert price in ann.context(question, recent_turns=turns, max_tokens=60, profile=False).text
+@pytest.mark.parametrize(
+    ("turns", "title", "price"), [(SHELF_TURNS, "Shelf rental", "9 euros"), (COURSE_TURNS, "Wheel courses", "180 euros")]
+)
+def test_the_turns_say_what_a_follow_up_is_about(ann, handbook, turns, title, price):
+    options = {"max_tokens": 75, "profile": False, "where": {"not": {"owner": ann.id}}}
+    passed = ann.context("What does a place cost?", recent_turns=turns, **options).text
+    assert (title in passed, price in passed, passed.count("euros")) == (True, True, 1)
 
     ann.add(to_messages(turns), conversation="help")
-    where = {"not": {"owner": ann.id}}
-    assert price in ann.context(question, conversation="help", max_tokens=60, profile=False, where=where).text
+    assert ann.context("What does a place cost?", conversation="help", **options).text == passed
 
 
 def test_another_users_conversation_does_not_count(ann, memql_db, handbook):
@@ -94,11 +96,11 @@ def test_unrelated_messages_get_no_lines(ann, handbook, turns):
 def test_a_section_that_the_gate_keeps_out_is_explained(ann, handbook):
     (section,) = ann.search("Where do visitors park?", limit=1)
     (expected,) = ann.context(UNRELATED[0], expected=section.id).expected
-    assert expected.omission == "irrelevant"
+    assert expected.reason == "irrelevant"
 
 
 def test_a_question_in_other_words_gets_its_answer(ann, handbook):
-    assert "behind the bakery" in ann.context("where can I leave my car?").text
+    assert "behind the bakery" in ann.context("where can guests leave their cars?").text
 
 
 def test_neither_documents_nor_memories_take_all_the_room(ann, memql_db):

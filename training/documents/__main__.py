@@ -48,7 +48,6 @@ _CHOSEN = ("bias", "second hop", "time", "caller's weights")
 class Observation(NamedTuple):
     signals: Mapping[str, float]
     label: bool
-    weight: float = 1
 
 
 class Case:
@@ -126,10 +125,8 @@ def fit_spread(sets: Sequence[Sequence[Case]], factors: Sequence[float]) -> dict
 def _read_sentences(case: Case) -> Iterator[Observation]:
     candidates = [each for each in case.find_candidates() if each.is_relevant]
     signals = dict(read_spread_signals(case.corpus, candidates)) if candidates else {}
-    needed = {each for each in signals if any(_overlaps(each.text, evidence) for evidence in case.evidence)}
     for sentence, own in signals.items():
-        # A long answer must not outweigh many short ones.
-        yield Observation(own, sentence in needed, len(needed) ** -0.5 if sentence in needed else 1)
+        yield Observation(own, any(_overlaps(sentence.text, evidence) for evidence in case.evidence))
 
 
 def fit_need(sets: Sequence[Sequence[Case]], factors: Sequence[float]) -> dict[str, float]:
@@ -152,7 +149,7 @@ def _fit_logistic(
     factors: Sequence[float],
 ) -> dict[str, float]:
     observations = [
-        each._replace(weight=factor * each.weight)
+        (*each, factor)
         for cases, factor in zip(sets, factors, strict=True)
         for case in cases
         for each in read(case)

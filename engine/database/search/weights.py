@@ -11,8 +11,13 @@ doc2dial, XQuAD and the evaluation of chunking.
 
     ./run train hops LINKED:2 HANDBOOK SINGLE --write
 
-`SECTION_WEIGHTS` are rounded from a fit to the documents that `bench/passages.py` measures. The other tables were
-chosen by the benchmarks on the same data. One set serves all kinds of conversation.
+`SECTION_WEIGHTS`, `SPREAD_WEIGHTS` and `DOCUMENT_NEED_WEIGHTS` are written by the last one. SUPPORT has 300 questions
+about five knowledge bases, LINKED those 192, and SINGLE half of those 405. Each also has messages that need no
+document, 750 in all, mostly from strangers' chats.
+
+    ./run train documents SUPPORT LINKED SINGLE --write
+
+The other tables were chosen by the benchmarks on the same data. One set serves all kinds of conversation.
 """
 
 SEARCH_WEIGHTS = {
@@ -126,14 +131,14 @@ SECTION_WEIGHTS = {
 """The score of a sentence of a document, on the same scale."""
 
 SPREAD_WEIGHTS = {
-    "bias": -0.07,
-    "own share": 0.46,  # Of the logarithm of its share of all odds, by `SECTION_WEIGHTS`.
-    "just before it": 0.33,  # Likewise, with what is left of the shares of the sentences before it.
-    "before it": 0.05,
-    "after it": 0.02,
-    "question": -0.35,
-    "hops": 2.58,  # The share of all second hops.
-    "own share, with hops": 3.3,  # A chain of documents needs one sentence of each, and little around it.
+    "bias": 0.02,
+    "own share": 0.2,  # Of the logarithm of its share of all odds, by `SECTION_WEIGHTS`.
+    "just before it": 0.3,  # Likewise, with what is left of the shares of the sentences before it.
+    "before it": 0.13,
+    "after it": 0.15,
+    "question": -0.83,
+    "hops": 2.82,  # The share of all second hops.
+    "own share, with hops": 3.27,  # A chain of documents needs one sentence of each, and little around it.
 }
 """The log odds that a sentence in or near a found section is needed."""
 
@@ -174,10 +179,12 @@ SELECTION_WEIGHTS = {
     "share": 0.0005,  # So is any with less of all odds than this times its rank.
     "several": 1.5,  # How much lower both limits are if several things are asked for, and between people.
     "documents": -1.0,  # The log odds from which a request gets documents: a missed answer costs more than a line.
-    "turns": 0.5,  # The weight of the turns before a request, in a search of documents.
-    "range": 8.0,  # A part of a document is left out if its log odds are so much less than those of the best.
-    "whole section": 4.0,  # Times its share of the budget, so that a small one gets single sentences.
-    "length of a part": 0.5,  # Of the logarithm of its length.
+    "turns": 0.4,  # The weight of the turns before a request, in a search of documents,
+    "same topic": 0.7,  # and what it gains or loses as the request does or doesn't continue them.
+    "range": 5.5,  # A part of a document is left out if its log odds are so much less than those of the best.
+    "whole section": 1.25,  # What a section gains against its single sentences, since it can be understood,
+    "room of a section": 6.0,  # and what it loses by its share of the budget. So a small one gets sentences.
+    "length in a section": 0.5,  # Of the logarithm of a sentence's length beyond a usual one.
     "second hop": 0.5,  # The log odds of a certain hop, against those of all sentences of documents together.
     "doubtful hop": 1.5,  # The exponent of its probability: a hop costs a heading and the bridge too.
     "leftover": 2.0,  # Likewise after one that didn't fit: being short is no reason to get the last bytes.

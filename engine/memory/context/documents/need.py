@@ -38,6 +38,15 @@ class DocumentNeed(NamedTuple):
         log_odds = sum(DOCUMENT_NEED_WEIGHTS[name] * value for name, value in self.signals.items())
         return log_odds >= SELECTION_WEIGHTS["documents"]
 
+    @property
+    def continuity(self) -> float:
+        """From about -0.5 for a new topic to 0.5 for a follow-up: how much nearer the request is to the turns than to
+        any section by itself."""
+        signals = self.signals
+        if "after turns" not in signals:
+            return 0
+        return signals["meaning of the turns"] + signals["words of their sections"] - signals["meaning"]
+
 
 def measure_need(
     view: ReadView, query_vectors: QueryVectors, text: str, sections: Mask, turns: Turns

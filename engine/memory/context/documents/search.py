@@ -17,6 +17,8 @@ from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.documents.need import measure_need
 from engine.memory.context.documents.turns import Turns
 
+_MIN_TURN_WEIGHT, _MAX_TURN_WEIGHT = 0.05, 0.8
+
 
 @dataclass(frozen=True, slots=True)
 class SectionSearch:
@@ -57,11 +59,11 @@ def search_sections(
     if not text.strip():
         return SectionSearch(session.search(signals, sections, fusion=fusion))
 
-    # The items of `near` say what the caller wants, whatever the text is.
-    if is_gated and all(signal.method != "graph" for signal in signals):
-        need = measure_need(view, session.query_vectors, text, sections, turns)
-        if need and not need.is_likely:
-            return SectionSearch(rejected=need.nearest.tolist())
+    need = measure_need(view, session.query_vectors, text, sections, turns)
+    has_near = any(signal.method == "graph" for signal in signals)  # It says what the caller wants, whatever the text.
+    if need and is_gated and not (need.is_likely or has_near):
+        return SectionSearch(rejected=need.nearest.tolist())
 
-    background = turns.to_background(text, SELECTION_WEIGHTS["turns"])
+    weight = SELECTION_WEIGHTS["turns"] + SELECTION_WEIGHTS["same topic"] * (need.continuity if need else 0)
+    background = turns.to_background(text, min(max(weight, _MIN_TURN_WEIGHT), _MAX_TURN_WEIGHT))
     return SectionSearch(session.search(signals, sections, fusion=fusion, background=background))

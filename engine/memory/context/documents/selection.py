@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from engine.database.search.weights import SELECTION_WEIGHTS
-from engine.memory.context.candidates import Candidate
+from engine.memory.context.candidates import Candidate, measure_length
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.documents.sentences import find_answer_start, find_wrapped, repeats_other_document
 from engine.memory.context.documents.spread import spread_scores
@@ -17,8 +17,6 @@ from engine.memory.context.request import USUAL_TOKENS, Request
 from engine.memory.context.selection import MAX_FAILURES, Selection
 from engine.memory.context.surroundings import find_needed
 
-_USUAL_CHARACTERS, _LINE_CHARACTERS = 100, 30
-"""The length of a sentence, and what it takes beside that."""
 
 
 class _Part(NamedTuple):
@@ -114,8 +112,7 @@ def _list_parts(scores: Mapping[Sentence, float], budget: int) -> Iterator[_Part
     """Yield each sentence, and each section of several. A section has the mean odds of its characters."""
     sections: defaultdict[Message, list[_Part]] = defaultdict(list)
     for sentence, score in scores.items():
-        size = (len(sentence.text) + _LINE_CHARACTERS) / (_USUAL_CHARACTERS + _LINE_CHARACTERS)
-        part = _Part(score - SELECTION_WEIGHTS["length of a part"] * math.log(size), [sentence])
+        part = _Part(score - SELECTION_WEIGHTS["length in a section"] * measure_length(sentence), [sentence])
         sections[sentence.message].append(part)
         yield part
 
@@ -123,4 +120,5 @@ def _list_parts(scores: Mapping[Sentence, float], budget: int) -> Iterator[_Part
         sentences = [part.sentences[0] for part in parts]
         odds = sum(math.exp(part.priority) * len(part.sentences[0].text) for part in parts)
         length = sum(len(sentence.text) for sentence in sentences)
-        yield _Part(math.log(odds / length) - SELECTION_WEIGHTS["whole section"] * length / budget, sentences)
+        bonus = SELECTION_WEIGHTS["whole section"] - SELECTION_WEIGHTS["room of a section"] * length / budget
+        yield _Part(math.log(odds / length) + bonus, sentences)
