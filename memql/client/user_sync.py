@@ -199,7 +199,8 @@ class User(Queries):
         "Last week" is counted from `now`: at its offset, or if that is UTC, in the user's time zone. `recent_turns`,
         texts or messages, complete a question such as "and for him?". With `explain`, `context.lines` says why each
         line is there. `context.expected` says why the `expected` items have none: pass IDs, or references such as
-        `{"key": "tea/1"}`. A conversation that is fiction is quoted only if `conversation` is its key.
+        `{"key": "tea/1"}`. `conversation` is the key of the question's conversation: without `recent_turns`, its last
+        messages count in the search of documents. One that is fiction is quoted only if it is named there.
         """
         question = read_question(question, self._connection.state.warn_once)
         fields = without_none(
