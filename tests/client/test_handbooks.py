@@ -71,7 +71,8 @@ def test_a_line_that_is_shown_alone_has_its_heading(ann, handbook):
 
 
 @pytest.mark.parametrize(
-    ("turns", "title", "price"), [(SHELF_TURNS, "Shelf rental", "9 euros"), (COURSE_TURNS, "Wheel courses", "180 euros")]
+    ("turns", "title", "price"),
+    [(SHELF_TURNS, "Shelf rental", "9 euros"), (COURSE_TURNS, "Wheel courses", "180 euros")],
 )
 def test_the_turns_say_what_a_follow_up_is_about(ann, handbook, turns, title, price):
     options = {"max_tokens": 75, "profile": False, "where": {"not": {"owner": ann.id}}}

@@ -149,10 +149,7 @@ def _fit_logistic(
     factors: Sequence[float],
 ) -> dict[str, float]:
     observations = [
-        (*each, factor)
-        for cases, factor in zip(sets, factors, strict=True)
-        for case in cases
-        for each in read(case)
+        (*each, factor) for cases, factor in zip(sets, factors, strict=True) for case in cases for each in read(case)
     ]
     signals, labels, weights = zip(*observations, strict=True)
     model = LogisticRegression(C=_INVERSE_REGULARIZATION, fit_intercept=False, max_iter=1_000)

@@ -18,7 +18,6 @@ from engine.memory.context.selection import MAX_FAILURES, Selection
 from engine.memory.context.surroundings import find_needed
 
 
-
 class _Part(NamedTuple):
     """One sentence, or all of a section."""
 
