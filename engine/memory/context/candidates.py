@@ -56,6 +56,11 @@ class Candidate:
     bridge: Sentence | None = None
 
     @property
+    def resemblance(self) -> float:
+        """Its cosine with the request, and half of its share of the request's words."""
+        return self.signals["meaning"] + self.signals["words"] / 2
+
+    @property
     def is_close(self) -> bool:
         """Whether the sentence itself has much of the request's meaning or words."""
         return max(self.signals["meaning"], self.signals["words"]) >= _CLEAR_SIGNAL

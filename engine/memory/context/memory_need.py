@@ -29,7 +29,7 @@ def limit_matches(request: Request, candidates: Sequence[Candidate]) -> int | No
     if request.min_relevance is not None or request.query.vector is None or request.asks_about_user:
         return None
     told = [each for each in candidates if not each.sentence.is_small_talk]
-    match = max((each.signals["meaning"] + each.signals["words"] / 2 for each in told), default=0)
+    match = max((each.resemblance for each in told), default=0)
     if not candidates or match >= _CLEAR_MATCH or request.question.speakers or request.annotation is None:
         return None
     small_talk = min((each[Act.SMALLTALK] for each in request.annotation.sentences), default=0)

@@ -1,6 +1,5 @@
 """The sources of a context's lines, and the order and shares in which they get its budget."""
 
-import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -40,9 +39,8 @@ _PORTRAIT_MATCHES = 5
 """A request that may get fewer matches gets no home, work or tastes for its subject alone."""
 _TOKENS_PER_SUPPLEMENT, _CLEAR_SIGNAL = 150, 0.55
 _CLEAR_MATCH = SELECTION_WEIGHTS["clear match"]
-_EVEN_SECTION_SHARE, _SECTION_SHARE_PER_POINT = 0.6, 0.05
-"""The part of the room that is kept for sections if they score like the best memory, and for each point more."""
-_MIN_SECTION_SHARE, _MAX_SECTION_SHARE = 0.3, 0.85
+_MIN_SECTION_SHARE, _EVEN_SECTION_SHARE, _MAX_SECTION_SHARE = 0.3, 0.55, 0.85
+"""The part of the room that is kept for sections. It is even if they resemble the request as much as a memory does."""
 _TOKENS_PER_LINE = 25
 """For each so many tokens, one of the best candidates is likely to be quoted."""
 
@@ -177,12 +175,12 @@ class Sources:
         self.selection.add_candidates(self._select_matches(self._messages))
 
     def reserve_sections(self) -> None:
-        """Divide the room between documents and memories by their best scores, so that neither crowds out the other."""
-        section = next((each for each in self._select_matches(self._sections) if each.is_relevant), None)
-        if section:
-            best_message = next((each.score for each in self._messages if each.is_relevant), -math.inf)
-            share = _EVEN_SECTION_SHARE + _SECTION_SHARE_PER_POINT * (section.score - best_message)
-            share = min(max(share, _MIN_SECTION_SHARE), _MAX_SECTION_SHARE)
+        """Divide the room between documents and memories, so that neither crowds out the other. Their scores won't
+        do for that: a request for advice raises those of all tastes, whatever it is about."""
+        sections = [each.resemblance for each in self._select_matches(self._sections) if each.is_relevant]
+        if sections:
+            lead = max(sections) - max((each.resemblance for each in self._messages if each.is_relevant), default=0)
+            share = min(max(_EVEN_SECTION_SHARE + lead, _MIN_SECTION_SHARE), _MAX_SECTION_SHARE)
             self.reserved = int(share * (self.draft.budget - self.draft.size))
 
     def add_sections(self) -> None:
