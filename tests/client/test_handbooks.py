@@ -65,6 +65,15 @@ def test_a_symptom_comes_with_its_fix_under_one_heading(ann, handbook):
     ]
 
 
+def test_the_ids_of_headings_take_no_room(ann, memql_db):
+    text = '# Glazes<a name="glazes-top"></a>\n\n## Storage<a name="storage"></a>\n\nKeep glazes away from frost.'
+    memql_db.put_document("glazes", text, domain="organization")
+    assert ann.context("How do I store glazes?").text.splitlines() == [
+        "Document of the organization “Glazes”, not the user's words",
+        "[1] § Storage: Keep glazes away from frost.",
+    ]
+
+
 def test_a_line_that_is_shown_alone_has_its_heading(ann, handbook):
     lines = ann.context("My kiln stopped heating overnight, error 41", explain=True).lines
     assert lines[1].text.endswith("§ Error 41: The thermocouple has worked loose.")

@@ -47,6 +47,8 @@ _ATTACHMENT_NAMES = {"image": "a picture", "audio": "a recording", "video": "a v
 _CODE_OR_LINK = re.compile(
     r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>[^\[\]\n]{0,300})\]\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
 )
+_ANCHOR = re.compile(r"<a\s[^<>]{0,300}></a>| ?\{ ?#[\w.-]{1,200} ?\}")
+"""The ID of a heading, which is often longer than its words."""
 _GAP, INDENT = "…", "    "
 _SHORTEST_SECRET = 16
 _NOTE_WORDS = f"{NO_LONGER_TRUE}|{CORRECTED}|{POSSIBLY_OUTDATED}".replace(" ", ".")
@@ -167,10 +169,11 @@ def _remove_link_targets(text: str) -> str:
 def _describe_section(item: ItemState, stream: str) -> tuple[str, str]:
     """Return the heading of a section's document, and its place in that."""
     metadata = read_metadata(item)
-    title, source, page = (join_lines(str(metadata.get(name) or "")) for name in ("title", "source", "page"))
-    place = ", ".join(
-        filter(None, (_remove_link_targets(SEPARATOR.join(read_headings(metadata))), page and f"page {page}"))
-    )
+    title = join_lines(_ANCHOR.sub("", str(metadata.get("title") or "")))
+    source, page = (join_lines(str(metadata.get(name) or "")) for name in ("source", "page"))
+    headings = _remove_link_targets(_ANCHOR.sub("", SEPARATOR.join(read_headings(metadata))))
+    place = ", ".join(filter(None, (headings, page and f"page {page}")))
+
     # Whose it is comes first, where no title can put it.
     kind = "Document of the organization" if item.domain == "organization" else "Private document"
     if is_team_owner(item.owner):
