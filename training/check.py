@@ -39,8 +39,8 @@ class Training(NamedTuple):
 
 
 _SHARED_INPUTS = ("training/*.py", "requirements.lock")
-_RUNNERS = ("training/check.py", "training/rebuild.py")
-"""They only start the trainings, so a new one doesn't outdate the others."""
+_UNSHARED = ("training/check.py", "training/rebuild.py", "training/hops.py")
+"""No training imports these, so a change of them doesn't outdate the others."""
 _SENTENCES = ("training/corpus/**/*.txt", "engine/text/labels/**/*")
 _MODELS = ("engine/embedding/*", "engine/text/annotation/*", "engine/text/labels/**/*")
 _SEARCH = ("engine/database/search/*", "engine/memory/context/**/*")
@@ -89,7 +89,7 @@ TRAININGS: Mapping[str, Training] = {
     ),
     # These only have to run. The first three were fitted on data sets of others, and the reader would take an hour.
     "weights": Training("train weights", (*_SEARCH, "training/chats/*")),
-    "hops": Training("test tests/client/test_second_hop.py -k weights_are_fitted", _SEARCH),
+    "hops": Training("test tests/client/test_second_hop.py -k weights_are_fitted", (*_SEARCH, "training/hops.py")),
     "documents": Training(
         "test tests/client/test_handbooks.py -k weights_are_fitted", (*_SEARCH, "training/documents/*")
     ),
@@ -105,7 +105,8 @@ def list_files(patterns: Sequence[str]) -> list[Path]:
 
 def digest_inputs(training: Training) -> str:
     digest = hashlib.sha256(training.command.encode())
-    for path in sorted(set(list_files([*_SHARED_INPUTS, *training.inputs])) - set(list_files(_RUNNERS))):
+    shared = set(list_files(_SHARED_INPUTS)) - set(list_files(_UNSHARED))
+    for path in sorted(shared.union(list_files(training.inputs))):
         digest.update(path.relative_to(ROOT).as_posix().encode() + hashlib.sha256(path.read_bytes()).digest())
     return digest.hexdigest()[:16]
 

@@ -9,7 +9,7 @@ candidates, or chooses nothing.
 
 import argparse
 import re
-from collections.abc import Collection, Mapping, Sequence, Sized
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext
 from pathlib import Path
 
@@ -74,7 +74,9 @@ def _compute_loss(example: Example, weights: Array, has_none: bool) -> tuple[flo
     return loss, shares @ example.signals
 
 
-def print_weights(table: str, current: Mapping[str, float], fitted: Mapping[str, float], sets: Sequence[Sized]) -> None:
+def print_weights(
+    table: str, current: Mapping[str, float], fitted: Mapping[str, float], sets: Sequence[Sequence[Example]]
+) -> None:
     print(f"{table}, from {' + '.join(str(len(each)) for each in sets)} examples\n{'':26}   now fitted")
     print(*(f"{name:26}{current[name]:6.1f} {fitted[name]:6.1f}" for name in current), "", sep="\n", flush=True)
 

@@ -34,7 +34,7 @@ from engine.memory.context.documents.spread import read_spread_signals
 from engine.memory.context.documents.turns import embed_turns
 from engine.memory.context.request import USUAL_TOKENS, Request
 from training.examples import Example, create_example, open_tenant, read_as
-from training.weights import fit, parse_file, print_weights, write_table
+from training.weights import fit, parse_file, write_table
 
 _USER = "user"
 _MIN_RUNS = 4
@@ -185,7 +185,8 @@ def main() -> None:
         for name in options.only or TABLES:
             current = getattr(module, name)
             fitted = TABLES[name](sets, [factor for _, factor in options.files])
-            print_weights(name, current, fitted, sets)
+            print(f"{name}, from {' + '.join(str(len(cases)) for cases in sets)} questions\n{'':26}   now fitted")
+            print(*(f"{each:26}{current[each]:6.2f} {fitted[each]:6.2f}" for each in current), sep="\n", flush=True)
             current.update(fitted)
             if options.write:
                 write_table(Path(module.__file__), name, fitted)

@@ -16,6 +16,7 @@ from engine.memory.context.omissions import Omission
 from engine.memory.context.request import USUAL_TOKENS, Request
 from engine.memory.context.selection import MAX_FAILURES, Selection
 from engine.memory.context.surroundings import find_needed
+from engine.memory.context.tokens import measure_size
 
 
 class _Part(NamedTuple):
@@ -119,5 +120,6 @@ def _list_parts(scores: Mapping[Sentence, float], budget: int) -> Iterator[_Part
         sentences = [part.sentences[0] for part in parts]
         odds = sum(math.exp(part.priority) * len(part.sentences[0].text) for part in parts)
         length = sum(len(sentence.text) for sentence in sentences)
-        bonus = SELECTION_WEIGHTS["whole section"] - SELECTION_WEIGHTS["room of a section"] * length / budget
+        room = sum(measure_size(sentence.text) for sentence in sentences) / budget
+        bonus = SELECTION_WEIGHTS["whole section"] - SELECTION_WEIGHTS["room of a section"] * room
         yield _Part(math.log(odds / length) + bonus, sentences)
