@@ -73,7 +73,8 @@ class FolderSync:
                 exit_with_problems(refusal.problems)
         row = {"folder": decode_path(self.folder), **{name: writer.counts[name] for name in get_args(Outcome)}}
         sections = {name: writer.counts[name] for name in SECTION_COUNTS}
-        return {**row, **sections, "outdatedAnswerIds": sorted(writer.outdated_answer_ids), "brokenLinks": links}
+        summary = {**row, **sections, "outdatedAnswerIds": sorted(writer.outdated_answer_ids)}
+        return {**summary, "brokenLinks": links} if links else summary
 
     async def _check_links(self, client: Client, plan: SyncPlan, target: SyncTarget) -> list[dict[str, Any]] | None:
         """Print the links that lead nowhere, and return them for the result; None if they couldn't be checked."""
