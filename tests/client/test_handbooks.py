@@ -129,7 +129,8 @@ def test_an_insight_from_a_document_is_not_quoted(ann, memql_db, handbook):
     """A theme is known as one only some time after it was written. What somebody records is their own word."""
     (section,) = ann.search("Where do visitors park?", limit=1)
     create = """MATCH (m:Memory {id: $id})
-        CREATE (:Insight {text: $text, external_key: $key, domain: 'organization'})-[:DERIVED_FROM]->(m)"""
+        CREATE (:Insight {text: $text, external_key: $key, category: 'theme', domain: 'organization'})
+        -[:DERIVED_FROM]->(m)"""
     memql_db.execute(create, id=section.id, text="Visitors, yard: visitors park in the yard.", key="theme:1")
     memql_db.execute(create, id=section.id, text="Visitors often can't park in the yard.", key="survey")
 

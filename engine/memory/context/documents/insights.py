@@ -4,15 +4,12 @@ Such an insight repeats a document's words without its title, and has the day of
 pass for something that was found out today, so a context quotes the section instead.
 """
 
-from typing import get_args
-
 import numpy as np
 
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
-from engine.memory.lifecycle.insights.reconciliation import Category
+from engine.model.state import ItemState
 
-_DERIVED_KEYS = tuple(f"{category}:" for category in get_args(Category))
 _MAX_STEPS = 2
 """From an insight to a fact, and from there to its section."""
 
@@ -20,8 +17,13 @@ _MAX_STEPS = 2
 def select_document_insights(view: ReadView, versions: Numbers) -> Numbers:
     """Return those of the versions that are such insights. One that somebody has recorded is their own word."""
     insights = view.items(versions[view.scope.columns.are_of_kinds(versions, ["Insight"])].tolist())
-    derived = (each for each in insights if str(each.properties.get("external_key")).startswith(_DERIVED_KEYS))
+    derived = filter(_is_derived, insights)
     return np.array([each.dense for each in derived if _rests_on_section(view, each.root)], np.int64)
+
+
+def _is_derived(insight: ItemState) -> bool:
+    """The server begins the key of each insight with its category."""
+    return str(insight.properties.get("external_key")).startswith(f"{insight.properties.get('category')}:")
 
 
 def _rests_on_section(view: ReadView, root: int) -> bool:
