@@ -52,7 +52,8 @@ def has_fewer_middle_names(short: str, long: str) -> bool:
     if (words[0], words[-1]) != (long_words[0], long_words[-1]):
         return False
 
-    middle, long_middle = words[1:-1], long_words[1:-1]
+    middle = words[1:-1]
+    long_middle = long_words[1:-1]
     if len(middle) != len(long_middle):
         return not middle
     return all(word in (other, other[0]) for word, other in zip(middle, long_middle, strict=True))

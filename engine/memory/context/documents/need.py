@@ -88,7 +88,8 @@ def _find_nearest(
     view: ReadView, query_vectors: QueryVectors, vector: Vector, sections: Mask
 ) -> tuple[Numbers, Vector]:
     """Return the nearest sections, and their cosines on the scale of the reference model."""
-    vectors, rows = view.stores.vectors, view.scope.rows
+    vectors = view.stores.vectors
+    rows = view.scope.rows
     hits = vectors.search(query_vectors.model, vector, mask=sections, limit=_NEAREST_SECTIONS, within=rows)
     dense_ids, cosines = unwrap(hits)
     return dense_ids, query_vectors.calibration.convert_matches(cosines)

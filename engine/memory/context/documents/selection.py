@@ -76,7 +76,8 @@ class SectionSelection:
 
     def _add_part(self, sentences: Sequence[Sentence]) -> bool:
         """Add the sentences that say something new, with what they need. Return False if there is no room."""
-        draft, section = self._draft, sentences[0].message
+        draft = self._draft
+        section = sentences[0].message
         new = [each for each in sentences if each not in draft.sentences and not self._is_repeat(each)]
         if not new:
             self._selection.omissions.setdefault(section, Omission.REPEATED)
