@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.harness.clients.operations import set_labels
+
 PAGES = {
     "Kiln errors": """## Error 41
 
@@ -96,6 +98,26 @@ def test_another_users_conversation_does_not_count(ann, memql_db, handbook):
     memql_db.user("bob").add(to_messages(SHELF_TURNS), conversation="help")
     question = "What does a place cost each time?"
     assert ann.context(question, conversation="help").text == ann.context(question).text
+
+
+@pytest.mark.parametrize("removal", ["withheld", "erased"])
+def test_a_turn_that_models_may_not_see_does_not_choose_the_section(ann, memql_db, handbook, removal):
+    """The chosen section would tell what the turn was about."""
+    text = (
+        "## Meetings\n\nOur group for people with diabetes meets weekly.\n\n## Fees\n\nA place costs 4 euros each time."
+    )
+    memql_db.put_document("group", text, title="Diabetes group", domain="organization")
+    ann.add("I have diabetes and take insulin.", conversation="help")
+
+    def read_context(**options):
+        return ann.context("What does a place cost?", profile=False, where={"not": {"owner": ann.id}}, **options).text
+
+    assert read_context(conversation="help") != read_context()
+    if removal == "withheld":
+        set_labels(memql_db, withheld=["health"])
+    else:
+        ann.erase()
+    assert read_context(conversation="help") == read_context()
 
 
 @pytest.mark.parametrize("turns", [[], SHELF_TURNS], ids=["first", "aside"])

@@ -55,6 +55,20 @@ def test_document_is_consolidated_once_and_reaches_every_context(memql_db, users
     assert {count(memql_db, partition, "Memory") for partition in ("home", 0, 1, 2)} == {2}
 
 
+def test_conversation_of_a_partition_chooses_among_copied_documents(memql_db, users):
+    for title, price in (("Kayak rental", 30), ("Climbing course", 85)):
+        text = f"## Booking\n\nBook the {title.lower()} at the desk.\n\n## Fees\n\nA day costs {price} euros."
+        memql_db.put_document(title, text, title=title, domain="organization")
+    users[1].add("Can I rent a kayak?", conversation="help")
+    users[2].add("Is there a climbing course?", conversation="help")
+
+    options = {"conversation": "help", "max_tokens": 75, "profile": False}
+    texts = [
+        user.context("What does a day cost?", where={"not": {"owner": user.id}}, **options).text for user in users[1:]
+    ]
+    assert [("30 euros" in text, "85 euros" in text) for text in texts] == [(True, False), (False, True)]
+
+
 def test_copy_keeps_who_wrote_it(memql_db, users):
     id_ = remember_shared(memql_db, "The desk opens at nine")
     mutate(memql_db, "correctItem", f'id: "{id_}", set: {{text: "The desk opens at ten"}}, reason: "winter"')
