@@ -133,14 +133,15 @@ SECTION_WEIGHTS = {
 SPREAD_WEIGHTS = {
     "bias": 0.02,
     "own share": 0.2,  # Of the logarithm of its share of all odds, by `SECTION_WEIGHTS`.
-    "just before it": 0.3,  # Likewise, with what is left of the shares of the sentences before it.
+    "just before it": 0.2,  # Likewise, with what is left of the shares of the sentences before it.
     "before it": 0.13,
-    "after it": 0.15,
+    "after it": 0.25,
     "question": -0.83,
     "hops": 2.82,  # The share of all second hops.
     "own share, with hops": 3.27,  # A chain of documents needs one sentence of each, and little around it.
 }
-"""The log odds that a sentence in or near a found section is needed."""
+"""The log odds that a sentence in or near a found section is needed. After the fit, 0.1 was moved from "just before
+it" to "after it": in prose of other languages, reading on took the room of an answer before the best match."""
 
 HOP_SENTENCE_WEIGHTS = {
     "rest of the words": 3.1,  # The root of its share of the request's words that the origin lacks.
