@@ -103,9 +103,7 @@ def test_another_users_conversation_does_not_count(ann, memql_db, handbook):
 @pytest.mark.parametrize("removal", ["withheld", "erased"])
 def test_a_turn_that_models_may_not_see_does_not_choose_the_section(ann, memql_db, handbook, removal):
     """The chosen section would tell what the turn was about."""
-    text = (
-        "## Meetings\n\nOur group for people with diabetes meets weekly.\n\n## Fees\n\nA place costs 4 euros each time."
-    )
+    text = "## Meetings\n\nOur diabetes group meets weekly.\n\n## Fees\n\nA place costs 4 euros each time."
     memql_db.put_document("group", text, title="Diabetes group", domain="organization")
     ann.add("I have diabetes and take insulin.", conversation="help")
 
