@@ -25,7 +25,17 @@ BATCH_ROWS = 500
 
 _BASE_LABEL = "__Entity__"
 _HIDDEN_LABELS = frozenset(
-    {"", _BASE_LABEL, "Proposal", "SavedQuery", "RetentionRule", "GrantResponse", "ModelReading", "ConsolidationRun"}
+    {
+        "",
+        _BASE_LABEL,
+        "Proposal",
+        "SavedQuery",
+        "RetentionRule",
+        "GrantResponse",
+        "ModelReading",
+        "ModelClaim",
+        "ConsolidationRun",
+    }
 )
 _COMMON_PROPERTIES = {"valid_from": "DATETIME (when it was said or became true)", "owner": "STRING (a user's ID)"}
 _MEMORY_KINDS = frozenset({"Event", "Memory", "Fact", "Insight", "Task", "Goal", "Entity"})

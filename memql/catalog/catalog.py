@@ -48,6 +48,11 @@ LINKED_STATE = "linked_position"
 MENTION_STATE = ("mentions_digest", "mentions_of_memories", "mentions_of_nodes")
 """The state values with the progress of engine/memory/lifecycle/workers/mention_worker.py."""
 
+CLAIMS_STATE = "claims_digest"
+"""The state value of an event that was read for claims: see engine/memory/lifecycle/claims/step.py."""
+FILLED_STATE = "filled_position"
+"""The state value with the progress of engine/memory/lifecycle/workers/filling_worker.py."""
+
 _NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY, MODEL_LABELS)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
@@ -80,12 +85,13 @@ RETRIEVED_WITH = "RETRIEVED_WITH"
 LINKS_TO = "LINKS_TO"
 GRANT_KIND, RESPONSE_KIND = "AccessGrant", "GrantResponse"
 READING_KIND = "ModelReading"
+CLAIM_KIND = "ModelClaim"
 SHAREABLE_KINDS = ("Fact", "Memory")
 """The kinds that a grant can select."""
 
 ADDED_KINDS = frozenset(
     {ANSWER_KIND, ANSWERED_FROM, CITED_WITH, POSSIBLY_OUTDATED_BY, RETRIEVED_WITH, GRANT_KIND, RESPONSE_KIND}
-    | {READING_KIND, LINKS_TO}
+    | {READING_KIND, CLAIM_KIND, LINKS_TO}
 )
 """The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
 it could then, and does without the built-in ones."""
@@ -422,6 +428,30 @@ KINDS = (
         "what a language model has made of a message, for consolidation and contexts; not a person's words",
     ),
     Kind(
+        CLAIM_KIND,
+        "claim",
+        None,
+        "",
+        _create_properties(
+            category="string",
+            label="string",
+            subject="string",
+            property="string",
+            value="any",
+            negated="boolean",
+            sentence="string",
+            direction="string",
+            details="string",
+            subject_key="string",
+            subject_node="string",
+            object_label="string",
+            object_key="string",
+            object_node="string",
+            **_SOURCE_PROPERTIES,
+        ),
+        "what a language model has read in a sentence about a node of a type with `@extract`",
+    ),
+    Kind(
         RUN_KIND,
         "run",
         None,
@@ -545,6 +575,8 @@ ADDED_STATE = MappingProxyType(
         "ignored_sentences": "integer",
         FICTION_STATE: "integer",
         LINKED_STATE: "integer",
+        CLAIMS_STATE: "integer",
+        FILLED_STATE: "integer",
         **dict.fromkeys(MENTION_STATE, "integer"),
     }
 )

@@ -1,9 +1,10 @@
 """What the type definitions of a tenant offer to prompts."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal
 
+from memql.catalog.extraction_rules import ExtractionRules
 from memql.catalog.type_summary import NO_TYPE_SUMMARY, TypeSummary
 
 
@@ -54,17 +55,18 @@ class NodeDisplay:
 
     @property
     def has_texts(self) -> bool:
-        return any(field.type_name == "String" and not field.is_list for field in self.properties)
+        return any(shown.type_name == "String" and not shown.is_list for shown in self.properties)
 
 
 @dataclass(frozen=True, slots=True)
 class PromptRules:
     """`displays` has all types by their labels, or none if contexts describe none. Withholding leaves the
-    organization's nodes with the `unscreened_labels` alone."""
+    organization's nodes with the `unscreened_labels` alone. `extraction` says what a model is asked to fill."""
 
     displays: Mapping[str, NodeDisplay]
     unscreened_labels: frozenset[str]
     summary: TypeSummary = NO_TYPE_SUMMARY
+    extraction: ExtractionRules = field(default_factory=dict)
 
 
 NO_PROMPT_RULES = PromptRules({}, frozenset())

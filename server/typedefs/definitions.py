@@ -132,8 +132,8 @@ class MapType(Definition):
 
 
 @dataclass(frozen=True, slots=True)
-class ContextDirective:
-    """`@context`, with the names of its `fields` if it lists them."""
+class FieldSelection:
+    """`@context` or `@extract`, with the names of its `fields` if it lists them."""
 
     fields: tuple[str, ...] | None
 
@@ -143,7 +143,7 @@ class PropertiesType(Definition):
     """The properties of relations, or of nodes."""
 
     properties: tuple[PropertyField, ...]
-    context: ContextDirective | None
+    context: FieldSelection | None
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -164,6 +164,7 @@ class NodeType(PropertiesType):
     team: str | None = None
     access: AccessRule = NO_RULE
     operations: frozenset[str] = OPERATIONS
+    extract: FieldSelection | None = None
 
     @property
     def is_private(self) -> bool:

@@ -24,6 +24,7 @@ _OTHER_DIRECTIVES = """
     ) on OBJECT
     directive @plural(value: String!) on OBJECT
     directive @context(fields: [String!]) on OBJECT
+    directive @extract(fields: [String!]) on OBJECT
     directive @relationshipProperties on OBJECT
     directive @relationship(
         type: String!

@@ -1,5 +1,5 @@
 """Read type definitions from GraphQL's schema language, with the directives that `@neo4j/graphql` has for them.
-`@name`, `@context`, `@access`, `@range` and `@tool` are our own.
+`@name`, `@context`, `@extract`, `@access`, `@range` and `@tool` are our own.
 
 A directive or an argument that has no effect here is refused: its author may rely on it.
 """
@@ -24,10 +24,10 @@ from server.typedefs.definitions import (
     OPERATIONS,
     SCALARS,
     ComputedField,
-    ContextDirective,
     EnumType,
     EnumValue,
     Field,
+    FieldSelection,
     MapType,
     NodeType,
     OwnField,
@@ -42,6 +42,7 @@ from server.typedefs.directives import (
     has_directive,
     read_deprecation,
 )
+from server.typedefs.extraction import check_extraction
 from server.typedefs.field_reader import FieldReader
 from server.typedefs.maps import check_maps
 from server.typedefs.naming import lower_first, name_list, pluralize
@@ -157,7 +158,7 @@ class _Parser(FieldReader):
 
     def _read_node(self, node: ObjectTypeDefinitionNode) -> NodeType:
         name = node.name.value
-        directives = self._read_directives(node, ("node", "plural", "context", "access", *_SWITCHES))
+        directives = self._read_directives(node, ("node", "plural", "context", "extract", "access", *_SWITCHES))
         options = directives.get("node", {})
         labels = _list_labels(options) or [self._new_labels.get(name, name)]
         if len(labels) > 1:
@@ -189,6 +190,7 @@ class _Parser(FieldReader):
             team=options.get("team"),
             access=self._read_rule(node, directives, access_rules.TYPE_ARGUMENTS),
             operations=self._read_operations(node, directives),
+            extract=_read_extract(directives),
         )
 
     def _refuse_subscriptions(self, node: ObjectTypeDefinitionNode) -> Iterator[FieldDefinitionNode]:
@@ -245,12 +247,12 @@ class _Parser(FieldReader):
                 self._add_problem(f"`{field.name.value[:80]}` has no statement", self._span(field), hint)
         return self._index(fields).values()
 
-    def _read_context(self, node: Node, directives: Directives, fields: Collection[Field]) -> ContextDirective | None:
+    def _read_context(self, node: Node, directives: Directives, fields: Collection[Field]) -> FieldSelection | None:
         if "context" not in directives:
             return None
         names = directives["context"].get("fields")
         if names is None:
-            return ContextDirective(None)
+            return FieldSelection(None)
 
         stored = [field.name for field in fields if not isinstance(field, ComputedField)]
         for name in (name for name in names if name not in stored):
@@ -258,7 +260,7 @@ class _Parser(FieldReader):
             if "." in name:
                 hint = "list a field of a relation or of a neighbor in the `@context` of its own type"
             self._add_problem(f"`@context` can't show `{name[:80]}`", self._span(node), hint)
-        return ContextDirective(tuple(names))
+        return FieldSelection(tuple(names))
 
     def _check_properties(
         self, node: ObjectTypeDefinitionNode, fields: Iterable[PropertyField]
@@ -285,6 +287,8 @@ class _Parser(FieldReader):
         self._check_nodes(list(types.nodes.values()))
         self._add_mistakes(access_rules.check_rules(types))
         self._add_mistakes(check_maps(types))
+        if not self.problems:  # It follows relations, whose types have to exist.
+            self._add_mistakes(check_extraction(types))
 
         has_lists = any("read" in node.operations for node in types.nodes.values())
         if not (self.problems or has_lists) and all(field.is_mutation for field in types.own_fields):
@@ -315,6 +319,13 @@ class _Parser(FieldReader):
 def _list_labels(options: Mapping[str, Any]) -> list[str]:
     """Return the labels in the arguments of `@node`. Version 3 of `@neo4j/graphql` has `label`."""
     return [label for label in (options.get("label"), *(options.get("labels") or ())) if label is not None]
+
+
+def _read_extract(directives: Directives) -> FieldSelection | None:
+    if "extract" not in directives:
+        return None
+    names = directives["extract"].get("fields")
+    return FieldSelection(None if names is None else tuple(names))
 
 
 def _find_plural(directives: Directives) -> str | None:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from memql.catalog.prompt_rules import NO_PROMPT_RULES, NodeDisplay, PromptRules, ShownProperty, ShownRelation
 from memql.errors import Refusal
 from server.typedefs.definitions import Field, NodeType, PropertiesType, PropertyField, RelationField, TypeDefinitions
+from server.typedefs.extraction import build_extraction_rules
 from server.typedefs.parser import parse_typedefs
 from server.typedefs.summary import summarize_types
 
@@ -28,6 +29,7 @@ def build_prompt_rules(types: TypeDefinitions) -> PromptRules:
         {node.label: _build_display(types, node) for node in nodes} if has_context else {},
         frozenset(node.label for node in nodes if not node.is_screened),
         summary=summarize_types(types, {node.label: _find_caption(node) for node in nodes}),
+        extraction=build_extraction_rules(types),
     )
 
 
