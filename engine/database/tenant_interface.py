@@ -32,6 +32,7 @@ from engine.text.annotation import Reader
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser
 from memql.catalog.catalog import Catalog
+from memql.catalog.prompt_rules import PromptRules
 from memql.compiler import Store
 from memql.errors import Refusal
 
@@ -68,6 +69,9 @@ class TenantInterface(Protocol):
     @property
     def catalog(self) -> Catalog: ...
 
+    @property
+    def prompt_rules(self) -> PromptRules: ...
+
     def catalog_for(self, principal: Principal) -> Catalog: ...
 
     def position_at(self, time: int) -> int: ...
@@ -75,6 +79,8 @@ class TenantInterface(Protocol):
     def request_flush(self, store: Store) -> None: ...
 
     def wait_for_store(self, store: Store, position: int, seconds: float, owners: Set[str]) -> None: ...
+
+    def wait_for_filling(self, seconds: float) -> None: ...
 
     def read_view(self, principal: Principal, options: ReadOptions = LATEST) -> AbstractContextManager[ReadView]: ...
 

@@ -26,6 +26,7 @@ HIDDEN_KINDS = (
     "AccessGrant",
     "GrantResponse",
     "ModelReading",
+    "ModelClaim",
 )
 """Kinds that a graph leaves out unless they are requested: the memories of events have the same texts."""
 MIN_ENTITIES = 30

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from engine.database.write.decide import (
     answers,
+    claims,
     declarations,
     dependents,
     documents,
@@ -115,6 +116,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         if is_undoing:
             decision = replace(decision, events=(*decision.events, *reopen_unlinked_facts(view, decision.events)))
         check_restored_keys(view, decision.events, "valid_to")
+        claims.check_claims(view, decision.events, principal)
         answers.complete_answers(view, decision.events, principal)
         grants.check_grants(view, decision.events, principal)
         grants.check_responses(view, decision.events)

@@ -30,9 +30,9 @@ class ErasedItem:
 
 @dataclass(frozen=True, slots=True)
 class ReducedItem:
-    """An entity, goal or task that stays without what only erased texts said about it. `lost_values` are these values.
-    The content of `versions` is removed; if the newest is one of them, `properties` and `labels` become a new version.
-    `origin` is the root of an erased item to which it is related."""
+    """An entity, goal, task or typed node that stays without what only erased texts said about it. `lost_values` are
+    these values. The content of `versions` is removed; if the newest is one of them, `properties` and `labels` become a
+    new version. `origin` is the root of an erased item to which it is related."""
 
     item: ItemState
     versions: tuple[int, ...]

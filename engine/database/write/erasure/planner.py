@@ -3,7 +3,8 @@
 An item is derived from the targets of its DERIVED_FROM relations. It is erased once all of them are, or an
 `essential` one. Entities follow
 the texts that name them (`entity_content`), and what one statement wrote follows the items for which it was written
-(`origins`). An answer may quote any item that it was given, so it is erased with each of them, whoever owns it. All
+(`origins`). Typed nodes lose what erased claims have told (`filled_nodes`).
+An answer may quote any item that it was given, so it is erased with each of them, whoever owns it. All
 items are considered, whoever sees them. Anything else that the principal may not erase stays, and the plan says so.
 """
 
@@ -22,6 +23,7 @@ from engine.database.write.erasure.accepted_changes import (
     reduce_work,
 )
 from engine.database.write.erasure.entity_content import QUOTING_PROPERTIES, RemainingNames, reduce_entity
+from engine.database.write.erasure.filled_nodes import NodeLoss, find_claims_about, find_node_losses
 from engine.database.write.erasure.origins import find_origins
 from engine.database.write.erasure.plan import ErasedItem, ErasurePlan, ReducedItem, RetainedItem, RetentionCause
 from engine.database.write.erasure.repetitions import (
@@ -130,6 +132,8 @@ class _Planner:
         self._reduced: dict[int, ReducedItem | None] = {}
         """What remains of these entities and of changed tasks, once they are checked; None if they lose nothing."""
         self._changes: list[AcceptedChange] = []
+        self._losses: dict[int, NodeLoss] = {}
+        """What typed nodes lose with the claims that have filled them."""
 
     def erase_selected(self, roots: Numbers, *, keep_mentioned_entities: bool) -> None:
         """Erase the selected items. With `keep_mentioned_entities`, entities stay if remaining texts name them."""
@@ -162,12 +166,12 @@ class _Planner:
         while len(roots):
             followed = np.concatenate([followed, roots])
             self._find_entities(roots)
-            roots = np.concatenate(
-                [self._erase_dependents(roots), self._erase_proposals(roots), self._erase_answers(roots)]
-            )
+            steps = (self._erase_dependents, self._erase_proposals, self._erase_answers, self._erase_claims)
+            roots = np.concatenate([erase(roots) for erase in steps])
             if not len(roots):
                 self._take_back_changes(followed)
-                roots = np.concatenate([self._erase_unnamed_entities(), self._erase_answers(roots)])
+                nodes = self._empty_nodes(followed)
+                roots = np.concatenate([nodes, self._erase_unnamed_entities(), self._erase_answers(roots)])
             if len(roots):  # An entity may have its name from one of these texts, or from a merged entity.
                 self._remaining_names.forget_authors()
                 self._reduced.clear()
@@ -271,10 +275,10 @@ class _Planner:
         return self._erase_by_origin(find_quoting_answers(self._data, np.empty(0, np.int64), reduced))
 
     def _erase_by_origin(self, origins: Mapping[int, int]) -> Numbers:
-        answers = remaining_roots(np.array(list(origins), np.int64), self._is_erased)
-        for root, item in self._data.items(answers).items():
+        roots = remaining_roots(np.array(list(origins), np.int64), self._is_erased)
+        for root, item in self._data.items(roots).items():
             self._erase(ErasedItem(item, "derived", origins[root]))
-        return answers
+        return roots
 
     def _quotes_erased_item(self, item: ItemState) -> bool:
         """Return whether an item that was derived from an erased one repeats its words: a theme or a tracked item may
@@ -305,6 +309,28 @@ class _Planner:
         for change in self._changes:
             if outlasts_erasure(self._data, change, self._reduced):
                 self._retained.setdefault(change.version.root, ("other_sources", change.proposal.root))
+
+    # Nodes that texts have filled
+
+    def _erase_claims(self, roots: Numbers) -> Numbers:
+        """Erase the claims about these nodes, unless the nodes only go because of other claims. Return them."""
+        return self._erase_by_origin(find_claims_about(self._data, np.setdiff1d(roots, list(self._losses))))
+
+    def _empty_nodes(self, roots: Numbers) -> Numbers:
+        """Take what the claims among these items have told out of their nodes. Return the nodes that go."""
+        erased_roots: list[int] = []
+        for loss in list(find_node_losses(self._data, roots, self._is_erased)):
+            if self._is_copy(loss.node):
+                continue
+            root = loss.node.root
+            self._losses[root] = loss
+            self._reduced[root] = loss.reduction
+            if loss.is_erased:
+                self._erase(ErasedItem(loss.node, "derived", loss.origin))
+                erased_roots.append(root)
+            elif loss.keeps_values:
+                self._retained[root] = "other_sources", loss.origin
+        return np.array(erased_roots, np.int64)
 
     # Entities
 
@@ -367,7 +393,9 @@ class _Planner:
     # Relations
 
     def _written_relations(self) -> Iterator[tuple[int, int]]:
-        """Yield the relations between remaining items that statements wrote for erased ones, each with one of these."""
+        """Yield the relations between remaining items that were written for erased ones, each with one of these."""
+        for loss in self._losses.values():
+            yield from ((relation, loss.origin) for relation in loss.relations)
         for root in (root for root, each in self._erased.items() if not self._is_copy(each.item)):
             record = self._data.statement_record(root)
             for event in record.events if record else ():

@@ -1,0 +1,195 @@
+"""Find what typed nodes lose with erased claims: their values in all versions, their relations, or their existence."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+import numpy as np
+
+from engine.database.projections.columns.visibility import Mask, Numbers
+from engine.database.write.erasure.plan import ReducedItem
+from engine.database.write.erasure.stored_items import StoredItems
+from engine.model.claims import APPLIED, OBJECT, SUBJECT, Claim, derive_values, has_property, is_claim, read_claim
+from engine.model.commands import CONSOLIDATION_ID, EraseItem
+from engine.model.permissions import find_types
+from engine.model.state import NEVER, ItemState
+from memql.catalog.catalog import CLAIM_KIND
+from memql.catalog.extraction_rules import find_audience
+from memql.types.comparison import as_text
+from memql.types.values import Value
+
+
+@dataclass(slots=True)
+class NodeLoss:
+    """What one node loses. With `keeps_values`, it stays with an erased name or required value, since people use it."""
+
+    node: ItemState
+    origin: int
+    is_erased: bool = False
+    keeps_values: bool = False
+    reduction: ReducedItem | None = None
+    relations: list[int] = field(default_factory=list)
+
+
+def find_claims_about(data: StoredItems, roots: Numbers) -> dict[int, int]:
+    """Return the claims that would bring these erased nodes back, each with its node. What a user's own text says about
+    a shared node stays theirs."""
+    if CLAIM_KIND not in data.columns.codes:
+        return {}
+    claims, nodes = _find_links(data, roots, "target", (SUBJECT, OBJECT))
+    items = data.items(np.concatenate([claims, nodes]))
+    audiences = {root: find_audience(item.owner, item.domain) for root, item in items.items()}
+    pairs = zip(claims.tolist(), nodes.tolist(), strict=True)
+    return {claim: node for claim, node in pairs if audiences[claim] == audiences[node]}
+
+
+def find_node_losses(data: StoredItems, roots: Numbers, is_erased: Mask) -> Iterator[NodeLoss]:
+    """Yield the losses of the remaining nodes that the claims among these erased items have ever filled."""
+    if CLAIM_KIND not in data.columns.codes:
+        return
+    _, nodes = _find_links(data, roots[data.are_of_kind(roots, CLAIM_KIND)], "source", (SUBJECT,))
+    for root in np.unique(nodes[~is_erased[nodes]]).tolist():
+        yield _NodeEraser(data, root, is_erased).find_loss()
+
+
+def _find_links(data: StoredItems, roots: Numbers, end: str, kinds: Sequence[str]) -> tuple[Numbers, Numbers]:
+    """Return the claims and the nodes of all links, also retired ones, that have one of the roots as their `end`."""
+    column = data.relation_column
+    rows = np.concatenate([data.relation_rows(roots, kind) for kind in kinds])
+    rows = rows[np.isin(column(end)[rows], roots) & data.are_of_kind(column("source")[rows], CLAIM_KIND)]
+    return column("source")[rows], column("target")[rows]
+
+
+class _NodeEraser:
+    def __init__(self, data: StoredItems, root: int, is_erased: Mask) -> None:
+        self._data = data
+        self._root = root
+        self._is_erased = is_erased
+        self._versions = data.index.read_versions(root)
+
+        column = data.relation_column
+        rows = data.relation_rows([root], SUBJECT)
+        rows = rows[column("target")[rows] == root]
+        self._claims = self._read_claims(column("source")[rows])
+
+        applied = rows[column("weight")[rows] == APPLIED]
+        self._ever_applied = self._select(column("source")[applied])
+        self._applied = self._select(column("source")[applied[column("died")[applied] == NEVER]])
+
+    def _read_claims(self, roots: Numbers) -> dict[int, Claim]:
+        items = self._data.items(roots).items()
+        return {root: read_claim(item) for root, item in items if is_claim(item) and not item.erased}
+
+    def _select(self, roots: Numbers) -> list[Claim]:
+        return [self._claims[root] for root in np.unique(roots).tolist() if root in self._claims]
+
+    def _is_lost(self, claim: Claim) -> bool:
+        return bool(self._is_erased[claim.item.root])
+
+    def find_loss(self) -> NodeLoss:
+        node = self._versions[-1]
+        origin = next((root for root, claim in self._claims.items() if self._is_lost(claim)), 0)
+        loss = NodeLoss(node, origin, relations=list(self._find_relations()))
+
+        lost = self._find_lost_values()
+        remaining = [claim for claim in self._applied if not self._is_lost(claim)]
+        properties = self._reduce(node, lost, remaining)
+        missing = self._list_needed() & (node.properties.keys() - properties.keys())
+
+        has_lost_reason = any(map(self._is_lost, self._ever_applied)) and not remaining
+        if (missing or has_lost_reason) and self._is_untouched():
+            loss.is_erased = True  # If claims remain, they give a new node.
+        elif node.retired and _has_any(node, lost):
+            loss.is_erased = True  # A deleted node gets no new version.
+        else:
+            loss.keeps_values = bool(missing)
+            lost = [(name, value) for name, value in lost if name not in missing or node.properties[name] != value]
+            properties |= {name: node.properties[name] for name in missing}
+            versions = {version.dense for version in self._versions if _has_any(version, lost)}
+            if properties != node.properties and not node.retired:  # A value may return, since its end is erased.
+                versions.add(node.dense)
+            if versions:
+                texts = tuple(sorted({str(as_text(value)) for _, value in lost}))
+                loss.reduction = ReducedItem(node, tuple(sorted(versions)), texts, properties, node.labels, origin)
+        return loss
+
+    # Values
+
+    def _find_lost_values(self) -> list[tuple[str, Value]]:
+        """Return the values that only erased claims have given. One that the node has without them is a person's."""
+        kept = _list_values([claim for claim in self._applied if not self._is_lost(claim)])
+        present = _list_values(self._applied)
+        node = self._versions[-1]
+        return [
+            value
+            for value in _list_values(list(filter(self._is_lost, self._ever_applied)))
+            if value not in kept and (node.retired or value in present or not _has_any(node, [value]))
+        ]
+
+    def _reduce(
+        self, node: ItemState, lost: Sequence[tuple[str, Value]], remaining: Sequence[Claim]
+    ) -> dict[str, Value]:
+        """Return the properties of the node as the remaining claims give them, apart from those of people."""
+        before = derive_values(self._applied)
+        after = derive_values(remaining)
+        properties = dict(node.properties)
+        for name in {name for name, _ in lost} | before.keys() | after.keys():
+            value = properties.get(name)
+            if isinstance(value, list) or isinstance(after.get(name), list):
+                old, new, members = (_list_members(values.get(name)) for values in (before, after, properties))
+                kept = [each for each in members if (name, each) not in lost and (each in new or each not in old)]
+                kept += [each for each in new if each not in old and each not in kept]
+                properties[name] = kept if kept or not members or name in self._list_needed() else None
+            elif value == before.get(name) or (name, value) in lost:
+                properties[name] = after.get(name)
+        return {name: value for name, value in properties.items() if value is not None}
+
+    def _list_needed(self) -> set[str]:
+        node = self._versions[-1]
+        types = find_types(self._data.catalog, node.kind, node.labels)
+        required = {field.name for type_ in types for field in type_.properties if field.value.is_required}
+        return required | {claim.statement.property for claim in self._applied if claim.statement.category == "name"}
+
+    def _is_untouched(self) -> bool:
+        """Return whether only texts have written the node and its relations to other nodes."""
+        data = self._data
+        rows = data.current_relation_rows([self._root])
+        ends = np.stack([data.relation_column(name)[rows] for name in ("source", "target")])
+        rows = rows[np.all([data.columns.are_of_kinds(end, data.catalog.list_own_kinds()) for end in ends], axis=0)]
+
+        positions = np.union1d([version.born for version in self._versions], data.relation_column("born")[rows])
+        others = data.positions_of_others(positions, CONSOLIDATION_ID)
+        return all(data.record(position).command == EraseItem.__name__ for position in others)
+
+    # Relations
+
+    def _find_relations(self) -> Iterator[int]:
+        """Yield the relations that erased claims about the node may have written. Those that other claims tell too are
+        written again."""
+        data, column = self._data, self._data.relation_column
+        for claim in self._claims.values():
+            if claim.statement.category != "relation" or claim.statement.negated or not self._is_lost(claim):
+                continue
+            for other in np.unique(_find_links(data, np.array([claim.item.root]), "source", (OBJECT,))[1]).tolist():
+                source, target = (self._root, other) if claim.statement.direction == "out" else (other, self._root)
+                rows = data.relation_rows([self._root], claim.statement.property)
+                rows = rows[(column("source")[rows] == source) & (column("target")[rows] == target)]
+
+                # People may have written a relation, or corrected it.
+                by_people = data.positions_of_others(column("born")[rows], CONSOLIDATION_ID)
+                kept = column("root")[rows[np.isin(column("born")[rows], by_people)]]
+                yield from np.setdiff1d(column("root")[rows], kept).tolist()
+
+
+def _list_values(claims: Sequence[Claim]) -> list[tuple[str, Value]]:
+    statements = (claim.statement for claim in claims)
+    return [(each.property, each.value) for each in statements if has_property(each) and not each.negated]
+
+
+def _list_members(value: Value) -> list[Value]:
+    if value is None:
+        return []
+    return value if isinstance(value, list) else [value]
+
+
+def _has_any(version: ItemState, values: Sequence[tuple[str, Value]]) -> bool:
+    return any(value in _list_members(version.properties.get(name)) for name, value in values)
