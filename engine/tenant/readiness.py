@@ -8,7 +8,7 @@ import asyncio
 import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import ExitStack, contextmanager, suppress
 
 from cachetools import LRUCache
 
@@ -20,6 +20,7 @@ from engine.database.projections.worker import ProjectionWorker
 from engine.database.read.read_options import ReadOptions
 from engine.limits import Limits
 from engine.memory.lifecycle.backlog import AwaitedEvents
+from engine.memory.lifecycle.workers.filling_worker import FillingWorker
 from engine.memory.lifecycle.workers.mention_worker import MentionWorker
 from engine.memory.lifecycle.workers.worker import ConsolidationWorker, needs_consolidation
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
@@ -102,7 +103,9 @@ class Readiness:
         clock: Clock,
         limits: Limits,
         mentions: MentionWorker | None = None,
+        filling: FillingWorker | None = None,
     ) -> None:
+        self._filling = filling
         self._mentions = mentions
         self._journal = journal
         self._columns = columns
@@ -206,8 +209,8 @@ class Readiness:
             raise RefusedError(unavailable("CONSOLIDATION_OFF", message, "turn it on, or do not wait for memories"))
         if self._consolidation.is_paused:
             raise RefusedError(NOT_OWNER)
-        mentions = None if skips_mentions else self._mentions
-        return MemoryProgress(self._consolidation, self._clock, self._limits, position, wait_ms, awaited, mentions)
+        followers = [] if skips_mentions else [worker for worker in (self._filling, self._mentions) if worker]
+        return MemoryProgress(self._consolidation, self._clock, self._limits, position, wait_ms, awaited, followers)
 
     def recent_memory_wait_ms(self, principal: Principal) -> int:
         """Return how long a search waits for the memories of the principal's last events. After one has waited in vain,
@@ -240,9 +243,10 @@ class MemoryProgress(Iterator[float]):
         position: int,
         wait_ms: int | None,
         awaited: AwaitedEvents | None,
-        mentions: MentionWorker | None,
+        followers: Sequence[FillingWorker | MentionWorker],
     ) -> None:
-        self._worker, self._mentions = worker, mentions
+        self._worker = worker
+        self._followers = followers
         self._clock = clock
         self._started_at = clock.monotonic()
         self._max_seconds = (limits.memory_wait_ms if wait_ms is None else wait_ms) / 1000
@@ -280,8 +284,9 @@ class MemoryProgress(Iterator[float]):
 
     @contextmanager
     def _report_progress(self, listener: Callable[[], object]) -> Iterator[None]:
-        of_mentions = self._mentions.report_progress(listener) if self._mentions else nullcontext()
-        with self._worker.report_progress(listener), of_mentions:
+        with ExitStack() as stack:
+            for worker in (self._worker, *self._followers):
+                stack.enter_context(worker.report_progress(listener))
             yield
 
     def __next__(self) -> float:
@@ -289,9 +294,11 @@ class MemoryProgress(Iterator[float]):
             self._written_at = self._worker.find_memory_position(self._position, self._awaited)
         linking = None
         if self._written_at is not None:
-            linking = self._mentions.status() if self._mentions else None
-            if linking is None or linking.position >= max(self._position, self._written_at):
-                self.memory_position = max(self._written_at, self._mentions.linked_at if self._mentions else 0)
+            needed = max(self._position, self._written_at)
+            statuses = filter(None, (worker.status() for worker in self._followers))
+            linking = next((status for status in statuses if status.position < needed), None)
+            if linking is None:
+                self.memory_position = max([self._written_at, *(worker.written_at for worker in self._followers)])
                 raise StopIteration
         now, status = self._clock.monotonic(), linking or self._worker.status()
         seconds = now - self._started_at

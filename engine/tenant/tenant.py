@@ -163,7 +163,7 @@ class Tenant:
         self.fact_worker, self._usage = self._lifecycle.facts, self._lifecycle.usage
         self.readiness = Readiness(
             journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits,
-            self.mention_worker,
+            self.mention_worker, self._lifecycle.filling,
         )  # fmt: skip
         for worker in self._workers.values():
             worker.wake()
@@ -601,6 +601,11 @@ class Tenant:
         """Delete these stores and rebuild them from the journal, in the background."""
         for store in stores:
             self._workers[store].rebuild()
+
+    def wait_for_filling(self, seconds: float) -> None:
+        """Wait for up to so many seconds until the typed nodes follow the present claims."""
+        if self._lifecycle.filling:
+            self._lifecycle.filling.wait_for(self.position, seconds)
 
     def request_flush(self, store: Store) -> None:
         """Let a store write its buffered records soon, because a query could use it. Does not wait for it."""

@@ -143,6 +143,7 @@ class Batch:
     """The number of facts that were derived from an event, by its id."""
     rejections: Counter[str] = field(default_factory=Counter)
     """The number of facts that were left out, by their reason in `REJECTION_REASONS`."""
+    claim_count: int = 0
     usage: ModelUsage = field(default_factory=ModelUsage)
     tracking_progress: tuple[StateInput, ...] = ()
 

@@ -15,6 +15,7 @@ from engine.database.query.item_queries.typed_nodes import TypedNodes
 from engine.database.query.lazy_values import LazyGraph
 from engine.database.read.hidden_sentences import find_lost_sentences
 from engine.database.read.read_view import ReadView
+from engine.model.claims import SUBJECT
 from engine.model.messages import is_transcript_only
 from engine.model.pleas import read_erased_ids
 from engine.model.state import NEVER
@@ -22,7 +23,7 @@ from engine.text.corrections import has_phrase
 from engine.text.gazetteer import is_extracted
 from engine.text.noise_filter import Noise
 from engine.text.speakers import is_kept_out
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.catalog import ANSWER_KIND, CLAIM_KIND
 
 
 def withhold_hidden(view: ReadView) -> ReadView:
@@ -86,6 +87,7 @@ class _HiddenVersions:
         unnamed = np.array([it for it in entities.tolist() if not self._is_named(it, events, shortened)], np.int64)
         past = unite(messages, np.setdiff1d(derived, entities))
         past = unite(past, self._follow(past, "target", "DERIVED_FROM"))
+        past = unite(past, self._follow(self._select(past, CLAIM_KIND), "source", SUBJECT))  # They had its values.
         is_past = self._has_ended & np.isin(self._roots, past)
         answers = self._select(self._follow(unite(events, self._roots[is_past]), "target"), ANSWER_KIND)
         hidden: Numbers = self._versions[is_past | np.isin(self._roots, unite(events, unnamed, answers))]

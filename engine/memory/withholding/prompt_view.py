@@ -19,6 +19,7 @@ from engine.database.read.tracked_items import read_sentence_links
 from engine.memory.context.messages import MessageReader
 from engine.memory.reads.fiction import may_have_fiction, tell_fiction
 from engine.memory.reads.model_view import withhold_versions
+from engine.memory.reads.stored_claims import StoredClaims
 from engine.memory.withholding.relations import RelationScreener
 from engine.memory.withholding.screener import ALL, Screener
 from engine.model.documents import is_section
@@ -31,14 +32,22 @@ from engine.text.label_matching import blank_spans, overlaps, read_labels
 from engine.text.passages import Span
 from engine.text.sentences import find_sentences
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import ANSWERED_FROM, GRANT_KIND, POSSIBLY_OUTDATED_BY, RESPONSE_KIND, RUN_KIND, WORK_KINDS
+from memql.catalog.catalog import (
+    ANSWERED_FROM,
+    CLAIM_KIND,
+    GRANT_KIND,
+    POSSIBLY_OUTDATED_BY,
+    RESPONSE_KIND,
+    RUN_KIND,
+    WORK_KINDS,
+)
 
 UNSCREENED_NOTICE = (
     "the newest items are left out until they are screened for withheld labels, which each request continues "
     "(`limits.screened_characters`)"
 )
-_UNSCREENED_KINDS = ("Event", "Entity", "Stream", RUN_KIND, GRANT_KIND, RESPONSE_KIND)
-"""Events and entities follow the memories. The others have nobody's words."""
+_UNSCREENED_KINDS = ("Event", "Entity", "Stream", CLAIM_KIND, RUN_KIND, GRANT_KIND, RESPONSE_KIND)
+"""Events, entities and claims follow the memories. The others have nobody's words."""
 
 
 def withhold_fiction(view: ReadView, own_streams: Iterable[int] = ()) -> ReadView:
@@ -115,6 +124,8 @@ class WithheldVersions:
         # Consolidation writes the facts of a message before its memory.
         unread = roots[events][verdicts[roots[events]] == Verdict.UNSCREENED]
         following = [*self._find_derived(spans), *self._find_named(spans), *self._follow(unread, "target", "Fact")]
+        following += self._follow(unread, "target", CLAIM_KIND).tolist()
+        following += self._find_filled(np.array(following, np.int64))
         hidden = unclean[verdicts[unclean] != Verdict.PARTLY_WITHHELD] if keeps_rest else unite(unclean, events)
         self.further_spans = self._find_outdated(following, spans)
         quoted = self._follow(np.array([*echoes, *self.further_spans], np.int64), "source", "Event")
@@ -183,6 +194,23 @@ class WithheldVersions:
             spans = dict.fromkeys(found - derived, ALL)
             derived |= found
         return derived
+
+    def _find_filled(self, roots: Numbers) -> list[int]:
+        """Return the typed nodes that have a value from the claims among these roots, or their name only from them."""
+        claims = roots[self._has_kind(roots, CLAIM_KIND)]
+        if not len(claims):
+            return []
+
+        view, stored = self._view, StoredClaims(self._view)
+        nodes = []
+        for node in view.last_known_items(stored.find_nodes(stored.read(claims.tolist()))):
+            applied = [link.claim for link in stored.list_links(node.root) if link.is_applied]
+            withheld = [claim.statement.category for claim in applied if claim.item.root in claims]
+            names = [claim for claim in applied if claim.statement.category == "name"]
+            is_screened = view.prompt_rules.unscreened_labels.isdisjoint((node.kind, *node.labels))
+            if is_screened and withheld and (set(withheld) != {"name"} or len(withheld) == len(names)):
+                nodes.append(node.root)
+        return nodes
 
     def _is_quotation(self, root: int) -> bool:
         """Return whether an item is the memory of an event, which has spans of its own."""

@@ -55,6 +55,11 @@ class NameIndex:
                 for edge in _list_edges(word.folded, len(word.folded)):
                     self._words_by_edge.setdefault(edge, []).append(word.folded)
 
+    def find_whole(self, name: Name) -> Sequence[int]:
+        """Return the numbers of the names that may be the same as one."""
+        numbers = self._wholes.get(hash(next(iter(name.parts), "")))
+        return () if numbers is None else (numbers,) if isinstance(numbers, int) else numbers[:]
+
     def find(self, text: NamingText) -> Iterator[Hit]:
         """Yield the runs of words that have the key of a name, with at most one typo."""
         keys = text.keys

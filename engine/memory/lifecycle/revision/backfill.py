@@ -15,6 +15,7 @@ import numpy as np
 from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, Batch
+from engine.memory.lifecycle.claims.step import read_claims
 from engine.memory.lifecycle.documents.update import link_again
 from engine.memory.lifecycle.reading_progress import find_lock_keys, split_segments
 from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again, plan_events
@@ -41,13 +42,19 @@ class Backfill:
     model_calls: int = 0
     rejections: Mapping[str, int] = field(default_factory=dict)
     """The number of facts that were left out, by their reason in `REJECTION_REASONS`."""
+    claim_count: int = 0
 
 
 def backfill_facts(
-    tenant: TenantInterface, after: str | None = None, *, max_model_calls: int, dry_run: bool = False
+    tenant: TenantInterface,
+    after: str | None = None,
+    *,
+    max_model_calls: int,
+    dry_run: bool = False,
+    only_types: bool = False,
 ) -> Backfill:
     """Read the next events after the one with the id `after`, and record the facts that are missing. With `dry_run`,
-    only return them. The first call starts a run of consolidation.
+    only return them. With `only_types`, read them for claims alone. Else the first call starts a run of consolidation.
 
     A language model is called at most `max_model_calls` times, and fewer events are read if that isn't enough. Raise
     `RefusedError` if it isn't enough for any, if there is no such event, or if the facts can't be found or written now.
@@ -55,8 +62,8 @@ def backfill_facts(
     events, total_count = list_next_events(tenant, after)
     if not events:
         return Backfill(0, 0, None, [])
-    reading = _Reading(tenant, ContextPool(tenant, tenant.extractor.limit_calls(max_model_calls)), dry_run)
-    if after is None and not dry_run:
+    reading = _Reading(tenant, ContextPool(tenant, tenant.extractor.limit_calls(max_model_calls)), dry_run, only_types)
+    if after is None and not (dry_run or only_types):
         with reading.contexts.borrow() as context:
             write_run(context)
     try:
@@ -66,7 +73,7 @@ def backfill_facts(
         events, min_calls = list(takewhile(lambda event: event.dense in reading.finished, events)), max_model_calls
         if not events or error.refusal.problems[0].place != "maxModelCalls":
             raise
-    if not dry_run:
+    if not (dry_run or only_types):
         with reading.contexts.borrow() as context:
             link_again(context, reading.batches)
             track_again(context, events)
@@ -78,6 +85,7 @@ def backfill_facts(
         [(plan.event, fact) for plan in plans for fact in plan.facts],
         max(sum(batch.usage.calls for batch in reading.batches), min_calls),
         sum((batch.rejections for batch in reading.batches), Counter[str]()),
+        sum(batch.claim_count for batch in reading.batches),
     )
 
 
@@ -99,6 +107,7 @@ class _Reading:
     tenant: TenantInterface
     contexts: ContextPool
     is_dry_run: bool
+    has_only_types: bool
     batches: list[Batch] = field(default_factory=list)
     finished: set[int] = field(default_factory=set)
 
@@ -120,7 +129,9 @@ class _Reading:
         keys = find_lock_keys(self.tenant.columns, chain(*segments))
         with self.tenant.model_locks.hold(keys), self.contexts.borrow() as context:
             for segment in segments:
-                if self.is_dry_run:
+                if self.has_only_types:
+                    self.batches.append(read_claims(context, segment))
+                elif self.is_dry_run:
                     self.batches.append(plan_events(context, segment))
                 else:
                     self.batches.append(derive_again(context, segment, counts_events=True))

@@ -14,6 +14,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.annotation_step import annotate_events, lacks_annotation
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext, write_state
+from engine.memory.lifecycle.claims.step import read_claims, withdraw_ignored_claims
 from engine.memory.lifecycle.doubts.reply_verdicts import write_with_verdicts
 from engine.memory.lifecycle.edits import carry_over_edits
 from engine.memory.lifecycle.entities.aliases import read_own_names
@@ -65,7 +66,11 @@ def derive_again(context: StepContext, dense_ids: Sequence[int], *, counts_event
     tenant, columns = context.tenant, context.tenant.columns
     stream = int(columns.column("stream")[dense_ids[0]])
     end = read_state(columns, "consolidated", stream)
+    claims = read_claims(context, dense_ids)  # First, since only this step is free when a failure repeats it.
     batch = plan_events(context, dense_ids)
+    batch.claim_count = claims.claim_count
+    batch.usage += claims.usage
+    batch.rejections += claims.rejections
     write_facts(context, batch, event_count=len(batch.events) if counts_events else 0)
     if context.extractor.is_slow and (consolidated := [dense for dense in dense_ids if dense <= end]):
         with tenant.read_view(WORKER, ANY_TIME) as view:
@@ -138,6 +143,7 @@ def write_facts(context: StepContext, batch: Batch, *, event_count: int) -> None
 
 def _write_differences(context: StepContext, batch: Batch) -> None:
     mark_ignored(context, batch)
+    withdraw_ignored_claims(context, batch)
     stores: list[Store] = ["vectors"] if batch.unannotated and context.embedder else []
     for event in batch.events:  # Each in a new view, since withdrawing one fact may reopen the next.
         write_planned(context, partial(_compare, batch, event), stores=stores)

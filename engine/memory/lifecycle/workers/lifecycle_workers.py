@@ -11,6 +11,7 @@ from engine.memory.lifecycle.retention.usage import UsageWorker
 from engine.memory.lifecycle.retention.worker import RetentionWorker
 from engine.memory.lifecycle.workers.attachment_worker import AttachmentWorker
 from engine.memory.lifecycle.workers.fact_worker import FactWorker
+from engine.memory.lifecycle.workers.filling_worker import FillingWorker
 from engine.memory.lifecycle.workers.mention_worker import MentionWorker
 from engine.memory.lifecycle.workers.rereading_worker import RereadingWorker
 from engine.memory.lifecycle.workers.vector_worker import VectorWorker
@@ -22,7 +23,7 @@ from engine.runtime.worker import WorkerStatus
 
 _LifecycleWorker: TypeAlias = (
     ConsolidationWorker | FactWorker | InsightWorker | VectorWorker | RetentionWorker | UsageWorker | AttachmentWorker
-    | RereadingWorker | MentionWorker
+    | RereadingWorker | MentionWorker | FillingWorker
 )  # fmt: skip
 
 
@@ -38,8 +39,9 @@ class LifecycleWorkers:
         self._attachments = [AttachmentWorker(tenant, reader) for reader in readers if consolidate]
         self.facts = FactWorker(tenant) if consolidate and tenant.extractor.is_slow else None
         self.mentions = MentionWorker(tenant) if consolidate else None
+        self.filling = FillingWorker(tenant) if consolidate else None
         workers: list[_LifecycleWorker | None] = [
-            self.mentions, self.consolidation, self._vectors, self._rereading, self.usage,
+            self.mentions, self.filling, self.consolidation, self._vectors, self._rereading, self.usage,
         ]  # fmt: skip
         if consolidate:
             workers += [*self._attachments, InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant), self.facts]
@@ -56,6 +58,8 @@ class LifecycleWorkers:
             self.consolidation.find_interrupted_work()
         if self.mentions:
             self.mentions.resume()
+        if self.filling:
+            self.filling.resume()
         for worker in self._workers:
             worker.is_paused = False
             worker.wake()
@@ -85,6 +89,8 @@ class LifecycleWorkers:
             yield self.consolidation.status()
         if self.mentions and (mentions := self.mentions.status()):
             yield mentions
+        if self.filling and (filling := self.filling.status()):
+            yield filling
         if self.facts:
             yield self.facts.status()
         yield from (worker.status() for worker in self._attachments)

@@ -59,7 +59,7 @@ class MentionWorker(RetryingWorker):
         self._progress = _Progress(0, 0, 0)
         self._last_position = self._changed_at = self._deleted_at = tenant.position
         """The last committed position, the last that may bring work, and the last that may have deleted a node."""
-        self.linked_at = 0
+        self.written_at = 0
         """The position of the last link that was written."""
         self._listed_position = 0
         """The changes of nodes up to here are done, or in `_nodes`."""
@@ -226,7 +226,7 @@ class MentionWorker(RetryingWorker):
         """A command that is refused for good has an end that was deleted meanwhile."""
         for result in self._tenant.write_batch([(each, None) for each in commands], WORKER) if commands else ():
             if not isinstance(result, Refusal):
-                self.linked_at = max(self.linked_at, result.position)
+                self.written_at = max(self.written_at, result.position)
             elif is_temporary(result):
                 raise RefusedError(result)
 

@@ -19,13 +19,13 @@ from engine.model.pleas import OFF_RECORD_STATE
 from engine.model.record_format import GENESIS, Record, encode_record
 from engine.runtime.clock import Clock
 from engine.runtime.durable_files import create_directory
-from memql.catalog.catalog import LINKED_STATE, MENTION_STATE
+from memql.catalog.catalog import FILLED_STATE, LINKED_STATE, MENTION_STATE
 
 _DENSE_STATE = frozenset(
     {"consolidated", "facts_read", "unread_after", "unread_through", "reread_through", "community", OFF_RECORD_STATE}
 )
 _POSITION_STATE = frozenset({VECTOR_POSITION, LINKED_STATE, POSITION_STATE, STATEMENTS_STATE, "revised_position"})
-_JOURNAL_STATE = (ANNOTATED_STATE, *MENTION_STATE)
+_JOURNAL_STATE = (ANNOTATED_STATE, FILLED_STATE, *MENTION_STATE)
 """The progress of a worker through a whole journal, whichever item has these values."""
 _FIRST_ITEM = "SELECT dense FROM items WHERE version = 1 AND body IS NOT NULL ORDER BY dense LIMIT 1"
 """The item at which the mention worker looks for them."""
