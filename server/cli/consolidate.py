@@ -15,7 +15,8 @@ if TYPE_CHECKING:
     from server.cli.connection import Client
 
 SELECTION = """... on ConsolidatePayload {
-  eventCount remainingCount lastEvent modelCalls facts { text quote event } rejectedFacts { reason description count }
+  eventCount remainingCount lastEvent modelCalls claimCount
+  facts { text quote event } rejectedFacts { reason description count }
 }"""
 COLUMNS = ("fact", "quote", "event")
 DEFAULT_MODEL_CALLS = 1_000
@@ -30,6 +31,7 @@ class _Progress:
     event_count: int = 0
     remaining_count: int = 0
     model_calls: int = 0
+    claim_count: int = 0
     rejections: Counter[str] = field(default_factory=Counter)
     refusal: "Refusal | None" = None
 
@@ -37,6 +39,9 @@ class _Progress:
 def consolidate(
     connection: ConnectionOptions,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Print the facts without recording them.")] = False,
+    only_types: Annotated[
+        bool, typer.Option("--types", help="Look for no facts, and only fill the types that have @extract.")
+    ] = False,
     max_model_calls: Annotated[
         int, typer.Option(min=0, help="Stop before reading the events takes more calls of a language model.")
     ] = DEFAULT_MODEL_CALLS,
@@ -56,12 +61,16 @@ def consolidate(
     [bold]memql consolidate --dry-run[/bold]
     """
     progress = connection.run(
-        "consolidate", lambda client: _consolidate(client, after, max_model_calls, dry_run=dry_run)
+        "consolidate",
+        lambda client: _consolidate(client, after, max_model_calls, dry_run=dry_run, only_types=only_types),
     )
-    print_rows([{"fact": fact["text"], **fact} for fact in progress.facts], output_format, COLUMNS)
+    if not only_types:
+        print_rows([{"fact": fact["text"], **fact} for fact in progress.facts], output_format, COLUMNS)
     action = "missing; nothing was written" if dry_run else "recorded"
     calls = f", {progress.model_calls:,} calls of the language model" if progress.model_calls else ""
-    print_note(f"{progress.event_count:,} events read, {len(progress.facts):,} facts {action}{calls}")
+    counts = [] if only_types else [f"{len(progress.facts):,} facts"]
+    counts += [f"{progress.claim_count:,} claims"] if only_types or progress.claim_count else []
+    print_note(f"{progress.event_count:,} events read, {' and '.join(counts)} {action}{calls}")
     for reason, count in progress.rejections.most_common():
         print_note(f"{count:,} rejected as {reason}")
     if progress.remaining_count:
@@ -72,11 +81,12 @@ def consolidate(
         if progress.refusal.problems[0].place.endswith("maxModelCalls"):
             problems = [f"the next events could take more than {max_model_calls:,} calls of the language model"]
             start += f" --max-model-calls {max_model_calls or DEFAULT_MODEL_CALLS}"
-        exit_with_problems([*problems, f"to continue: memql consolidate{start}{' --dry-run' if dry_run else ''}"])
+        flags = " --dry-run" * dry_run + " --types" * only_types
+        exit_with_problems([*problems, f"to continue: memql consolidate{start}{flags}"])
 
 
 async def _consolidate(
-    client: "Client", after: str | None, max_model_calls: int, *, dry_run: bool
+    client: "Client", after: str | None, max_model_calls: int, *, dry_run: bool, only_types: bool
 ) -> "_Progress | Refusal":
     """Read all events after the one with the id `after`, or as many as can be read now."""
     from server.importers.recorder import wait_for_memories
@@ -92,6 +102,7 @@ async def _consolidate(
         while True:
             remaining_calls = max(max_model_calls - progress.model_calls, 0)
             input_ = {"after": progress.last_event, "dryRun": dry_run, "maxModelCalls": remaining_calls}
+            input_["onlyTypes"] = only_types
             payload = await client.mutate("consolidate", SELECTION, input_)
             if not isinstance(payload, dict):
                 progress.refusal = payload
@@ -100,6 +111,7 @@ async def _consolidate(
             progress.event_count += payload["eventCount"]
             progress.remaining_count = payload["remainingCount"]
             progress.model_calls += payload["modelCalls"]
+            progress.claim_count += payload["claimCount"]
             progress.rejections.update(
                 {f"{each['reason']}: {each['description']}": each["count"] for each in payload["rejectedFacts"]}
             )

@@ -20,6 +20,10 @@ if TYPE_CHECKING:
 
 TextArgument = Annotated[str, typer.Argument(metavar="TEXT", help="What somebody says.")]
 AuthorOption = Annotated[str, typer.Option(metavar="NAME", help="Who says it.")]
+TypesOption = Annotated[
+    str | None,
+    typer.Option(metavar="FILE.graphql", help="Print what the text would fill of these types with @extract instead."),
+]
 _SILENT_SECONDS = 15
 
 
@@ -27,6 +31,7 @@ def try_model(
     options: SettingsOptions,
     text: TextArgument,
     author: AuthorOption = "Ada",
+    types: TypesOption = None,
     output_format: FormatOption = "table",
 ) -> None:
     """Print the facts that the language model finds in a text, and what the calls cost.
@@ -37,6 +42,7 @@ def try_model(
     [bold]memql model try "I moved to Porto last week." --set fact_extractor=openai --set llm.model=gpt-4.1-mini[/bold]
     """
     from engine.runtime.clock import SystemClock
+    from engine.text.fact_conversion import create_event
     from memql.errors import Refusal
     from server.config.fact_extractor_choice import create_fact_extractor
     from server.config.log_format import configure_logging
@@ -51,6 +57,11 @@ def try_model(
     timer = threading.Timer(_SILENT_SECONDS, print_note, [note])
     timer.start()
     try:
+        if types is not None:
+            from server.cli.model_claims import print_claims
+
+            print_claims(extractor, types, create_event(text, author, clock.now()), output_format)
+            return
         extraction = extractor.extract_text(text, author, clock.now())
     finally:
         timer.cancel()

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 APPLY_MUTATION = """
     mutation ($input: ApplyTypedefsInput!) { answer: applyTypedefs(input: $input) {
         ... on ApplyTypedefsPayload {
-            position isChanged additions breakingChanges brokenOperations
+            position isChanged additions breakingChanges brokenOperations notices
             access {
                 name domain readers publicNodeCount promptFields isScreened
                 rights { operation fieldName who isDeclared }
@@ -97,7 +97,7 @@ def generate_schema(file: str) -> str:
 
     schema = find_types(text := read_text_or_exit(file))
     if isinstance(schema, Refusal):
-        _exit_with_places(schema.problems, text, file)
+        exit_with_places(schema.problems, text, file)
     return format_schema(schema)
 
 
@@ -123,15 +123,15 @@ def _apply(connection: ConnectionOptions, file: str, text: str | None, *, previe
 
     result, partition = connection.run("typedefs apply", request)
     if "problems" in result:
-        _exit_with_places([_to_problem(each) for each in result["problems"]], text or "", file)
+        exit_with_places([_to_problem(each) for each in result["problems"]], text or "", file)
     if not result["isChanged"]:
         typer.echo("The tenant has these definitions already." if text else "The tenant has no definitions.")
-        _print_access(result["access"])
+        _print_effects(result)
         return
     sections = {"Adds": "additions", "Can break clients": "breakingChanges", "Breaks": "brokenOperations"}
     for title, lines in ((title, result[name]) for title, name in sections.items() if result[name]):
         typer.echo("\n".join([f"{title}:", *(f"  {replace_control_characters(line)}" for line in lines)]))
-    _print_access(result["access"])
+    _print_effects(result)
     if preview:
         print_note("The data fits. Nothing was changed.")
         if result["breakingChanges"] and not force:
@@ -139,6 +139,12 @@ def _apply(connection: ConnectionOptions, file: str, text: str | None, *, previe
     else:
         undo = " ".join(["memql undo", str(result["position"]), *replace(connection, partition=partition).arguments])
         print_note(f"{'Applied: the API is at /graphql/app' if text else 'Removed'}. To take it back: {undo}")
+
+
+def _print_effects(result: Mapping[str, Any]) -> None:
+    _print_access(result["access"])
+    if result["notices"]:
+        typer.echo("\n".join(["Extraction:", *(f"  {replace_control_characters(line)}" for line in result["notices"])]))
 
 
 def _print_access(types: Sequence[Mapping[str, Any]]) -> None:
@@ -164,7 +170,7 @@ def _to_problem(details: Mapping[str, Any]) -> "Problem":
     return Problem(details["code"], details["message"], "", (details["hint"] or "").replace("`force`", "--force"), span)
 
 
-def _exit_with_places(problems: "Sequence[Problem]", text: str, file: str) -> NoReturn:
+def exit_with_places(problems: "Sequence[Problem]", text: str, file: str) -> NoReturn:
     from dataclasses import replace
 
     from memql.errors import render_problem

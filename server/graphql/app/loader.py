@@ -12,11 +12,14 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.read import authors
 from engine.database.read.read_view import ReadView
 from engine.model.state import ItemState
+from engine.runtime.refusals import RefusedError
+from memql.errors import invalid
 from server.graphql.app.aggregates import AggregateLoader
 from server.graphql.app.memories import MEMORIES, MemoryConnection, MemoryEdge, build_memory, find_mentions
 from server.graphql.app.objects import CACHE_KEY, ApiClasses, name_own_field
 from server.graphql.app.rows import ListType, RowReader, Rows
 from server.graphql.app.scalars import to_output
+from server.graphql.app.sources import DEFAULT_SOURCES, MAX_SOURCES, SOURCES, SourceReader
 from server.graphql.connections import pages
 from server.graphql.connections.pages import PageRows
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -61,6 +64,8 @@ class NodeLoader(RowReader):
                     values = self._load_history(node, states, field)
                 case _ if field.name == name_own_field(node, MEMORIES):
                     values = self._load_memories(states, field)
+                case _ if field.name == SOURCES:
+                    values = self._load_sources(node, states, field.arguments)
                 case _ if field.name == CACHE_KEY:
                     values = list(map(self._format_cache_key, states))
                 case _:
@@ -175,6 +180,19 @@ class NodeLoader(RowReader):
             for page, (start, end) in zip(page_list, _find_bounds(shown, len(states)), strict=True)
             for cursors in (pages.format_cursors(view.position, page, checksum),)
         ]  # fmt: skip
+
+    def _load_sources(self, node: NodeType, states: Sequence[ItemState], arguments: Mapping[str, Any]) -> list[Any]:
+        count = arguments.get("first", DEFAULT_SOURCES)
+        if not 0 <= count <= MAX_SOURCES:
+            message = f"`first` must be from 0 to {MAX_SOURCES:,}"
+            raise RefusedError(invalid("INVALID_VALUE", message, "first", "ask for the sources of one `field`"))
+
+        lists = []
+        for state in states:
+            self.view.check_deadline()
+            lists.append(SourceReader(self.view, self.api.types, node, state).read(arguments.get("field"), count))
+            self._builder.consume_rows(len(lists[-1]))
+        return lists
 
     # Computed fields and history
 

@@ -29,6 +29,7 @@ from server.graphql.app.classes import (
 from server.graphql.app.inputs import ID, InputClasses, describe_with_default, generated, is_needed, list_single_values
 from server.graphql.app.memories import MEMORIES, MEMORIES_COUNT, MemoryConnection
 from server.graphql.app.scalars import PYTHON_TYPES, BigInt, to_output
+from server.graphql.app.sources import DEFAULT_SOURCES, SOURCES, FirstSources, ValueSource, has_sources
 from server.graphql.execution.field_access import read_as
 from server.graphql.policy.cost import ASSUMED_LIST_SIZE, ASSUMED_PAGE_SIZE, Cost
 from server.graphql.types.connection import FirstGroups, NumberAggregate, TimeAggregate
@@ -208,6 +209,8 @@ class ApiClasses(InputClasses):
             memories = "The messages, notes and sections that name the node, as far as you may see them; newest first."
             name = name_own_field(type_, MEMORIES)
             members.append(loaded_field(name, MemoryConnection, memories, PAGE_COST, _PAGE_ARGUMENTS))
+        if has_sources(self.types, type_):
+            members.append(_define_sources())
         define_object(class_, type_.description, number_members(members), "state", "loaded_fields")
 
     def _node_field(self, node: NodeType, field: Field) -> Any:
@@ -382,6 +385,16 @@ class ApiClasses(InputClasses):
             "node": attribute("node", self.object(node) | None, state),
         }
         define_object(class_, f"One version of a `{node.name}`, and the change that made it.", members)
+
+
+def _define_sources() -> Any:
+    arguments = [
+        argument("field", "field", str, "Only those of the field with this name. Default: all."),
+        parameter("first", FirstSources, DEFAULT_SOURCES),
+    ]
+    cost = Cost(weight=5, multipliers=["first"], assumed_size=DEFAULT_SOURCES)
+    description = "The sentences from which `@extract` has read its values, as far as you may see them; latest first."
+    return loaded_field(SOURCES, list_of(ValueSource), description, cost, arguments)
 
 
 def _page_fields() -> dict[str, Any]:

@@ -6,7 +6,7 @@ import strawberry
 
 from engine.memory.lifecycle.revision.backfill import backfill_facts
 from engine.text.event_text import clean_content
-from memql.errors import Refusal
+from memql.errors import Refusal, invalid
 from server.graphql.context import ResolverInfo
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.fields import field, optional_field
@@ -21,6 +21,11 @@ class ConsolidateInput:
         "The `lastEvent` of the previous call. Default: starts with the first event, and a new run of consolidation."
     )
     dry_run: bool = strawberry.field(description="Whether to return the facts without recording them.", default=False)
+    only_types: bool = strawberry.field(
+        description="Whether to look for no facts, and only fill the types with `@extract`. Events that were read for "
+        "the present types cost nothing.",
+        default=False,
+    )
     max_model_calls: int = strawberry.field(
         description="How often a language model may be called, if it finds the facts. If that is too few, fewer events "
         "are read; the call is refused if none can be. For all calls together, subtract the `modelCalls` of the "
@@ -43,13 +48,22 @@ class ConsolidatePayload:
     last_event: strawberry.ID | None = field("ID of the last event that was read; null if there was none left.")
     facts: list[MissingFact] = field("The facts that were recorded or, with `dryRun`, would be.")
     model_calls: int = field("How often a language model was called for these events, also shortly before.")
-    rejected_facts: list[RejectedFacts] = field("The facts in these events that were left out, by reason.")
+    claim_count: int = field("Number of the claims for types with `@extract` that were recorded.")
+    rejected_facts: list[RejectedFacts] = field("The facts and claims in these events that were left out, by reason.")
 
 
 async def _consolidate(info: ResolverInfo, input_: ConsolidateInput) -> Any:
+    if input_.only_types and input_.dry_run:
+        hint = "`applyTypedefs` estimates the cost, and `memql model try --types` shows what a text gives"
+        return invalid("INVALID_VALUE", "types are not filled in a dry run", "input.dryRun", hint)
+
     result = await info.context.run_on_tenant(
         lambda tenant: backfill_facts(
-            tenant, input_.after, max_model_calls=input_.max_model_calls, dry_run=input_.dry_run
+            tenant,
+            input_.after,
+            max_model_calls=input_.max_model_calls,
+            dry_run=input_.dry_run,
+            only_types=input_.only_types,
         ),
         for_write=not input_.dry_run,
     )
@@ -66,6 +80,7 @@ async def _consolidate(info: ResolverInfo, input_: ConsolidateInput) -> Any:
         last_event=strawberry.ID(result.last_event) if result.last_event else None,
         facts=facts,
         model_calls=result.model_calls,
+        claim_count=result.claim_count,
         rejected_facts=list_rejected_facts(result.rejections),
     )
 

@@ -7,8 +7,11 @@ from functools import partial
 import strawberry
 from graphql import DocumentNode
 
-from engine.database.read.read_options import ReadOptions
+from engine.database.read.read_options import ANY_TIME, ReadOptions
 from engine.database.write.decide.validation import MAX_PROBLEMS
+from engine.memory.lifecycle.batch import WORKER
+from engine.memory.lifecycle.claims.estimate import estimate_claims
+from engine.memory.llm.model_extractor import ModelFactExtractor
 from engine.model.catalog_commands import DeclareTypes
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
@@ -23,7 +26,13 @@ from server.graphql.types.fields import field
 from server.graphql.types.scalars import Position
 from server.typedefs.checks import check_in_tenant, check_labels, read_typedefs
 from server.typedefs.definitions import TypeDefinitions
+from server.typedefs.extraction import build_extraction_rules, list_extraction_notices
 from server.typedefs.parser import parse_typedefs
+
+_MISSING_MODEL = (
+    "`@extract` fills nothing until the server has a language model: set `fact_extractor` to openai, and `llm.model`; "
+    "see docs/guides/language-model.md"
+)
 
 
 @strawberry.input(description="Type definitions for the tenant's own graph.")
@@ -50,6 +59,7 @@ class ApplyTypedefsPayload:
         "documents, and those that clients have sent since it started and the definitions last changed."
     )
     access: list[TypeAccess] = field("Who can read each type of nodes, and what a prompt can get of it.")
+    notices: list[str] = field("What `@extract` lacks or will leave out, and what reading earlier texts would cost.")
 
 
 async def _apply_typedefs(info: ResolverInfo, input_: ApplyTypedefsInput) -> ApplyTypedefsPayload | Refusal:
@@ -96,8 +106,30 @@ def _apply(
         _locate_refusal(receipt, types)
         position = unwrap(receipt).position
     return ApplyTypedefsPayload(
-        position=Position(position), is_changed=command.text != old_text, access=access, **change._asdict()
+        position=Position(position),
+        is_changed=command.text != old_text,
+        access=access,
+        notices=_describe_extraction(tenant, types) if types else [],
+        **change._asdict(),
     )
+
+
+def _describe_extraction(tenant: Tenant, types: TypeDefinitions) -> list[str]:
+    if not any(node.extract for node in types.nodes.values()):
+        return []
+    notices = list(list_extraction_notices(types))
+    if not isinstance(tenant.extractor, ModelFactExtractor):
+        return [_MISSING_MODEL, *notices]
+
+    with tenant.read_view(WORKER, ANY_TIME) as view:
+        estimate = estimate_claims(view, build_extraction_rules(types), tenant.extractor)
+    if estimate.calls:
+        notices.append(estimate.describe())
+    if tenant.catalog.partitions:
+        notices.append(
+            "users' earlier texts are in partitions, and in no estimate: limit the cost by `--max-model-calls`"
+        )
+    return notices
 
 
 def _locate_refusal(outcome: object, types: TypeDefinitions | None) -> None:

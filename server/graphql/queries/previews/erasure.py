@@ -85,7 +85,7 @@ class ErasureEffect:
     outcome: ErasureOutcome = field("What happens to it.")
     reason: ErasureReason = field("Why.")
     origin: strawberry.ID | None = field("The erased item from which this follows; null if it was selected itself.")
-    lost_values: list[str] = field("What a reduced entity, goal or task loses: names, aliases and other values.")
+    lost_values: list[str] = field("What a reduced entity, goal, task or node loses: names, aliases and other values.")
 
 
 @strawberry.type(description="How many items of a kind an erasure affects.")
