@@ -162,6 +162,12 @@ def test_a_known_thing_is_not_created_again(db):
     assert list_nodes(db) == [expected]
 
 
+def test_a_record_is_found_by_an_alias_or_a_new_name_in_the_text(db):
+    run(db, "CREATE (:Company {name: 'GWS'}), (:Company {name: 'Valvia'})")
+    put(db, "a", "Grand Wing makes motors. It is also called GWS. Norvik makes pumps. It was renamed Valvia.")
+    assert list_nodes(db) == [{"name": "GWS", "products": ["motors"]}, {"name": "Valvia", "products": ["pumps"]}]
+
+
 def test_an_ambiguous_name_waits_and_a_persons_alias_moves_its_claims(db):
     run(db, "CREATE (:Company {name: 'Norvik', aliases: ['Nordic']}), (:Company {name: 'Halden', aliases: ['Nordic']})")
     put(db, "a", "Nordic was founded in 1993.", "Valvia makes pumps.")

@@ -51,7 +51,7 @@ _FORMS = {
 
 
 class ScriptedClaims:
-    """ "It" is the last subject, also from the context. `documents` are those of the calls for claims."""
+    """The word "It" means the last subject, also in the context. `documents` are those of the calls for claims."""
 
     def __init__(self):
         self.documents = []
@@ -127,9 +127,7 @@ def wait_for_nodes(db):
 def read_graph(client):
     """Return the typed nodes and their relations, without IDs."""
     nodes = client.query("MATCH (n) WHERE n:Company OR n:Place OR n:Deal RETURN properties(n) AS properties")
-    relations = client.query(
-        "MATCH (a)-[r:BASED_IN|OWNS|WITH]->(b) RETURN a.name AS start, type(r) AS type, b.name AS end, r.percent AS percent"
-    )
+    relations = client.query("MATCH (a)-[r:BASED_IN|OWNS|WITH]->(b) RETURN a.name, type(r), b.name, r.percent")
     described = sorted((row["properties"] for row in nodes), key=lambda node: node["name"])
     lines = (" ".join(str(value) for value in row.values() if value is not None) for row in relations)
     return described, sorted(lines)

@@ -85,7 +85,7 @@ class Story:
         actions = [self.edit] * 5 + [self.say] * 2 + [self.remove, self.erase, self.forget, self.erase_user]
         for action in self.random.choices(actions, k=count):
             action(db)
-            self.log.append((action.__name__, [(text.place, *text.sentences) for text in self.texts]))
+            self.log.append(action.__name__)
             if self.random.random() < 0.6:
                 wait_for_nodes(db)
 
@@ -163,8 +163,9 @@ def read_graphs(db):
 
 
 @pytest.mark.parametrize("partitions", [None, 2])
-def test_graph_follows_from_what_remains(tmp_path, partitions):
+def test_graph_follows_from_what_remains(tmp_path, monkeypatch, partitions):
     stories = [Story(seed) for seed in range(count_examples(2 if partitions else 3))]
+    monkeypatch.delenv("MEMQL_EXAMPLES", raising=False)  # A server would take it for a setting.
     with serve_claims() as (_, settings):
         settings |= {"embedder": "none"}
         with memql.open(tmp_path, settings=settings, program=forked_program()) as server:
@@ -186,8 +187,9 @@ def test_graph_follows_from_what_remains(tmp_path, partitions):
 
 
 def check_story(story, db, new):
-    log = "\n".join(map(str, [story.name, *story.log]))
-    assert read_graphs(db) == read_graphs(new), log
+    log = f"{story.name}: {story.log} left {[(text.place, *text.sentences) for text in story.texts]}"
+    for graph, rebuilt in zip(read_graphs(db), read_graphs(new), strict=True):
+        assert graph == rebuilt, f"{log}\n{graph}\n{rebuilt}"
 
     for user in USERS:
         claimed = {row["sentence"] for row in db.user(user).query("MATCH (c:ModelClaim) RETURN c.sentence AS sentence")}

@@ -90,7 +90,7 @@ class Filling:
             self._keys.add(statement.subject.key)
             if statement.other and gives_name(statement):
                 self._keys.add(statement.other.key)
-        self._keys = {dependent for key in self._keys for dependent in resolver.list_dependent_keys(key)}
+        self._keys = {dependent for key in self._keys for dependent in resolver.list_family(key)}
         return [claim for key in self._keys for claim in claims.find_by_key("subject_key", key)]
 
     def _list_own_nodes(self, claims: StoredClaims) -> list[int]:
@@ -104,7 +104,7 @@ class Filling:
         self._nodes |= claims.find_nodes(concerned) | {target for target in targets if isinstance(target, int)}
 
         # A node or a new thing needs all of its claims, also those with other names.
-        keys = {key for target in targets if isinstance(target, str) for key in resolver.list_dependent_keys(target)}
+        keys = {key for target in targets if isinstance(target, str) for key in resolver.list_family(target)}
         concerned += (claim for key in keys for claim in claims.find_by_key("subject_key", key))
         concerned += (link.claim for node in self._list_own_nodes(claims) for link in claims.list_links(node))
 

@@ -1,6 +1,6 @@
 """Decide which node a name in a claim means. The result depends on the claims and on people, but not on their order.
 
-A name means the node to which people have given it. Else it means what claims call so too, or have renamed to it, and
+A name means the node to which people have given it. Else it means what claims call so too, or have renamed, and
 else a thing of its own. A name with several meanings waits. Nothing is merged by similarity.
 """
 
@@ -31,11 +31,17 @@ class Resolver:
         self.resolve = cache(self._resolve)
         self._find_meanings = cache(self._list_meanings)
         self._reach = cache(self._list_reachable)
+        self.list_family = cache(self._list_family)
+        self._find_by_aliases = cache(self._list_aliased_nodes)
         self._find_node = cache(self._find_own_node)
 
     def _resolve(self, thing: Thing) -> Target | None:
         """Return what a thing is; None if that is ambiguous, or if people have deleted its node."""
-        targets = {self._find_node(each) or each if isinstance(each, str) else each for each in self._find_ends(thing)}
+        targets: set[Target] = set()
+        for end in self._find_ends(thing):
+            targets.update(
+                [end] if isinstance(end, int) else self._find_by_aliases(end) or [self._find_node(end) or end]
+            )
         if len(targets) != 1:
             return None
         target = targets.pop()
@@ -52,16 +58,19 @@ class Resolver:
     def read_node(self, root: int) -> ItemState:
         return self._view.last_known_items([root])[0]
 
-    def list_dependent_keys(self, key: str) -> set[str]:
-        """Return a key with those that may mean the same because of it: its aliases and new names, and theirs."""
+    def _list_family(self, key: str) -> frozenset[str]:
+        """Return a key with all that aliases and new names connect with it. Only these can change what it means."""
         keys = {key}
         pending = [key]
         while pending:
-            others = (claim.statement.other for claim in self._list_namings("subject_key", pending.pop()))
-            new = {other.key for other in others if other} - keys
-            keys |= new
-            pending += new
-        return keys
+            known = pending.pop()
+            claims = [*self._list_namings("subject_key", known), *self._list_namings("object_key", known)]
+            things = [each for claim in claims for each in (claim.statement.subject, claim.statement.other) if each]
+            for thing in (thing for thing in things if thing.key not in keys):
+                self._things.setdefault(thing.key, thing._replace(node=""))
+                keys.add(thing.key)
+                pending.append(thing.key)
+        return frozenset(keys)
 
     # From names to their meanings
 
@@ -82,16 +91,31 @@ class Resolver:
         """Return what a name means in one step; nothing for a node, or for the main name of a thing."""
         if isinstance(target, int):
             return frozenset()
-        thing = self._things[target]
-        holders = self.lookup.find(thing)
-
-        nodes = [node for node in holders.current if not self._has_name_from_claims(node, thing.name)]
-        if not holders.current:
-            nodes = [node for node in holders.renamed if not self._has_name_from_claims(node)]
-            nodes = nodes or [node for node in holders.deleted if self._is_deleted_by_people(node)][-1:]
-        if nodes:
+        if nodes := self._find_peoples_nodes(self._things[target]):
             return frozenset(node.root for node in nodes)
-        return frozenset(self._locate(claim.statement.subject) for claim in self._list_namings("object_key", target))
+
+        # An alias may be that of several things. An old and a new name are those of one.
+        things = [claim.statement.subject for claim in self._list_namings("object_key", target)]
+        statements = (claim.statement for claim in self._list_namings("subject_key", target))
+        things += (
+            each.other for each in statements if each.other and each.category == "value" and not each.subject.node
+        )
+        return frozenset(map(self._locate, things))
+
+    def _find_peoples_nodes(self, thing: Thing) -> list[ItemState]:
+        holders = self.lookup.find(thing)
+        if holders.current:
+            return [node for node in holders.current if not self._has_name_from_claims(node, thing.name)]
+        nodes = [node for node in holders.renamed if not self._has_name_from_claims(node)]
+        return nodes or [node for node in holders.deleted if self._is_deleted_by_people(node)][-1:]
+
+    def _list_aliased_nodes(self, key: str) -> set[int]:
+        """Return the nodes to which people have given an alias of a thing as their name: a record may have only the
+        abbreviation."""
+        claims = (claim for name in self._reach(key) for claim in self._list_namings("subject_key", str(name)))
+        aliases = (claim.statement.other for claim in claims if not claim.statement.subject.node)
+        lists = (self._find_peoples_nodes(alias) for alias in aliases if alias)
+        return {nodes[0].root for nodes in lists if len(nodes) == 1 and exists(self._view, nodes[0])}
 
     def _has_name_from_claims(self, node: ItemState, name: str | None = None) -> bool:
         """Return whether claims have given a node this name, or without one its main name."""
@@ -126,9 +150,7 @@ class Resolver:
     def _find_own_node(self, key: str) -> int:
         """Return the root of the node of a thing, or 0. If the claims of a node have come to mean several things, it
         stays with that of the oldest."""
-        claims = [
-            claim for each in self.list_dependent_keys(key) for claim in self._claims.find_by_key("subject_key", each)
-        ]
+        claims = [claim for each in self.list_family(key) for claim in self._claims.find_by_key("subject_key", each)]
         for root in sorted(self._claims.find_nodes(claims)):
             links = self._claims.list_links(root)
             namings = (link.claim for link in links if link.is_applied and link.claim.statement.category == "name")
