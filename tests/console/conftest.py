@@ -1,5 +1,6 @@
 """The console in a real browser, against a server with the example data."""
 
+import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -15,8 +16,9 @@ from tests.harness.servers.server_process import ServerProcess
 
 __all__ = ["commands_use_rules"]
 
-CHROMIUM = "/usr/bin/chromium"
-"""Debian's build: Playwright's own browsers are not on the package index."""
+CHROMIUM = shutil.which("chromium-headless-shell") or "/usr/bin/chromium"
+"""Debian's builds: Playwright's own browsers are not on the package index. The first is the kind that Playwright uses
+by default, and opens a page in half the time."""
 
 DISABLED_FEATURES = (
     # Chromium would load the pages of its address bar for each tab, which takes a second and is never shown.
@@ -65,7 +67,7 @@ def browser() -> Iterator[Browser]:
 @contextmanager
 def launch_chromium(*options: str) -> Iterator[Browser]:
     if not Path(CHROMIUM).exists():
-        pytest.skip("needs Chromium: apt-get install chromium")
+        pytest.skip("needs Chromium: apt-get install chromium-headless-shell")
     expect.set_options(timeout=TIMEOUT_MS)
     with sync_playwright() as playwright:
         arguments = [f"--disable-features={','.join(DISABLED_FEATURES)}", *options]
