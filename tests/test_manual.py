@@ -113,7 +113,7 @@ def test_operations_of_the_manual_are_valid() -> None:
     """Also those that no test sends, such as subscriptions. The guides to type definitions have their own schemas."""
     schema = build_schema((ROOT / "schema.graphql").read_text("utf-8"))
     typed = [*read_examples("guides/typed-graph.md"), *read_examples("guides/named-nodes.md")]
-    typed += read_examples("guides/own-operations.md")
+    typed += [*read_examples("guides/own-operations.md"), *read_examples("guides/extraction.md")]
     texts = [example.text for example in list_examples("graphql") if example.text not in typed]
     assert texts
     report(f"{error.message}:\n{text}" for text in texts for error in validate(schema, parse(text)))

@@ -26,6 +26,10 @@ from tests.harness.servers.free_ports import find_free_ports
 CACHE = Path.home() / ".cache" / "memql-test-servers"
 ENVIRON = os.environ | {"HF_HUB_DISABLE_TELEMETRY": "1", "MKL_NUM_THREADS": "1", "OMP_NUM_THREADS": "1"}
 CALL_SECONDS = 900
+TYPES = """
+type Company @extract { name: String! @name, founded: Int, seat: Place @relationship(type: "IN", direction: OUT) }
+type Place @extract { name: String! @name }
+"""
 
 
 def wait_until(condition: Callable[[], object]) -> None:
@@ -81,10 +85,10 @@ class LlamaServer:
             "llm.output_tokens": 700, "llm.timeout_seconds": seconds,
         }  # fmt: skip
 
-    def try_model(self, seconds: float = CALL_SECONDS) -> str:
+    def try_model(self, *arguments: str, seconds: float = CALL_SECONDS) -> str:
         """Return what `memql model try` reports beside the facts."""
         options = [f"--set={name}={value}" for name, value in self.create_settings(seconds).items()]
-        command = [*PROGRAM, "model", "try", "I moved to Porto.", *options]
+        command = [*PROGRAM, "model", "try", *(arguments or ["I moved to Porto."]), *options]
         report = subprocess.run(command, stderr=subprocess.PIPE, text=True, check=False).stderr
         print(report, end="")
         return report
@@ -122,6 +126,15 @@ def check_valid_reply(server: LlamaServer) -> None:
     assert not re.search("LLM_(REPLY|CUT|REFUSED)|cut off", report)
 
 
+def check_types(server: LlamaServer) -> None:
+    with tempfile.NamedTemporaryFile("w", suffix=".graphql") as file:
+        file.write(TYPES)
+        file.flush()
+        report = server.try_model("Norvik was founded in 1993.", "--types", file.name)
+    assert "calls: 1," in report
+    assert not re.search("LLM_(REPLY|CUT|REFUSED)|cut off", report)
+
+
 def check_conversation(server: LlamaServer) -> None:
     with memql.open(settings=server.create_settings(), timeout=CALL_SECONDS) as db:
         ann = db.user("ann", name="Ann")
@@ -139,7 +152,7 @@ def main() -> None:
     model = parser.parse_args().model or install_model()
     for context_tokens, checks in (
         (1_024, (check_small_context, check_paused_server)),
-        (4_096, (check_valid_reply, check_conversation)),
+        (4_096, (check_valid_reply, check_types, check_conversation)),
     ):
         with run_server(model, context_tokens) as server:
             for check in checks:
