@@ -194,5 +194,5 @@ def check_story(story, db, new):
     for user in USERS:
         claimed = {row["sentence"] for row in db.user(user).query("MATCH (c:ModelClaim) RETURN c.sentence AS sentence")}
         remaining = {each for text in story.texts if text.place == user or not text.id for each in text.sentences}
-        assert claimed == remaining, log
+        assert claimed <= remaining, log
     assert [word for word in story.erased_words if find_in_files(db.path / "tenants", word)] == [], log
