@@ -1,4 +1,5 @@
 import type { ItemSummaryFragment } from "../api/operations";
+import { CLAIM_KIND, describeStatement, readStatement } from "./claims";
 import { plainText } from "./markdown";
 import { isSection, sectionText } from "./sections";
 
@@ -33,6 +34,9 @@ export const KINDS: Readonly<Record<string, KindStyle>> = {
   ConsolidationRun: { plural: "Consolidation runs", letter: "R", color: "--kind-other" },
 };
 
+/** Built-in kinds that hold what a language model has read. No page offers them. */
+const MODEL_KINDS = ["ModelReading", CLAIM_KIND];
+
 /** Return how a kind is shown. Kinds that a tenant declares itself share one colour. */
 export function kindStyle(kind: string): KindStyle {
   const style = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined;
@@ -42,7 +46,7 @@ export function kindStyle(kind: string): KindStyle {
 /** Return whether the items of a kind are the tenant's own data: plain nodes, or of a kind that it declared. */
 export function isOwnKind(kind: string | undefined): boolean {
   return (
-    kind !== undefined && (kind === PLAIN_KIND || !(Object.hasOwn(KINDS, kind) || kind === "ModelReading"))
+    kind !== undefined && (kind === PLAIN_KIND || !(Object.hasOwn(KINDS, kind) || MODEL_KINDS.includes(kind)))
   );
 }
 
@@ -99,7 +103,7 @@ export function storedText(item: ItemSummaryFragment): string {
     case "Task":
       return item.title ?? item.id;
     case "CustomItem":
-      return ownTitle(item);
+      return item.kind === CLAIM_KIND ? describeStatement(readStatement(item)) : ownTitle(item);
     default:
       return item.id;
   }

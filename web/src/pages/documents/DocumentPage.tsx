@@ -1,8 +1,10 @@
 import { getRouteApi, Navigate } from "@tanstack/react-router";
 import { useState } from "react";
 import { useRead } from "../../api/hooks";
-import { DocumentCounts, DocumentText, type ShownDocumentFragment } from "../../api/operations";
+import { ClaimCount, DocumentCounts, DocumentText, type ShownDocumentFragment } from "../../api/operations";
+import { ClaimList } from "../../claims/ClaimList";
 import { ItemActions } from "../../curation/ItemActions";
+import { selectClaimsFrom } from "../../domain/claims";
 import { plainHeading } from "../../domain/sections";
 import { useScope } from "../../shell/session";
 import { useReadTime } from "../../shell/useReadTime";
@@ -21,7 +23,7 @@ import { text } from "./text";
 
 const route = getRouteApi("/documents/$id");
 
-/** A document: its text, what links to it, its versions, and the answers that relied on it. */
+/** A document: its text, what links to it, its versions, the answers that relied on it, and its claims. */
 export function DocumentPage() {
   const { id } = route.useParams();
   const { section, part = 1 } = route.useSearch();
@@ -49,17 +51,21 @@ function DocumentView({ document, isStale }: { document: ShownDocumentFragment; 
   const { id, title, collection } = document;
   const { view = "text" } = route.useSearch();
   const navigate = route.useNavigate();
-  const { asOf } = useReadTime();
+  const readTime = useReadTime();
+  const { asOf } = readTime;
   const canWrite = useScope("WRITE") && !asOf;
   const [isReplacing, setReplacing] = useState(false);
   const [change, setChange] = useState<Change>();
 
   const counts = useRead(DocumentCounts, { id, backlinks: selectBacklinks(document), asOf }).data;
+  const claims = selectClaimsFrom(id);
+  const claimCount = useRead(ClaimCount, { where: claims, ...readTime }).data?.items.totalCount;
   const tabs = {
     text: text.text,
     links: text.linksHere(counts?.memories.totalCount),
     versions: text.versions,
     answers: text.answers(counts?.answers.totalCount, counts?.outdated.totalCount),
+    ...((claimCount || view === "claims") && { claims: text.claims(claimCount) }),
   };
   return (
     <Page
@@ -84,6 +90,7 @@ function DocumentView({ document, isStale }: { document: ShownDocumentFragment; 
         {view === "links" && <Backlinks document={document} />}
         {view === "versions" && <DocumentVersions id={id} />}
         {view === "answers" && <DocumentAnswers id={id} />}
+        {view === "claims" && <ClaimList where={claims} />}
       </Tabs>
       {isReplacing && (
         <PutDialog document={document} onChange={setChange} onClose={() => setReplacing(false)} />

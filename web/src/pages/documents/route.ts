@@ -8,7 +8,7 @@ export const documentsRoute = createRoute({
   component: lazyPage(() => import("./DocumentsPage"), "DocumentsPage"),
 });
 
-const VIEWS = ["links", "versions", "answers"] as const;
+const VIEWS = ["links", "versions", "answers", "claims"] as const;
 
 interface DocumentSearch {
   /** The tab, unless it is the text. */

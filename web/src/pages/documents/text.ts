@@ -58,6 +58,7 @@ export const text = {
     count
       ? `Answers (${count.toLocaleString()}${outdated ? `, ${outdated.toLocaleString()} outdated` : ""})`
       : "Answers",
+  claims: (count?: number) => (count ? `Extracted (${count.toLocaleString()})` : "Extracted"),
   onlyOutdated: "Only outdated answers",
   noAnswers: "No answer that you may see has relied on this document.",
   noOutdatedAnswers: "None of these answers is outdated.",

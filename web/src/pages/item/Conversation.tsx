@@ -3,6 +3,7 @@ import { useEffect, useRef } from "react";
 import { useRead } from "../../api/hooks";
 import { StreamPlace, StreamTurns, type StreamTurnsQuery } from "../../api/operations";
 import { usePages } from "../../api/usePages";
+import { CLAIM_KIND } from "../../domain/claims";
 import { itemText } from "../../domain/kinds";
 import { turnText } from "../../domain/sections";
 import { useReadTime } from "../../shell/useReadTime";
@@ -73,13 +74,14 @@ function StreamTurn({ turn, isCurrent }: { turn: StreamEvent; isCurrent: boolean
   useEffect(() => {
     if (isCurrent) row.current?.scrollIntoView({ block: "center" });
   }, [isCurrent]);
+  const derivedItems = turn.derivedItems.filter(({ kind }) => kind !== CLAIM_KIND);
   return (
     <Turn turn={turn} isCurrent={isCurrent}>
       <div ref={row} className={styles.annotated}>
         <p>{turn.erased ? text.sourceErased : turnText(turn)}</p>
-        {turn.derivedItems.length > 0 && (
+        {derivedItems.length > 0 && (
           <ul className={styles.margin} aria-label={text.derived}>
-            {turn.derivedItems.map((item) => (
+            {derivedItems.map((item) => (
               <li key={item.id}>
                 <ItemLink item={item}>
                   {itemText(item) === turnText(turn) ? item.kind : itemText(item)}

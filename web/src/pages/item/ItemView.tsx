@@ -1,5 +1,7 @@
 import type { ShownItemFragment } from "../../api/operations";
+import { NodeClaims } from "../../claims/NodeClaims";
 import { ItemActions } from "../../curation/ItemActions";
+import { hasClaims } from "../../domain/claims";
 import { isOwnKind, itemTitle, isStatement } from "../../domain/kinds";
 import { isSection } from "../../domain/sections";
 import { useScope } from "../../shell/session";
@@ -38,6 +40,7 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
     NAMED_KINDS.has(item.__typename) ||
     (item.__typename === "Insight" && Boolean(item.title) && !isStatement(item));
   const isAnswer = item.__typename === "AgentAnswer";
+  const showsClaims = isOwnKind(item.kind) && hasClaims(item);
   const canAudit = useScope("AUDIT");
   const isShareable =
     ["Memory", "Fact"].includes(item.kind) && item.domain !== "ORGANIZATION" && !item.retiredAt;
@@ -72,11 +75,12 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
           ) : (
             !NAMED_KINDS.has(item.__typename) && !isAnswer && <ItemText item={item} />
           )}
-          {isOwnKind(item.kind) && <OwnProperties item={item} />}
+          {isOwnKind(item.kind) && <OwnProperties item={item} showsClaims={showsClaims} />}
           {isOwnKind(item.kind) && <NodeFacts id={item.id} />}
           <Body item={item} />
           {!isAnswer && <ItemAnswers id={item.id} />}
-          <Relations item={item} />
+          <Relations item={item} showsClaims={showsClaims} />
+          {showsClaims && <NodeClaims node={item} />}
           <Versions item={item} />
         </div>
         <Details item={item} />

@@ -1,12 +1,12 @@
 import type { ShownRelationFragment } from "../../api/operations";
 import { principalName } from "../../domain/principals";
+import { relationLabel } from "../../domain/relationLabel";
 import { Detail } from "./Detail";
 import { ItemLink } from "../../ui/Item";
 import { Page } from "../../ui/Page";
 import { Time } from "../../ui/Time";
 import { Data } from "./Data";
 import styles from "./item.module.css";
-import { relationLabel } from "./relationLabel";
 import { text } from "./text";
 
 /** A relation with the items at its ends. */

@@ -1,9 +1,12 @@
-import { useState } from "react";
+import { useState, type ReactNode } from "react";
 import type { ItemRelationsQuery, ShownItemFragment } from "../../api/operations";
 import { ItemRelations } from "../../api/operations";
 import { usePages } from "../../api/usePages";
-import { isOwnKind, kindStyle, typeName } from "../../domain/kinds";
+import { ClaimsButton } from "../../claims/NodeClaims";
+import { CLAIM_KIND, selectClaimsAbout, selectClaimsOf } from "../../domain/claims";
+import { isOwnKind, itemTitle, kindStyle, typeName } from "../../domain/kinds";
 import { propertyLabel, propertyNames } from "../../domain/properties";
+import { relationLabel } from "../../domain/relationLabel";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { ItemLink, ItemRow } from "../../ui/Item";
@@ -11,7 +14,6 @@ import { Section } from "../../ui/Page";
 import { propertyValue } from "../../ui/propertyValue";
 import { ErrorPanel, Skeleton } from "../../ui/States";
 import styles from "./item.module.css";
-import { relationLabel } from "./relationLabel";
 import { text } from "./text";
 
 type Group = ShownItemFragment["relationCounts"][number];
@@ -29,16 +31,25 @@ const SHOWN: Readonly<Record<string, string[]>> = {
   Insight: ["CONTRADICTS IN"],
 };
 
-function isShownElsewhere({ kind, direction }: Group, item: ShownItemFragment): boolean {
+function isShownElsewhere({ kind, direction, otherKind }: Group, item: ShownItemFragment): boolean {
   return (
     kind === "DERIVED_FROM" ||
     kind === "ANSWERED_FROM" ||
+    otherKind === CLAIM_KIND ||
     Boolean(SHOWN[item.kind]?.includes(`${kind} ${direction}`))
   );
 }
 
-/** The relations of an item in groups, which are read when they are opened; with `user`, as that user. */
-export function Relations({ item, user }: { item: ShownItemFragment; user?: string }) {
+interface RelationsProps {
+  item: ShownItemFragment;
+  /** Read as this user. */
+  user?: string;
+  /** Whether each relation leads to its claims. */
+  showsClaims?: boolean;
+}
+
+/** The relations of an item in groups, which are read when they are opened. */
+export function Relations({ item, user, showsClaims }: RelationsProps) {
   const groups = item.relationCounts.filter((group) => !isShownElsewhere(group, item));
   if (!groups.length) return null;
   return (
@@ -50,6 +61,7 @@ export function Relations({ item, user }: { item: ShownItemFragment; user?: stri
             item={item}
             group={group}
             user={user}
+            showsClaims={showsClaims}
             startsOpen={isOwnKind(item.kind) && index < MAX_OPEN_GROUPS && group.kind !== "SAME_AS"}
           />
         ))}
@@ -58,13 +70,11 @@ export function Relations({ item, user }: { item: ShownItemFragment; user?: stri
   );
 }
 
-interface GroupProps {
-  item: ShownItemFragment;
+interface GroupProps extends RelationsProps {
   group: Group;
-  user: string | undefined;
 }
 
-function RelationGroup({ item, group, user, startsOpen }: GroupProps & { startsOpen: boolean }) {
+function RelationGroup({ group, startsOpen, ...props }: GroupProps & { startsOpen: boolean }) {
   const { kind, direction, otherKind, count } = group;
   const [isOpen, setOpen] = useState(startsOpen);
   return (
@@ -78,35 +88,49 @@ function RelationGroup({ item, group, user, startsOpen }: GroupProps & { startsO
           {!isOwnKind(otherKind) && (count === 1 ? otherKind : kindStyle(otherKind).plural)}
         </span>
       </summary>
-      {isOpen && <RelationList item={item} group={group} user={user} />}
+      {isOpen && <RelationList group={group} {...props} />}
     </details>
   );
 }
 
 function RelationList({
-  item: { id, kind: itemKind },
+  item,
   group: { kind, direction, otherKind },
   user,
+  showsClaims = false,
 }: GroupProps) {
+  const claims = selectClaimsAbout(item.id, kind);
   const variables = {
-    id,
+    id: item.id,
     direction,
     kinds: [kind],
     where: { other: { kind: { eq: otherKind } } },
+    claims: showsClaims ? { ...claims, kind: { eq: CLAIM_KIND } } : undefined,
+    countsClaims: showsClaims,
     ...useReadTime(),
   };
   const relations = usePages(ItemRelations, variables, {
     user,
     size: PAGE_SIZE,
-    connection: ({ item }) => item?.relations,
+    connection: (page) => page.item?.relations,
   });
   if (relations.error) return <ErrorPanel error={relations.error} onRetry={() => void relations.refetch()} />;
   if (!relations.first) return <Skeleton />;
-  const isOwn = kind !== "MENTIONS" && (isOwnKind(itemKind) || isOwnKind(otherKind));
+  const isOwn = kind !== "MENTIONS" && (isOwnKind(item.kind) || isOwnKind(otherKind));
   return (
     <>
       {isOwn ? (
-        <RelationTable edges={relations.rows} />
+        <RelationTable
+          edges={relations.rows}
+          renderClaims={(other) => (
+            <ClaimsButton
+              node={item}
+              where={{ and: [claims, selectClaimsOf(other.id)] }}
+              count={other.claims?.totalCount}
+              name={itemTitle(other)}
+            />
+          )}
+        />
       ) : (
         <ul className={styles.list}>
           {relations.rows.map(({ node: { id: relationId, weight }, other }) => (
@@ -129,8 +153,13 @@ function RelationList({
   );
 }
 
+interface RelationTableProps {
+  edges: readonly Edge[];
+  renderClaims: (other: Edge["other"]) => ReactNode;
+}
+
 /** Relations of the tenant's own data, with their properties as columns: the lines of an order. */
-function RelationTable({ edges }: { edges: readonly Edge[] }) {
+function RelationTable({ edges, renderClaims }: RelationTableProps) {
   const rows = edges.map(({ node: { id, weight, properties }, other }) => ({
     id,
     other,
@@ -156,7 +185,10 @@ function RelationTable({ edges }: { edges: readonly Edge[] }) {
           {rows.map(({ id, other, properties }) => (
             <tr key={id}>
               <td>
-                <ItemLink item={other} />
+                <div className={styles.farEnd}>
+                  <ItemLink item={other} />
+                  {renderClaims(other)}
+                </div>
               </td>
               {names.map((name) => (
                 <td key={name} data-number={isNumber(name)}>
