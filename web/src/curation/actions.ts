@@ -49,6 +49,7 @@ export function availableActions(item: CuratedItemFragment, caller: Caller): Act
     case "AgentAnswer":
     case "AccessGrant":
     case "GrantResponse":
+    case "ModelClaim":
       return ["forget", ...undo, ...erase];
     case "ConsolidationRun":
       return ["undoRun", "forget", ...undo, ...erase];

@@ -1,6 +1,7 @@
 import { Route, X } from "lucide-react";
 import { useRead } from "../../api/hooks";
 import { GraphItem } from "../../api/operations";
+import { CLAIM_KIND } from "../../domain/claims";
 import { kindStyle, PLAIN_KIND } from "../../domain/kinds";
 import { formatProperty, propertyLabel } from "../../domain/properties";
 import { useReadTime } from "../../shell/useReadTime";
@@ -26,7 +27,8 @@ export function NodePanel({ id, isExpanded, onToggle, onStartPath, onClose }: No
     <Loaded read={read}>
       {({ item }) => {
         if (!item) return null;
-        const total = item.relationCounts.reduce((sum, { count }) => sum + count, 0);
+        const groups = item.relationCounts.filter(({ otherKind }) => otherKind !== CLAIM_KIND);
+        const total = groups.reduce((sum, { count }) => sum + count, 0);
         return (
           <>
             <div className={styles.heading}>
@@ -47,7 +49,7 @@ export function NodePanel({ id, isExpanded, onToggle, onStartPath, onClose }: No
             {total === 0 && <p>{text.noNeighbours}</p>}
             <table className={styles.counts} aria-label={text.neighbours}>
               <tbody>
-                {item.relationCounts.map(({ kind, direction, otherKind, count }) => (
+                {groups.map(({ kind, direction, otherKind, count }) => (
                   <tr key={`${kind} ${direction} ${otherKind}`}>
                     <td>{count.toLocaleString()}</td>
                     <td>

@@ -121,6 +121,7 @@ const HIDDEN_KINDS = [
   "AccessGrant",
   "GrantResponse",
   "ModelReading",
+  "ModelClaim",
 ];
 
 type Groups = HomeQuery["items"]["aggregate"]["groups"]["nodes"];

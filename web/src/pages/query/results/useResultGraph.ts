@@ -8,7 +8,7 @@ import { collectGraph, withCaptions, type ResultGraph, type ResultNode } from ".
 export const MAX_NEIGHBOURS = 25;
 
 const NEIGHBOURS = `UNWIND $ids AS id
-CALL (id) { MATCH (a)-[r]-(b) WHERE elementId(a) = id RETURN r, b LIMIT ${String(MAX_NEIGHBOURS + 1)} }
+CALL (id) { MATCH (a)-[r]-(b) WHERE elementId(a) = id AND NOT b:ModelClaim RETURN r, b LIMIT ${String(MAX_NEIGHBOURS + 1)} }
 RETURN id, b, r`;
 const NODES = "UNWIND $ids AS id MATCH (a) WHERE elementId(a) = id";
 const CONNECTIONS = `${NODES} OPTIONAL MATCH (a)-[r]->(b) WHERE elementId(b) IN $ids RETURN a, collect(r)`;

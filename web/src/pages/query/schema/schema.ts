@@ -16,7 +16,14 @@ export interface GraphSchema {
 type SchemaRow = [type: string, pattern: string, count: number, properties: SchemaEntry["properties"]];
 
 /** Kinds in which the server keeps its own books. */
-const INTERNAL_KINDS = ["ConsolidationRun", "ModelReading", "SavedQuery", "RetentionRule", "GrantResponse"];
+const INTERNAL_KINDS = [
+  "ConsolidationRun",
+  "ModelReading",
+  "ModelClaim",
+  "SavedQuery",
+  "RetentionRule",
+  "GrantResponse",
+];
 const NAME = "(`(?:[^`]|``)*`|[^`)\\]]+)";
 const PATTERN = new RegExp(`^\\((?::${NAME})?\\)(?:-\\[:${NAME}\\]->\\((?::${NAME})?\\))?$`);
 const MAX_EXAMPLES = 3;
