@@ -10,6 +10,7 @@ export interface ProposedChange {
 export type ProposalGroup =
   | "pleas"
   | "contradictions"
+  | "claims"
   | "duplicates"
   | "names"
   | "replacements"
@@ -23,6 +24,7 @@ export type ProposalGroup =
 const GROUP_BY_CATEGORY: Readonly<Record<string, ProposalGroup>> = {
   plea: "pleas",
   contradiction: "contradictions",
+  claim: "claims",
   duplicate: "duplicates",
   alias: "names",
 };

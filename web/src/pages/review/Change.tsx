@@ -9,21 +9,30 @@ import {
   referenceText,
   resultOwnership,
 } from "../../domain/proposals";
+import { relationLabel } from "../../domain/relationLabel";
 import { propertyDifferences } from "../../domain/versions";
 import { Differences } from "../../ui/Differences";
+import { ItemLink } from "../../ui/Item";
 import { Time } from "../../ui/Time";
 import styles from "./review.module.css";
 import { text } from "./text";
 
-export type ProposedItem = Extract<
-  NonNullable<ProposedItemsQuery["nodes"][number]>,
-  { kind: string; owner: string }
->;
-export type ProposedItems = ReadonlyMap<string, ProposedItem>;
+export type ProposedItems = ReadonlyMap<string, NonNullable<ProposedItemsQuery["nodes"][number]>>;
+
+/** Return the item that a reference names, unless it is a relation or can't be read. */
+export function findItem(items: ProposedItems, reference: unknown) {
+  const node = items.get(referenceText(reference) ?? "");
+  return node && "owner" in node ? node : undefined;
+}
+
+function findRelation(items: ProposedItems, reference: unknown) {
+  const node = items.get(referenceText(reference) ?? "");
+  return node?.__typename === "Relation" ? node : undefined;
+}
 
 interface ChangeProps {
   proposal: OpenProposalFragment;
-  /** The items that it refers to, by id. */
+  /** The items and relations that it refers to, by id. */
   items: ProposedItems;
 }
 
@@ -31,13 +40,22 @@ interface ChangeProps {
 export function ChangeSentence({ proposal, items }: ChangeProps) {
   const fields = inputFields(proposal.input);
   const name = (field: string): ReactNode => {
-    const reference = referenceText(fields[field]) ?? "";
-    const item = items.get(reference);
-    return <q>{item ? itemText(item) : reference}</q>;
+    const item = findItem(items, fields[field]);
+    return <q>{item ? itemText(item) : referenceText(fields[field])}</q>;
   };
+
+  const relation = proposal.command === "forgetRelation" && findRelation(items, fields.id);
+  if (relation) {
+    const [source, target] = [relation.source, relation.target].map((end) => (
+      <q key={end.id}>{itemText(end)}</q>
+    ));
+    return (
+      <Sentence parts={text.unlink} items={[source, relationLabel(relation.kind).toLowerCase(), target]} />
+    );
+  }
   switch (proposal.command) {
     case "supersedeItem": {
-      const isEntity = items.get(referenceText(fields.id) ?? "")?.kind === "Entity";
+      const isEntity = findItem(items, fields.id)?.kind === "Entity";
       const parts = isEntity || fields.isDuplicate ? text.merge : text.replace;
       return <Sentence parts={parts} items={[name("id"), name("by")]} />;
     }
@@ -48,7 +66,16 @@ export function ChangeSentence({ proposal, items }: ChangeProps) {
     case "correctItem":
       return <Sentence parts={text.correct} items={[name("id")]} />;
     case "link":
-      return <Sentence parts={text.link} items={[name("source"), name("target")]} />;
+      return (
+        <Sentence
+          parts={text.link}
+          items={[
+            name("source"),
+            name("target"),
+            <q key="kind">{relationLabel(String(fields.kind)).toLowerCase()}</q>,
+          ]}
+        />
+      );
     default: {
       const [first = proposal.text, ...others] = addedTexts(proposal);
       return (
@@ -65,11 +92,27 @@ export function ChangeSentence({ proposal, items }: ChangeProps) {
 export function Ownership({ proposal, items }: ChangeProps) {
   const fields = inputFields(proposal.input);
   const target = fields.stream ?? fields.source ?? fields.id ?? erasedIds(proposal)[0];
-  const ownership = resultOwnership(proposal) ?? items.get(referenceText(target) ?? "");
+  const ownership = resultOwnership(proposal) ?? findItem(items, target);
   const named = inputFields(target ?? fields);
   const owner = ownership?.owner ?? (typeof named.owner === "string" ? named.owner : proposal.owner);
   const domain = ownership?.domain ?? (typeof named.domain === "string" ? named.domain.toUpperCase() : null);
   return <span className={styles.hint}>{text.ownership(owner, domain)}</span>;
+}
+
+/** Links to the nodes that a proposal would change: the item, or the ends of the relation. */
+export function ChangedNodes({ proposal, items }: ChangeProps) {
+  const { id, source, target } = inputFields(proposal.input);
+  const relation = findRelation(items, id);
+  const nodes = relation
+    ? [relation.source, relation.target]
+    : [id, source, target].flatMap((reference) => findItem(items, reference) ?? []);
+  return (
+    <p className={styles.origin}>
+      {nodes.map((node, index) => (
+        <ItemLink key={index} item={node} />
+      ))}
+    </p>
+  );
 }
 
 function Sentence({ parts, items }: { parts: readonly string[]; items: ReactNode[] }) {
@@ -95,6 +138,6 @@ export function ChangedValues({ proposal, items }: ChangeProps) {
         ))}
       </dl>
     );
-  const before = inputFields(items.get(referenceText(fields.id) ?? "")?.properties);
+  const before = inputFields(findItem(items, fields.id)?.properties);
   return <Differences differences={propertyDifferences(before, { ...before, ...inputFields(fields.set) })} />;
 }

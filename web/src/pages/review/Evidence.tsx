@@ -1,5 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { OpenProposalFragment } from "../../api/operations";
+import { ClaimQuote } from "../../claims/ClaimQuote";
+import { CLAIM_KIND } from "../../domain/claims";
 import { storedText } from "../../domain/kinds";
 import { plainText } from "../../domain/markdown";
 import { findQuote } from "../../domain/quote";
@@ -28,6 +30,18 @@ export function Evidence({ proposal }: { proposal: OpenProposalFragment }) {
 }
 
 function SourceQuote({ source: { target, properties } }: { source: Source }) {
+  if (target.__typename === "CustomItem" && target.kind === CLAIM_KIND)
+    return (
+      <li>
+        <blockquote>
+          <ClaimQuote claim={target} />
+        </blockquote>
+        <p className={styles.origin}>
+          {text.readAs} {storedText(target)}
+        </p>
+      </li>
+    );
+
   const quote = findQuote(storedText(target), properties);
   const { before, quoted, after } = isSection(target)
     ? { before: "", quoted: plainText(quote.quoted), after: "" }

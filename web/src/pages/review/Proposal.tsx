@@ -3,13 +3,21 @@ import type { OpenProposalFragment } from "../../api/operations";
 import { InJournalOf } from "../../curation/InJournalOf";
 import { UndoDialog } from "../../curation/UndoDialog";
 import { WritePreview } from "../../curation/WritePreview";
+import { CLAIM_KIND } from "../../domain/claims";
 import { itemText } from "../../domain/kinds";
 import { principalName } from "../../domain/principals";
 import { addedTexts, erasedIds } from "../../domain/proposals";
 import { Button } from "../../ui/Button";
 import { Checkbox, TextField } from "../../ui/Field";
 import { Time } from "../../ui/Time";
-import { ChangedValues, ChangeSentence, Ownership, type ProposedItems } from "./Change";
+import {
+  ChangedNodes,
+  ChangedValues,
+  ChangeSentence,
+  findItem,
+  Ownership,
+  type ProposedItems,
+} from "./Change";
 import { Evidence } from "./Evidence";
 import styles from "./review.module.css";
 import { text } from "./text";
@@ -65,8 +73,10 @@ function Details({ proposal, items, isPending, onDecide }: ProposalProps) {
   const given = reason.trim() || undefined;
   const [isRestoring, setIsRestoring] = useState(false);
   const [firstText, ...otherTexts] = addedTexts(proposal);
-  const erased = erasedIds(proposal).flatMap((id) => items.get(id) ?? []);
+  const erased = erasedIds(proposal).flatMap((id) => findItem(items, id) ?? []);
   const isErasure = proposal.command === "erase";
+  // The text of such a proposal only repeats its evidence.
+  const isFromClaim = proposal.relations.nodes.some(({ target }) => target.kind === CLAIM_KIND);
   return (
     <div className={styles.details}>
       {[...otherTexts, ...erased.map(itemText)].map((added, index) => (
@@ -74,7 +84,11 @@ function Details({ proposal, items, isPending, onDecide }: ProposalProps) {
           <q>{added}</q>
         </p>
       ))}
-      {proposal.text !== firstText && <p>{isErasure ? text.hidden : proposal.text}</p>}
+      {isFromClaim && !isErasure ? (
+        <ChangedNodes proposal={proposal} items={items} />
+      ) : (
+        proposal.text !== firstText && <p>{isErasure ? text.hidden : proposal.text}</p>
+      )}
       <ChangedValues proposal={proposal} items={items} />
       <Evidence proposal={proposal} />
       <p className={styles.hint}>

@@ -4,7 +4,6 @@ import { referencedIds } from "../../domain/proposals";
 import { useReadTime } from "../../shell/useReadTime";
 import { Page } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
-import type { ProposedItem } from "./Change";
 import { ProposalList } from "./ProposalList";
 import styles from "./review.module.css";
 import { text } from "./text";
@@ -15,11 +14,7 @@ export function ReviewPage() {
   const proposals = useRead(OpenProposals, { asOf });
   const ids = [...new Set(proposals.data?.proposals.nodes.flatMap(referencedIds))].sort();
   const items = useRead(ProposedItems, { ids }, { isEnabled: ids.length > 0 });
-  const itemsById = new Map(
-    items.data?.nodes
-      .filter((node): node is ProposedItem => node !== null && "owner" in node)
-      .map((item) => [item.id, item]),
-  );
+  const itemsById = new Map(items.data?.nodes.filter((node) => node !== null).map((item) => [item.id, item]));
   return (
     <Page title={text.title}>
       <Loaded read={proposals} lines={8}>

@@ -6,6 +6,7 @@ export const text = {
   groups: {
     pleas: "Users asked to forget",
     contradictions: "Contradictions",
+    claims: "Texts that disagree with your data",
     duplicates: "Duplicates",
     names: "The same under two names",
     replacements: "Newer versions",
@@ -41,6 +42,7 @@ export const text = {
   noEvidence: "The proposal names no source.",
   moreEvidence: (count: number) => `and ${count.toLocaleString()} more sources`,
   in: "in",
+  readAs: "Read as",
   by: "proposed by",
   ownership: (owner: string, domain: string | null) =>
     `Owner: ${principalName(owner)}${domain ? `, domain: ${domain.toLowerCase()}` : ""}`,
@@ -61,7 +63,8 @@ export const text = {
   replace: ["Replace ", " by ", ""],
   forget: ["Forget ", ""],
   correct: ["Correct ", ""],
-  link: ["Link ", " to ", ""],
+  link: ["Link ", " to ", " as ", ""],
+  unlink: ["Remove the link ", " ", " ", ""],
   create: {
     recordEvents: "Record:",
     remember: "Remember:",
