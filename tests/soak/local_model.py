@@ -131,8 +131,8 @@ def check_types(server: LlamaServer) -> None:
         file.write(TYPES)
         file.flush()
         report = server.try_model("Norvik was founded in 1993.", "--types", file.name)
-    assert "calls: 1," in report
-    assert not re.search("LLM_(REPLY|CUT|REFUSED)|cut off", report)
+    assert "calls: 1," in report, "a refused schema would take further calls"
+    assert not re.search("LLM_(REPLY|REFUSED)", report)  # A model this small may go on until it is cut off.
 
 
 def check_conversation(server: LlamaServer) -> None:

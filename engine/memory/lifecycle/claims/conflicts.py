@@ -9,7 +9,6 @@ from engine.memory.reads.stored_claims import ClaimLink
 from engine.model.claims import Claim, Statement, has_ended, is_member
 from engine.model.commands import Command, Propose, RetireItem, ReviseItem
 from engine.model.state import ItemState
-from memql.types.comparison import as_text
 from memql.types.values import Value
 
 CONFLICT_CATEGORY = "claim"
@@ -22,7 +21,7 @@ def propose_change(
     key = f"{claim.item.id}/{key}"
     if find_proposal(view, claim.item.owner, key) is None:
         yield Propose(
-            text=f"{describe_statement(claim.statement)}, says a text: “{claim.item.properties.get('sentence')}”",
+            text=_describe(claim),
             command=type(command).__name__,
             input=to_input(command),
             category=CONFLICT_CATEGORY,
@@ -33,13 +32,13 @@ def propose_change(
         )
 
 
-def describe_statement(statement: Statement) -> str:
+def _describe(claim: Claim) -> str:
+    statement = claim.statement
     subject = f"{statement.subject.label} {statement.subject.name}".strip()
-    if statement.category == "end":
-        return f"{subject} is gone"
-    value = "anything" if statement.value is None else as_text(statement.value)
-    verb = "no longer has" if statement.negated else "has"
-    return f"{subject} {verb} {value} as its {statement.property}"
+    matter = f"the {statement.property} of {subject}" if statement.property else subject
+    if statement.category == "relation":
+        matter = f"a relation {statement.property} of {subject}"
+    return f"A text disagrees about {matter}: “{claim.item.properties.get('sentence')}”"
 
 
 def propose_values(view: ReadView, node: ItemState, links: Sequence[ClaimLink]) -> Iterator[Propose]:
