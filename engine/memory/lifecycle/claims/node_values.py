@@ -148,9 +148,9 @@ class NodePlanner:
                 decided += [] if stored is None and name not in self._before else [(name, None)]
 
         # A text may call a thing by its long name, and give the node's name as the alias.
-        name = self._node.properties.get(self._type.identifier.name) if self._type.identifier else None
+        own_name = self._node.properties.get(self._type.identifier.name) if self._type.identifier else None
         if self._type.aliases and not self._is_derived:
-            decided.append((self._type.aliases.name, name))
+            decided.append((self._type.aliases.name, own_name))
         return decided
 
     def _is_decided(self, statement: Statement) -> bool:
