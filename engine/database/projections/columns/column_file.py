@@ -79,8 +79,7 @@ class ColumnFiles:
         """Return what tells these versions from all others, and changes if one is erased. After a loss, new versions
         may have the dense ids of lost ones, but not their positions."""
         last_position = int(self._columns.column("born")[versions[-1]])
-        erased_count = int(np.count_nonzero(self._columns.column("erased")[versions.start : versions.stop]))
-        return [_FORMAT, self._tenant, versions.start, last_position, erased_count]
+        return [_FORMAT, self._tenant, versions.start, last_position, self._columns.count_erased(versions)]
 
     def list_outdated(self) -> list[range]:
         """Return the versions of each segment that is missing or lacks some of them."""

@@ -383,6 +383,11 @@ class Columns:
                 del codes[names.pop(code)]
             self.names, self.codes = names, codes
 
+    def count_erased(self, versions: range) -> int:
+        """Return how many of these consecutive versions are erased, without reading their rows."""
+        first, end = np.searchsorted(self._erased_versions, [versions.start, versions.stop]).tolist()
+        return int(end - first)
+
     def remove_erased(self, mask: Mask) -> Mask:
         """Return the mask without erased versions: itself if it has none."""
         erased = self._erased_versions
