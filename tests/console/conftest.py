@@ -39,7 +39,8 @@ its server tries to connect every ten seconds."""
 
 @pytest.fixture(scope="session")
 def example_server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
-    """A server with the example data in the tenant `demo`. Tests that write use items of their own."""
+    """A server with the example data in the tenant `demo`. Tests that write use items of their own. The names of
+    their tenants sort after `demo`, since an address without a tenant opens the first one with data."""
     # Only what a test does may end a query.
     limits = {"limits.read_ms": 60_000, "requests.deadline_ms": 60_000, "limits.query_steps": 2**60}
     server = ServerProcess(tmp_path_factory.mktemp("console") / "data", **limits)

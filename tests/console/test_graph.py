@@ -151,14 +151,14 @@ def test_path_connects_two_items(page: Page) -> None:
     expect(page.locator("footer")).to_contain_text("3 items, 2 relations")
 
 
-@pytest.mark.parametrize(("tenant", "key"), [("harbour", "id"), ("declared-harbour", "number")])
+@pytest.mark.parametrize(("tenant", "key"), [("harbour", "id"), ("harbour-kinds", "number")])
 def test_tenant_without_entities_opens_on_its_own_graph(
     page: Page, example_server: ServerProcess, tenant: str, key: str
 ) -> None:
     """Plain nodes and those of declared kinds are drawn with their names or keys, coloured by label, joined by named
     relations, and found."""
     mutations = []
-    if tenant == "declared-harbour":
+    if tenant == "harbour-kinds":
         properties = {"Boat": "boatName", "Quay": "name", "Buoy": "colour"}
         mutations = [
             f'declareKind(input: {{name: "{kind}", properties: [{{name: "{name}", type: STRING}}, {NUMBER}]}})'
