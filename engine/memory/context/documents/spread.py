@@ -52,7 +52,10 @@ def read_spread_signals(corpus: Corpus, candidates: Sequence[Candidate]) -> Iter
 
     near = _accumulate(own, lengths, gaps, _NEAR)
     far = _accumulate(own, lengths, gaps, _FAR)
-    back = _accumulate(own[::-1], lengths[::-1], gaps[::-1], _BACK)[::-1]
+
+    # The answer to a question follows it, so a question passes nothing back.
+    stated = np.where([sentence.is_question for sentence in sentences], 0, own)
+    back = np.array(own) - stated + _accumulate(stated[::-1].tolist(), lengths[::-1], gaps[::-1], _BACK)[::-1]
 
     logarithms = np.log(np.array([own, near, far, back]).T + _MIN_SHARE).tolist()
     for sentence, (alone, with_near, with_far, with_back) in zip(sentences, logarithms, strict=True):
