@@ -59,11 +59,11 @@ def test_own_graph_does_not_wait_for_conversations(memql_db, key, ann):
     memql_db.execute("CREATE (:Lamp)-[:IN]->(:Room)")
     count = "MATCH (m:Memory) RETURN count(m) AS n"
     with memql.connect(memql_db.url, key=key) as other:
-        ann.add([f"I visited house {number} in Porto, and I liked its garden very much." for number in range(200)])
+        ann.add([f"I visited house {number} in Porto, and I liked its garden very much." for number in range(400)])
         assert memql_db.query("MATCH (l:Lamp) RETURN count(l) AS n")[0]["n"] == 1
         memql_db.execute("MATCH (:Lamp)-[:IN]->(room) MERGE (:Desk)-[:IN]->(room)")
-        assert other.query(count)[0]["n"] < 200
-    assert memql_db.query(count)[0]["n"] == 200
+        assert other.query(count)[0]["n"] < 400
+    assert memql_db.query(count)[0]["n"] == 400
 
 
 @pytest.mark.parametrize(
