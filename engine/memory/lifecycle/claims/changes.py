@@ -48,7 +48,8 @@ class ChangeFinder:
         self._after = after
 
     def find(self) -> Changes:
-        view, columns = self._view, self._columns
+        view = self._view
+        columns = self._columns
         born, died = (columns.column(name, view.scope.count) for name in ("born", "died"))
         versions = np.flatnonzero(self._is_recent(born) | self._is_recent(died))
         claims = self._select(versions, [CLAIM_KIND])
@@ -71,7 +72,8 @@ class ChangeFinder:
 
     def _list_waiting(self) -> Numbers:
         """Return the current claims that are linked to no node."""
-        view, adjacency = self._view, self._view.adjacency
+        view = self._view
+        adjacency = view.adjacency
         roots = self._select(np.flatnonzero(view.scope.visible_of_kinds(CLAIM_KIND)), [CLAIM_KIND])
         rows = adjacency.find_current(roots, "out", SUBJECT, view.position)
         linked = adjacency.column("source")[rows[~adjacency.column("erased")[rows]]]
@@ -79,7 +81,8 @@ class ChangeFinder:
 
     def _add_relations(self, changes: Changes, erased: Numbers) -> None:
         """Add the ends of the changed links of claims, and the changed relations of the types."""
-        view, columns = self._view, self._columns
+        view = self._view
+        columns = self._columns
         count = view.adjacency.count
         born, died, sources, targets = (
             view.adjacency.column(it)[:count] for it in ("born", "died", "source", "target")
@@ -103,7 +106,8 @@ class ChangeFinder:
             changes.pairs.update((Side(source, type_, "out"), target) for source, target in ends)
 
     def _have_claims(self, roots: Numbers) -> Mask:
-        adjacency, distinct = self._view.adjacency, np.unique(roots)
+        adjacency = self._view.adjacency
+        distinct = np.unique(roots)
         rows = (adjacency.find_current(distinct, "in", kind, self._view.position) for kind in (SUBJECT, OBJECT))
         return np.isin(roots, adjacency.column("target")[np.concatenate(list(rows))])
 
