@@ -114,6 +114,7 @@ def test_operations_of_the_manual_are_valid() -> None:
     schema = build_schema((ROOT / "schema.graphql").read_text("utf-8"))
     typed = [*read_examples("guides/typed-graph.md"), *read_examples("guides/named-nodes.md")]
     typed += [*read_examples("guides/own-operations.md"), *read_examples("guides/extraction.md")]
+    typed += read_examples("tutorial.md")
     texts = [example.text for example in list_examples("graphql") if example.text not in typed]
     assert texts
     report(f"{error.message}:\n{text}" for text in texts for error in validate(schema, parse(text)))
