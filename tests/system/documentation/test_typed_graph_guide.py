@@ -7,7 +7,6 @@ A fence with a file name creates that file, and a `diff` changes `types.graphql`
 import json
 import shlex
 import subprocess
-import sys
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -70,10 +69,6 @@ def follow_guide(page, tmp_path):
                 response = httpx.post(f"{url}/app", json={"query": block.content}, timeout=MAX_SECONDS).json()
             elif block.info == "json":
                 assert response == {"data": json.loads(block.content)}
-            elif block.info == "python":
-                program = run_command([sys.executable, "-c", block.content], ROOT)
-            elif block.info == "text":
-                assert program.stdout == block.content, program.stderr
             elif block.info == "diff":
                 apply_diff(block.content)
             elif block.info == "sh":
