@@ -36,6 +36,8 @@ from pathlib import Path
 import pytest
 from platformdirs import user_data_path
 
+import memql
+from tests.harness.manual.pages import read_examples
 from tests.harness.manual.printed_lines import find_missing_line
 from tests.harness.repository import ROOT, copy_sources
 from tests.harness.servers import forked_process
@@ -339,6 +341,23 @@ def test_commands_print_the_documented_output(reader: str, runner: PageRunner) -
         runner.share_imports()
     for page in READERS[reader]:
         assert _follow_page(page, runner) > 1
+    if reader == "README":
+        _assert_query_keeps_its_rows(runner)
+
+
+def _assert_query_keeps_its_rows(runner: PageRunner) -> None:
+    """Complaints that name no product fit the README's search better, but must not take the places of its rows."""
+    (query,) = read_examples("../README.md", "memql")
+    with memql.connect(f"http://127.0.0.1:{runner.port}", tenant="demo-shop") as shop:
+        rows = list(shop.query(query))
+        assert len(rows) == 5
+
+        for thing in ("dishwasher", "radiator", "aquarium"):
+            shop.user("zoe").add(f"I have a complaint about a faulty product: my {thing} has a leak.")
+        shop.graphql("{ position(waitForMemories: true) }")
+
+        assert shop.query("SEARCH m:Memory MATCHES 'leak faulty' LIMIT 1 RETURN m.owner AS owner")[0]["owner"] == "zoe"
+        assert list(shop.query(query)) == rows
 
 
 def _follow_page(page: str, runner: PageRunner) -> int:
