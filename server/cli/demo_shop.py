@@ -12,10 +12,9 @@ from memql.client import Database
 
 TENANT = "demo-shop"
 QUESTION = "Who leads the team that deals with leaking stoves?"
-COMPLAINTS_QUERY = """SEARCH m:Memory SIMILAR TO 'a complaint about a product', MATCHES 'leak faulty'
-WHERE m.role = 'user' LIMIT 5
-MATCH (m)-[:MENTIONS]->(product:Product)<-[:SUPPLIES]-(supplier:Supplier)
-RETURN supplier.name, product.name, m.text"""
+COMPLAINTS_QUERY = """MATCH (m:Memory {role: 'user'})-[:MENTIONS]->(product:Product)<-[:SUPPLIES]-(supplier:Supplier)
+SEARCH m SIMILAR TO 'a complaint about a product', MATCHES 'leak faulty' LIMIT 5
+RETURN supplier.name, product.name, m.text ORDER BY supplier.name, m.text"""
 """The home page of the console has these two as well."""
 
 _OLD_TIME_LIMIT, _NEW_TIME_LIMIT = "30 days", "14 days"

@@ -4,9 +4,8 @@ import styles from "./home.module.css";
 import { text } from "./text";
 
 const QUESTION = "Who leads the team that deals with leaking stoves?";
-const COMPLAINTS_QUERY = `SEARCH m:Memory SIMILAR TO 'a complaint about a product', MATCHES 'leak faulty'
-WHERE m.role = 'user' LIMIT 5
-MATCH (m)-[:MENTIONS]->(product:Product)<-[:SUPPLIES]-(supplier:Supplier)
+const COMPLAINTS_QUERY = `MATCH (m:Memory {role: 'user'})-[:MENTIONS]->(product:Product)<-[:SUPPLIES]-(supplier:Supplier)
+SEARCH m SIMILAR TO 'a complaint about a product', MATCHES 'leak faulty' LIMIT 5
 RETURN supplier, product, m AS complaint`;
 
 /** Three things to try in the example of `memql serve --demo`, which prints the same as commands. */
