@@ -179,6 +179,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument(
         "--pattern-store", choices=("auto", "graph", "cache"), default="auto", help="what matches patterns"
     )
+    parser.add_argument("--max-failures", type=int, default=0, help="the exit code is 1 if more scenarios fail")
     options = parser.parse_args(arguments)
     files = [options.path] if options.path.is_file() else sorted(options.path.rglob("*.feature"))
     if not files:
@@ -196,7 +197,7 @@ def main(arguments: list[str] | None = None) -> int:
             print(f"{count:8,}  {reason}")
     if options.pattern_store == "graph":
         print(f"{len(statements):,} statements went to the graph store")
-    return 1 if counts["failed"] else 0
+    return 1 if counts["failed"].total() > options.max_failures else 0
 
 
 if __name__ == "__main__":
