@@ -98,6 +98,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     deselected = {item for item in items if _is_in_slow_tier(item) not in tiers}
     config.hook.pytest_deselected(items=list(deselected))
     items[:] = sorted((item for item in items if item not in deselected), key=_rank_by_folder)
+    if config.getoption("--reverse"):
+        # Unlike a shuffle, this swaps every pair of tests, and keeps those of a shared fixture together.
+        items.reverse()
 
 
 def _is_in_slow_tier(item: pytest.Item) -> bool:
@@ -139,6 +142,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--all", action="store_true", help="run all tests, not only the quick tier")
     parser.addoption("--slow", action="store_true", help="run only the tests outside the quick tier")
     parser.addoption("--all-examples", action="store_true", help="give the quick tier's properties all their examples")
+    parser.addoption("--reverse", action="store_true", help="run the tests backwards, to find those that need others")
     parser.addoption(
         "--rewrite", action="store_true", help="write the current results into the cases and manuals, for review"
     )
