@@ -18,9 +18,11 @@ from engine.database.read.lookup import find_items
 from engine.database.read.read_view import ReadView
 from engine.database.read.shortest_paths import find_shortest_paths
 from engine.memory.lifecycle.insights.groups import find_themes
+from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
+from engine.text.markdown_words import strip_markdown
 from memql.catalog.captions import find_caption, shorten_line
 from memql.errors import Problem, Reason, Refusal, invalid, not_found
 from memql.types.plain_nodes import PLAIN_KIND
@@ -37,6 +39,8 @@ from server.graphql.types.scalars import Position
 
 DEFAULT_NODES, DEFAULT_RELATIONS = 1_500, 6_000
 _MAX_LABEL_LENGTH = 80
+_MAX_MARKDOWN_LENGTH = 1_000
+"""Characters of a section that are read for its label. The targets of links can be most of them."""
 _FREE = Cost(weight=0)
 
 
@@ -378,7 +382,16 @@ def _category(item: ItemState) -> str | None:
 
 def item_label(view: ReadView, item: ItemState) -> str:
     """Return the caption of an item, as short as a picture needs it."""
-    return shorten_line(find_caption(view.catalog, item.kind, item.labels, item.properties).text, _MAX_LABEL_LENGTH)
+    caption = find_caption(view.catalog, item.kind, item.labels, item.properties)
+    if not (caption.text and item.kind in ("Memory", "Event") and is_section(item)):
+        return shorten_line(caption.text, _MAX_LABEL_LENGTH)
+
+    markdown = str(item.properties[caption.property_name])[:_MAX_MARKDOWN_LENGTH]
+    headings, gap, body = markdown.partition("\n\n")
+    # Only the memory of a section begins with a line of its title and headings.
+    has_headings = item.kind == "Memory" and gap and "\n" not in headings
+    words = f"{strip_markdown(headings)}: {strip_markdown(body)}" if has_headings else strip_markdown(markdown)
+    return shorten_line(words, _MAX_LABEL_LENGTH)
 
 
 def _fact_label(fact: ItemState, target: str) -> str:

@@ -126,6 +126,20 @@ async def test_paths_equal_those_of_memql(caller: Any, seed: int) -> None:
         assert sorted([item["id"] for item in path["items"]] for path in paths) == sorted(row[0] for row in rows)
 
 
+async def test_sections_of_documents_are_labelled_without_markdown(caller: Any) -> None:
+    """Other texts stay as they were written."""
+    markdown = f"Tell the **[Workshop team](https://example.org/{'long/' * 80})** at once."
+    await caller.do("putDocument", key="gas", title="Gas safety", text=f"## Leaks\n\n{markdown}")
+    await caller.do("remember", text="Write **bold** as [this](a.md)")
+
+    graph = (await caller.ask(GRAPH, None, query="MATCH (n:Memory|Event) RETURN n", hops=0))["graph"]
+    assert {node["label"] for node in graph["nodes"]} == {
+        "Tell the Workshop team at once.",
+        "Gas safety › Leaks: Tell the Workshop team at once.",
+        "Write **bold** as [this](a.md)",
+    }
+
+
 FACT_GRAPH = """
     query ($around: [ID!], $maxNodes: Int! = 99) {
         graph(factsAsRelations: true, around: $around, maxNodes: $maxNodes) {
