@@ -54,6 +54,9 @@ def test_graph_opens_on_entities_and_named_facts(page: Page, example_server: Ser
     assert find_violations(page) == []
 
     page.goto(f"/graph?tenant=demo&show=facts&around={conductor}")
+    expect(page.get_by_role("img", name="meets", exact=True)).to_have_count(20)
+    page.get_by_role("button", name="Picture").click()
+    page.get_by_role("option", name="Dots").click()
     expect(page.locator("footer")).to_contain_text("21 entities, 20 facts between them")
     deadline = time.monotonic() + 30
     while not (texts := page.evaluate("labels.map(({ text }) => text)")) and time.monotonic() < deadline:
@@ -61,7 +64,7 @@ def test_graph_opens_on_entities_and_named_facts(page: Page, example_server: Ser
     assert {"Odile Varga", "meets"} < set(texts)
     assert page.evaluate(MIN_LABEL_DISTANCE) >= 9, "more than half of the height of a label"
 
-    page.goto(f"{page.url}&view=table")
+    page.goto(page.url.replace("view=dots", "view=table"))
     select_item(page, "Odile Varga")
     expect(page.get_by_role("complementary")).to_contain_text(f"Odile Varga meets {names[-1]}")
     page.get_by_role("button", name="Show its memories").click()
@@ -79,7 +82,7 @@ def test_line_between_entities_shows_their_sentences(page: Page, example_server:
     links = [{"kind": "MENTIONS", "target": {"id": id_}} for id_ in ids]
     (memory,) = write(example_server, "remember", text=sentence, author="Ingrid", links=links)["ids"]
     page.add_init_script(RECORD_LABELS)
-    page.goto(f"/graph?tenant=demo&show=facts&around={ids[0]}")
+    page.goto(f"/graph?tenant=demo&show=facts&around={ids[0]}&view=dots")
     expect(page.locator("footer")).to_contain_text("2 entities, 0 facts between them, 1 pair named together")
     page.wait_for_function("() => labels.length === 2")
     page.get_by_role("application", name="connected items").click()  # The middle of the picture is that of the line.
@@ -94,6 +97,13 @@ def test_line_between_entities_shows_their_sentences(page: Page, example_server:
     assert find_violations(page) + find_layout_faults(page) == []
     page.keyboard.press("Enter")
     expect(panel.get_by_role("heading", name="Skerry Light and Gannet Rock")).to_be_focused()
+
+    page.goto(f"/graph?tenant=demo&show=facts&around={ids[0]}")
+    # A level line has no height, so Playwright would take it for hidden.
+    line = page.get_by_role("img", name="named together").bounding_box()
+    assert line
+    page.mouse.click(line["x"] + line["width"] / 2, line["y"] + line["height"] / 2)
+    expect(panel.get_by_role("listitem")).to_contain_text(f"{sentence}Ingrid")
 
     page.goto(f"/graph?tenant=demo&show=facts&around={ids[0]}&view=table")
     page.get_by_role("table").get_by_role("list").get_by_role("button", name="Skerry Light").click()
@@ -156,7 +166,7 @@ def test_tenant_without_entities_opens_on_its_own_graph(
     page: Page, example_server: ServerProcess, tenant: str, key: str
 ) -> None:
     """Plain nodes and those of declared kinds are drawn with their names or keys, coloured by label, joined by named
-    relations, and found."""
+    relations, and found. Many of them are reached through their schema."""
     mutations = []
     if tenant == "harbour-kinds":
         properties = {"Boat": "boatName", "Quay": "name", "Buoy": "colour"}
@@ -176,11 +186,35 @@ def test_tenant_without_entities_opens_on_its_own_graph(
     page.goto(f"/graph?tenant={tenant}")
     expect(page.locator("footer")).to_have_text(re.compile(r"Boat.*Quay.*Buoy.*3 items, 1 relation"))
     names = ["Petrel", "North", "7", "MOORS_AT"]
+    picture = page.get_by_role("application", name="connected items")
+    for name in names:
+        expect(picture.get_by_text(name, exact=True)).to_be_visible()
+    picture.press("ArrowRight")
+    expect(page.get_by_role("status").filter(has_text="Petrel")).to_contain_text("1 relation")
+    assert find_violations(page) == []
+
+    page.goto(f"/graph?tenant={tenant}&view=dots")
     page.wait_for_function(f"() => {names}.every((name) => labels.some(({{ text }}) => text === name))")
     page.get_by_label("Find in these items").fill("petr")
     page.keyboard.press("Enter")
     expect(page.get_by_role("complementary").get_by_role("link")).to_contain_text("Petrel")
     assert find_violations(page) == []
+
+    # A larger graph opens on its schema.
+    statement = f"UNWIND range(100, 219) AS number CREATE (:Buoy {{{key}: number}})"
+    execute(
+        example_server,
+        f'mutation {{ memqlWrite(input: {{statement: "{statement}"}}) {{ __typename }} }}',
+        tenant=tenant,
+    )
+    page.goto(f"/graph?tenant={tenant}")
+    page.get_by_role("img", name="Buoy (121)").click()
+    expect(page.locator("footer")).to_contain_text("Buoy 40")
+    page.get_by_role("button", name="Back to the schema").click()
+    expect(page.get_by_text("MOORS_AT (1)")).to_be_visible()
+    assert find_violations(page) == []
+    page.get_by_text("MOORS_AT (1)").click()
+    expect(page.locator("footer")).to_contain_text("2 items, 1 relation")
 
 
 def test_map_says_that_it_needs_an_embedder(page: Page) -> None:

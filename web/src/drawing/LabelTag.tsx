@@ -4,10 +4,11 @@ import styles from "./drawing.module.css";
 import { useLabels } from "./useLabels";
 import { text } from "./text";
 
-/** A label in the look of its nodes. */
-export function LabelTag({ label, count }: { label: string; count?: number }) {
+/** A label in the look of its nodes. `color` replaces that of the label. */
+export function LabelTag({ label, count, color }: { label: string; count?: number; color?: string }) {
+  const { colorOf } = useLabels();
   return (
-    <span className={styles.tag} style={{ color: useLabels().colorOf(label) }}>
+    <span className={styles.tag} style={{ color: color ?? colorOf(label) }}>
       <span>
         {label || text.noLabel} {count !== undefined && <small>{count.toLocaleString()}</small>}
       </span>

@@ -1,5 +1,5 @@
 import { useEffect, useEffectEvent, useId, useMemo, useRef, useState } from "react";
-import type { KeyboardEvent, PointerEvent } from "react";
+import type { KeyboardEvent, PointerEvent, ReactNode } from "react";
 import { fit, type Size } from "./bodies";
 import { findNearest, isArrow } from "./directions";
 import styles from "./drawing.module.css";
@@ -22,10 +22,20 @@ interface PictureProps {
   graph: { nodes: readonly PictureNode[]; relations: readonly PictureRelation[] };
   /** ID of a node or a relation. */
   selected?: string;
+  /** IDs of the nodes that stand out, such as those of a path. If there are none, all are shown alike. */
+  marked?: ReadonlySet<string>;
   /** Without it, the picture is only to look at. */
   onSelect?: (id: string | undefined) => void;
+  /** Called in place of `onSelect` by the arrow keys and Escape. */
+  onMove?: (id: string | undefined) => void;
   /** Called by a double click and by Enter. */
   onOpen?: (id: string) => void;
+  /** Whether the arrow keys lead only to nodes. */
+  skipsRelations?: boolean;
+  /** What the keys do. */
+  keys?: string;
+  /** Controls on top of the picture. */
+  children?: ReactNode;
 }
 
 /** A few nodes aren't blown up to fill the picture. */
@@ -33,10 +43,22 @@ const MAX_FITTED_SCALE = 1.2;
 const [MIN_SCALE, MAX_SCALE, ZOOM_STEP] = [0.05, 4, 1.3];
 /** Pixels that the pointer may move during a click. */
 const CLICK_REACH = 4;
-const CONTROLS_HEIGHT = 24;
+/** Pixels that are kept free for the buttons below the graph, and for controls above it. */
+const [CONTROLS_HEIGHT, TOP_HEIGHT] = [24, 36];
 
 /** A small graph with captions in its nodes and names on its arrows. Nodes stay where they are when others are added. */
-export function Picture({ label, graph, selected, onSelect, onOpen }: PictureProps) {
+export function Picture({
+  label,
+  graph,
+  selected,
+  marked,
+  onSelect,
+  onMove = onSelect,
+  onOpen,
+  skipsRelations,
+  keys = text.keys,
+  children,
+}: PictureProps) {
   const keysId = useId();
   const svg = useRef<SVGSVGElement>(null);
   const drag = useRef<{ id?: string; start: Point; origin: Point; hasMoved?: boolean }>(undefined);
@@ -45,8 +67,11 @@ export function Picture({ label, graph, selected, onSelect, onOpen }: PicturePro
   const [ownCamera, setCamera] = useState<Point & { scale: number }>();
   const { colorOf } = useLabels();
   const shapes = useMemo(() => graph.nodes.map(toShape), [graph]);
-  if (size && layout.shapes !== shapes) {
-    setLayout({ shapes, places: layOut(shapes, graph.relations, size, layout.places) });
+  const top = children ? TOP_HEIGHT : 0;
+  const bottom = onSelect ? CONTROLS_HEIGHT : 0;
+  const space = size && { ...size, height: size.height - top - bottom };
+  if (space && layout.shapes !== shapes) {
+    setLayout({ shapes, places: layOut(shapes, graph.relations, space, layout.places) });
     if (shapes.length !== layout.shapes?.length) setCamera(undefined);
   }
   const { nodes, arrows } = useMemo(
@@ -59,11 +84,9 @@ export function Picture({ label, graph, selected, onSelect, onOpen }: PicturePro
     width: name.angle ? 0 : kind.length * LETTER_WIDTH,
     height: LINE_HEIGHT,
   }));
-  const bar = onSelect ? CONTROLS_HEIGHT : 0;
-  const fitted =
-    size && nodes.length ? fit([...nodes, ...names], { ...size, height: size.height - bar }) : undefined;
+  const fitted = space && nodes.length ? fit([...nodes, ...names], space) : undefined;
   const scale = Math.max(Math.min(fitted?.scale ?? 1, MAX_FITTED_SCALE), MIN_SCALE);
-  const camera = ownCamera ?? { x: fitted?.x ?? 0, y: (fitted?.y ?? 0) + bar / 2 / scale, scale };
+  const camera = ownCamera ?? { x: fitted?.x ?? 0, y: (fitted?.y ?? 0) + (bottom - top) / 2 / scale, scale };
   const [width, height] = [(size?.width ?? 0) / camera.scale, (size?.height ?? 0) / camera.scale];
 
   /** Zoom around a point, given in pixels from the middle. */
@@ -119,14 +142,14 @@ export function Picture({ label, graph, selected, onSelect, onOpen }: PicturePro
     const { key } = event;
     if (event.ctrlKey || event.metaKey || event.altKey) return;
     if (isArrow(key)) {
-      const places = [...nodes, ...names].map(({ id, x, y }) => ({ id, x, y: -y }));
+      const places = [...nodes, ...(skipsRelations ? [] : names)].map(({ id, x, y }) => ({ id, x, y: -y }));
       const current = places.find(({ id }) => id === selected);
       const next = current ? (findNearest(places, current, key) ?? current) : places[0];
-      onSelect?.(next?.id);
+      onMove?.(next?.id);
       if (next && (Math.abs(next.x - camera.x) > width / 2 || Math.abs(next.y + camera.y) > height / 2))
         setCamera({ ...camera, x: next.x, y: -next.y });
     } else if (key === "Enter" && selected) onOpen?.(selected);
-    else if (key === "Escape" && selected) onSelect?.(undefined);
+    else if (key === "Escape" && selected) onMove?.(undefined);
     else if (["+", "=", "-"].includes(key)) zoom(key === "-" ? 1 / ZOOM_STEP : ZOOM_STEP);
     else return;
     event.preventDefault();
@@ -142,11 +165,13 @@ export function Picture({ label, graph, selected, onSelect, onOpen }: PicturePro
     onPointerUp: endDrag,
     onPointerCancel: endDrag,
   };
-  const part = (id: string, name: string) => ({
+  const isFaded = (nodeId: string) => Boolean(marked?.size) && !marked?.has(nodeId);
+  const part = (id: string, name: string, nodeIds: string[]) => ({
     role: "img",
     "aria-label": name,
     "data-id": id,
     "data-selected": id === selected ? "" : undefined,
+    "data-faded": nodeIds.some(isFaded) ? "" : undefined,
     onDoubleClick: () => onOpen?.(id),
   });
   return (
@@ -158,23 +183,27 @@ export function Picture({ label, graph, selected, onSelect, onOpen }: PicturePro
         viewBox={[camera.x - width / 2, camera.y - height / 2, width, height].join(" ")}
         {...controls}
       >
-        {arrows.map(({ id, kind, path, tip, name }) => (
-          <g key={id} className={styles.arrow} {...part(id, kind)}>
+        {arrows.map(({ id, kind, source, target, isLine, path, tip, name }) => (
+          <g key={id} className={styles.arrow} {...part(id, kind, [source, target])}>
             <path d={path} className={styles.reach} />
-            <path d={path} />
-            <polygon points="1,0 -8,-4 -8,4" transform={transform(tip)} />
-            <text transform={transform(name)} y={-6}>
-              {kind}
-            </text>
+            <path d={path} className={isLine ? styles.line : undefined} />
+            {!isLine && (
+              <>
+                <polygon points="1,0 -8,-4 -8,4" transform={transform(tip)} />
+                <text transform={transform(name)} y={-6}>
+                  {kind}
+                </text>
+              </>
+            )}
           </g>
         ))}
-        {nodes.map(({ id, label, caption, lines, fontSize, isCard, width, height, ...place }) => (
+        {nodes.map(({ id, label, caption, color, lines, fontSize, isCard, width, height, ...place }) => (
           <g
             key={id}
             className={styles.node}
-            style={{ color: colorOf(label) }}
+            style={{ color: color ?? colorOf(label) }}
             transform={transform(place)}
-            {...part(id, `${label} ${caption}`)}
+            {...part(id, `${label} ${caption}`, [id])}
           >
             <title>{`${label}: ${caption}`}</title>
             <rect x={-width / 2} y={-height / 2} width={width} height={height} rx={isCard ? 12 : width / 2} />
@@ -188,12 +217,13 @@ export function Picture({ label, graph, selected, onSelect, onOpen }: PicturePro
       </svg>
       {onSelect && (
         <PictureControls
-          keys={{ id: keysId, text: text.keys }}
+          keys={{ id: keysId, text: keys }}
           onZoomIn={() => zoom(ZOOM_STEP)}
           onZoomOut={() => zoom(1 / ZOOM_STEP)}
           onFit={() => setCamera(undefined)}
         />
       )}
+      {children}
     </div>
   );
 }

@@ -41,3 +41,14 @@ test("added nodes cover nothing, and move nothing", () => {
   for (const [id, point] of before) expect(after.get(id)).toEqual(point);
   expect(leastDistance(after)).toBeGreaterThan(68);
 });
+
+test("an even layout keeps its order, and is stretched to the picture", () => {
+  const look = { label: "", caption: "", lines: [], fontSize: 12, isCard: true, width: 80, height: 24 };
+  const shapes = [0, 1, 2].map((step) => ({ id: String(step), evenPlace: { x: step, y: -step }, ...look }));
+  const places = layOut(shapes, [], { width: 600, height: 444 }, new Map());
+  expect([...places.values()]).toEqual([
+    { x: 0, y: 400 },
+    { x: 250, y: 200 },
+    { x: 500, y: 0 },
+  ]);
+});

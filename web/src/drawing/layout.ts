@@ -14,6 +14,8 @@ const STEPS = 40;
 const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
 /** Columns are easier to read, so they are chosen even if the picture becomes smaller by this factor. */
 const COLUMN_TOLERANCE = 0.8;
+/** Square pixels that a node of an even layout gets at least, so that the names of its arrows fit. */
+const NODE_AREA = 15_000;
 
 /** Return the places of nodes for a picture of this size. Those in `known` stay where they are. The same graph always
  * gets the same places. */
@@ -40,6 +42,12 @@ export function layOut(
   const letters = Math.max(...[...kinds].map(({ length }) => length), 5);
   const arrow = Math.min(TIP_LENGTH + letters * LETTER_WIDTH, MAX_ARROW_LENGTH);
   const isNew = !bodies.some(({ isFixed }) => isFixed);
+  if (isNew && bodies.length > 0 && bodies.every(({ evenPlace }) => evenPlace)) {
+    stretch(bodies, size);
+    separate(bodies);
+    return listPlaces();
+  }
+
   spread(bodies, arrow * Math.max(bodies.length / CROWD, 1) ** 0.7, isNew);
   if (isNew) turnToFit(bodies, size);
   separate(bodies);
@@ -87,6 +95,23 @@ function spread(bodies: Body[], arrow: number, hasGravity: boolean): void {
     }
     if (hasGravity && step < STEPS / 2)
       for (const body of bodies) Object.assign(body, { x: body.x * 0.9, y: body.y * 0.9 });
+  }
+}
+
+/** Move the nodes to their even places, stretched so that they fill the picture. */
+function stretch(bodies: Body[], size: Size): void {
+  const crowding = Math.sqrt((bodies.length * NODE_AREA) / (size.width * size.height || 1));
+
+  for (const [axis, side] of [
+    ["x", "width"],
+    ["y", "height"],
+  ] as const) {
+    const values = bodies.map(({ evenPlace }) => evenPlace?.[axis] ?? 0);
+    const low = Math.min(...values);
+    const extent = Math.max(...values) - low || 1;
+    const margin = Math.max(...bodies.map((body) => body[side])) + 2 * GAP;
+    const length = Math.max(size[side] * Math.max(crowding, 1) - margin, margin);
+    for (const body of bodies) body[axis] = (((body.evenPlace?.[axis] ?? 0) - low) / extent) * length;
   }
 }
 

@@ -7,6 +7,10 @@ export interface PictureNode {
   id: string;
   label: string;
   caption: string;
+  /** A CSS colour in place of that of its label. */
+  color?: string;
+  /** Its place in a layout that spreads the nodes evenly, in any unit. It is used if all nodes have one. */
+  evenPlace?: Point;
   /** Whether it is a card of the size of its caption, which suits sentences and crowds. Otherwise it is a circle. */
   isCard: boolean;
 }
@@ -16,6 +20,8 @@ export interface PictureRelation {
   kind: string;
   source: string;
   target: string;
+  /** Whether it is a thin line without a direction or a visible name. */
+  isLine?: boolean;
 }
 
 /** A node with its size, and its caption in lines. */

@@ -3,5 +3,6 @@ export const text = {
   zoomIn: "Zoom in",
   zoomOut: "Zoom out",
   fit: "Show everything",
+  counted: (name: string, count: number) => `${name} (${count.toLocaleString()})`,
   noLabel: "no label",
 } as const;

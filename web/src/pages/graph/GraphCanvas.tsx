@@ -12,13 +12,13 @@ import styles from "../../drawing/drawing.module.css";
 import { PictureControls } from "../../drawing/PictureControls";
 import { handleCanvasKey } from "./canvasKeys";
 import { fade, resolveColors, useColorScheme } from "./colors";
-import { mergeRelations } from "./edges";
+import { mergeRelations, shorten } from "./edges";
 import { drawLabels } from "./labels";
 import { findLineAt } from "./lineSelection";
 import { enablePinning, type Pins } from "./pinning";
 import { text } from "./text";
 
-interface GraphCanvasProps {
+export interface GraphCanvasProps {
   graph: GraphViewQuery["graph"];
   /** Whether the relations are drawn with a direction and a name, as facts are. */
   hasNamedRelations: boolean;
@@ -42,7 +42,6 @@ interface GraphCanvasProps {
   children?: ReactNode;
 }
 
-const MAX_LABEL = 40;
 /** By how much a graph of facts is widened at least and at most, to fill the window. */
 const [MIN_STRETCH, MAX_STRETCH] = [0.7, 1.7];
 /** More relations than these are thin and translucent, so that one sees where there are many, and they are drawn soon. */
@@ -59,7 +58,7 @@ const THEME_COLORS = [
   "var(--muted)",
 ] as const;
 
-/** The picture of a graph. Its positions are those of the server, so that the same items are always at the same place. */
+/** A graph of any size as dots. Its positions are those of the server, so that the same items are always at the same place. */
 export function GraphCanvas({
   graph,
   hasNamedRelations,
@@ -249,8 +248,4 @@ function findStretch(nodes: GraphViewQuery["graph"]["nodes"]): number {
   };
   const stretch = (innerWidth / innerHeight) * (extent("y") / extent("x"));
   return Math.min(Math.max(stretch, MIN_STRETCH), MAX_STRETCH);
-}
-
-function shorten(label: string): string {
-  return label.length > MAX_LABEL ? `${label.slice(0, MAX_LABEL).trimEnd()}…` : label;
 }

@@ -1,3 +1,4 @@
+import { LabelTag } from "../../drawing/LabelTag";
 import type { LegendEntry } from "./colors";
 import styles from "./graph.module.css";
 import { text } from "./text";
@@ -13,10 +14,8 @@ interface GraphLegendProps {
 export function GraphLegend({ entries, size, hasCoMentions }: GraphLegendProps) {
   return (
     <footer className={styles.legend}>
-      {entries.map(({ key, label, color }) => (
-        <span key={key}>
-          <i style={{ background: color }} /> {label}
-        </span>
+      {entries.map(({ key, ...entry }) => (
+        <LabelTag key={key} {...entry} />
       ))}
       {hasCoMentions && (
         <>

@@ -1,9 +1,10 @@
-import { Navigate, useNavigate, useRouter, useSearch } from "@tanstack/react-router";
+import { Link, Navigate, useNavigate, useRouter, useSearch } from "@tanstack/react-router";
 import { Undo2 } from "lucide-react";
 import { useMemo, useState } from "react";
 import { useRead } from "../../api/hooks";
 import { GraphPath, GraphView, type GraphViewQuery } from "../../api/operations";
 import { isOwnKind } from "../../domain/kinds";
+import { MAX_CIRCLES } from "../../drawing/labels";
 import { useLabels } from "../../drawing/useLabels";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
@@ -18,17 +19,22 @@ import { EntityPanel } from "./EntityPanel";
 import { GraphCanvas } from "./GraphCanvas";
 import { GraphFilter, SizeSelect, UserSelect } from "./GraphFilter";
 import { GraphLegend } from "./GraphLegend";
+import { GraphPicture } from "./GraphPicture";
 import { GraphTable } from "./GraphTable";
 import { NodePanel } from "./NodePanel";
 import { Partners } from "./Partners";
 import { PathPanel } from "./PathPanel";
+import { fitsPicture, MAX_PICTURE_NODES } from "./pictureGraph";
+import { SchemaView } from "./SchemaView";
 import {
   graphContent,
   graphVariables,
   isFiltered,
   parseGraphSearch,
   pathVariables,
+  sampleQuery,
   showsFacts,
+  SIZES,
   toggleExpanded,
   toList,
   type GraphSearch,
@@ -44,10 +50,11 @@ export function GraphPage() {
   const router = useRouter();
   const readTime = useReadTime();
   const { ownKinds, isPending: lacksKinds } = useLabels();
+  const hasItems = search.show !== "map" && search.show !== "schema";
   const read = useRead(
     GraphView,
     { ...graphVariables(search, ownKinds), ...readTime },
-    { isEnabled: search.show !== "map" && !(search.show === "nodes" && lacksKinds) },
+    { isEnabled: hasItems && !(search.show === "nodes" && lacksKinds) },
   );
   const hasFacts = showsFacts(search);
   const content = graphContent(search);
@@ -65,8 +72,11 @@ export function GraphPage() {
     own?.nodes.length &&
     (facts.nodes.length === 0 || own.relations.length > facts.relations.length)
   ) {
-    return <Navigate to="/graph" search={{ ...search, show: "nodes" }} replace />;
+    // A schema counts the nodes of all users.
+    const opensOnSchema = own.nodeTotal > MAX_PICTURE_NODES && !search.user;
+    return <Navigate to="/graph" search={{ ...search, show: opensOnSchema ? "schema" : "nodes" }} replace />;
   }
+  const sample = sampleQuery(search);
   const show = (change: Partial<GraphSearch>, replace = false) =>
     void navigate({ search: { ...search, show: content, ...change }, replace });
   // Filters and selections of one content mean nothing in the other.
@@ -86,7 +96,8 @@ export function GraphPage() {
               <Button onPress={() => show({ around: undefined, hops: undefined })}>{text.all}</Button>
             </>
           )}
-          {content !== "map" && <UserSelect search={search} onChange={show} />}
+          {sample && <Button onPress={() => showContent("schema")}>{text.backToSchema}</Button>}
+          {hasItems && search.label === undefined && <UserSelect search={search} onChange={show} />}
           <Select
             label={text.content}
             isLabelHidden
@@ -94,7 +105,7 @@ export function GraphPage() {
             value={content}
             onChange={showContent}
           />
-          {content !== "items" ? (
+          {content === "schema" ? null : content !== "items" ? (
             <SizeSelect search={search} onChange={show} isLabelHidden />
           ) : (
             <Select
@@ -105,23 +116,35 @@ export function GraphPage() {
               onChange={(color) => show({ color: color === "theme" ? color : undefined })}
             />
           )}
-          <Select
-            label={text.title}
-            isLabelHidden
-            options={text.views}
-            value={search.view ?? "picture"}
-            onChange={(view) => show({ view: view === "table" ? view : undefined })}
-          />
+          {content !== "schema" && (
+            <Select
+              label={text.title}
+              isLabelHidden
+              options={text.views}
+              value={search.view ?? "picture"}
+              onChange={(view) => show({ view: view === "picture" ? undefined : view })}
+            />
+          )}
           {content === "items" && <GraphFilter search={search} onChange={show} />}
         </>
       }
     >
+      {sample && (
+        <p className={styles.caption}>
+          {text.sample} <code>{sample}</code>.{" "}
+          <Link to="/query" search={{ q: sample }}>
+            {text.openInQuery}
+          </Link>
+        </p>
+      )}
       {content === "map" ? (
         <EmbeddingMapView search={search} show={show} />
+      ) : content === "schema" ? (
+        <SchemaView onOpen={(part) => show({ ...part, show: "nodes", size: SIZES[0], user: undefined })} />
       ) : (
         <Loaded read={read} lines={12}>
           {({ graph }) =>
-            mayOpenOwnGraph && ownGraph.isPending ? (
+            (mayOpenOwnGraph && ownGraph.isPending) || (sample && read.isPlaceholderData) ? (
               <Skeleton lines={12} />
             ) : graph.nodes.length === 0 && hasFacts && !search.around ? (
               <Empty title={text.noEntities}>
@@ -142,7 +165,7 @@ export function GraphPage() {
                 )}
               </Empty>
             ) : (
-              <GraphContent graph={graph} search={search} show={show} />
+              <GraphContent graph={graph} isLoading={read.isPlaceholderData} search={search} show={show} />
             )
           }
         </Loaded>
@@ -156,12 +179,14 @@ const MAX_NAMED_NODES = 300;
 
 interface GraphContentProps {
   graph: GraphViewQuery["graph"];
+  /** Whether the graph is still that of the address before. */
+  isLoading: boolean;
   search: GraphSearch;
   /** Change the address. With `replace`, Undo doesn't return to the one before. */
   show: (change: Partial<GraphSearch>, replace?: boolean) => void;
 }
 
-function GraphContent({ graph: bareGraph, search, show }: GraphContentProps) {
+function GraphContent({ graph: bareGraph, isLoading, search, show }: GraphContentProps) {
   const { node, from, to } = search;
   const hasFacts = showsFacts(search);
   const isOwnGraph =
@@ -169,7 +194,8 @@ function GraphContent({ graph: bareGraph, search, show }: GraphContentProps) {
     (bareGraph.nodes.length <= MAX_NAMED_NODES && bareGraph.nodes.some(({ kind }) => isOwnKind(kind)));
   const graph = useMemo(() => {
     if (!isOwnGraph) return bareGraph;
-    return { ...bareGraph, relations: bareGraph.relations.map((each) => ({ ...each, label: each.kind })) };
+    const relations = bareGraph.relations.map((each) => ({ ...each, label: each.label ?? each.kind }));
+    return { ...bareGraph, relations };
   }, [bareGraph, isOwnGraph]);
   const colorBy = hasFacts ? "category" : (search.color ?? "kind");
   const { colorOf } = useLabels();
@@ -228,6 +254,10 @@ function GraphContent({ graph: bareGraph, search, show }: GraphContentProps) {
     describeSize(graph.nodes.length, graph.nodeTotal, graph.relations.length, graph.relationTotal),
   ];
   if (graph.coMentionTotal) sizes.push(text.coMentionsSize(graph.coMentions.length, graph.coMentionTotal));
+
+  const isPicture = search.view !== "dots" && fitsPicture(graph);
+  const Drawing = isPicture ? GraphPicture : GraphCanvas;
+  const layoutKey = useLayoutKey(graph, search, isLoading);
   return (
     <>
       <div className={styles.content}>
@@ -240,9 +270,11 @@ function GraphContent({ graph: bareGraph, search, show }: GraphContentProps) {
             onSelectPair={move}
           />
         ) : (
-          <GraphCanvas
+          <Drawing
+            key={isPicture ? layoutKey : undefined}
             graph={graph}
             hasNamedRelations={hasFacts || isOwnGraph}
+            hasFacts={hasFacts}
             colors={colors}
             selected={node}
             marked={marked}
@@ -268,7 +300,7 @@ function GraphContent({ graph: bareGraph, search, show }: GraphContentProps) {
                 hint={matches && text.matches(matches.length)}
               />
             </form>
-          </GraphCanvas>
+          </Drawing>
         )}
         {(node ?? from) && (
           <aside className={styles.panel}>
@@ -313,6 +345,17 @@ function GraphContent({ graph: bareGraph, search, show }: GraphContentProps) {
       <GraphLegend entries={legend} size={sizes.join(", ")} hasCoMentions={graph.coMentions.length > 0} />
     </>
   );
+}
+
+/** Return a key that changes when a picture needs a new layout. While neighbours are added, its nodes keep their places. */
+function useLayoutKey(graph: GraphViewQuery["graph"], search: GraphSearch, isLoading: boolean): string {
+  const hasCircles = graph.nodes.length <= MAX_CIRCLES;
+  const [firstExpanded] = toList(search.around);
+  const current = JSON.stringify([graphContent(search), search.user, search.size, firstExpanded, hasCircles]);
+
+  const [key, setKey] = useState(current);
+  if (!isLoading && key !== current) setKey(current);
+  return key;
 }
 
 /** Return the selected item and those that are connected with it in the picture. */

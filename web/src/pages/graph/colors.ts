@@ -10,6 +10,8 @@ export interface LegendEntry {
   label: string;
   /** A CSS colour. */
   color: string;
+  /** The number of its nodes, if it stands for one label. */
+  count?: number;
 }
 
 const MAX_THEMES = 10;
@@ -46,7 +48,12 @@ export function colorNodes(
   const frequent = [...counts.keys()].sort((a, b) => (counts.get(b) ?? 0) - (counts.get(a) ?? 0));
   const legend =
     by === "kind"
-      ? frequent.map((key) => ({ key, label: key || text.noLabel, color: colorOf(key) }))
+      ? frequent.map((key) => ({
+          key,
+          label: key || text.noLabel,
+          color: colorOf(key),
+          count: counts.get(key),
+        }))
       : by === "category"
         ? categoryLegend(frequent)
         : themeLegend(

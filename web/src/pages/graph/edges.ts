@@ -10,6 +10,11 @@ type Relation = Pick<Graph["relations"][number], "source" | "target" | "weight" 
 
 /** Facts that the label of an edge names. */
 const MAX_NAMED_FACTS = 2;
+const MAX_LABEL = 40;
+
+export function shorten(label: string): string {
+  return label.length > MAX_LABEL ? `${label.slice(0, MAX_LABEL).trimEnd()}…` : label;
+}
 
 /** Return one edge for all relations from a node to another, since they would lie on each other. */
 export function mergeRelations(relations: readonly Relation[]): Relation[] {

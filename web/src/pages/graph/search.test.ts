@@ -20,6 +20,19 @@ test("what is around an item has items of all kinds, unless the address asks for
   expect(graphVariables({ around: "ent_1", show: "facts" }).factsAsRelations).toBe(true);
 });
 
+test("a label or a relation of the schema leads to its first examples, until a node is expanded", () => {
+  const search = parseGraphSearch({ show: "nodes", label: "Short film", size: 40 });
+  expect(graphVariables(search)).toMatchObject({
+    query: "MATCH (n:`Short film`) RETURN n LIMIT 40",
+    hops: 0,
+  });
+  expect(graphVariables({ ...search, relation: "IN", targetLabel: "Genre" }).query).toBe(
+    "MATCH p = (:`Short film`)-[r:IN]->(:Genre) RETURN p LIMIT 20",
+  );
+  expect(graphVariables(parseGraphSearch({ show: "nodes", label: "" })).query).toContain("labels(n) = []");
+  expect(graphVariables(toggleExpanded(search, "node_1"))).toMatchObject({ query: undefined, hops: 1 });
+});
+
 test("neighbours are shown and hidden again", () => {
   const first = toggleExpanded({ size: 300 }, "mem_1");
   expect(first).toMatchObject({ around: "mem_1", node: "mem_1", size: 300 });

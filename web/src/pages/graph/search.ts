@@ -1,10 +1,17 @@
+import { nodeQuery, relationQuery } from "../../domain/graphSchema";
+
 /** What the page shows, as search parameters of its address. Lists are separated by commas. */
 export interface GraphSearch {
-  /** Entities and the facts between them, the tenant's own nodes, items of all kinds, or the map of embeddings. See `showsFacts`
-   * for the default. */
-  show?: "facts" | "nodes" | "items" | "map";
+  /** Entities and the facts between them, the tenant's own nodes, their schema, items of all kinds, or the map of
+   * embeddings. See `showsFacts` for the default. */
+  show?: "facts" | "nodes" | "schema" | "items" | "map";
   /** ID of the user to whose items the graph is limited. */
   user?: string;
+  /** The label whose first nodes are shown; "" for nodes without one. */
+  label?: string;
+  /** With these, the first relations of that kind from `label` to `targetLabel` are shown instead. */
+  relation?: string;
+  targetLabel?: string;
   /** The question on the map. */
   q?: string;
   /** The items whose neighbours are shown; without it, the strongest part of the tenant is. */
@@ -16,7 +23,7 @@ export interface GraphSearch {
   minWeight?: number;
   size?: number;
   color?: "theme";
-  view?: "table";
+  view?: "dots" | "table";
   /** The selected item. */
   node?: string;
   /** An entity that is named together with the selected one: their sentences are shown. */
@@ -28,7 +35,7 @@ export interface GraphSearch {
 
 export const SIZES = [40, 300, 1500, 5000] as const;
 /** A graph of facts has only as many entities as a screen can name. */
-const DEFAULT_SIZES = { facts: 40, nodes: 300, items: 1500, map: 1500 } as const;
+const DEFAULT_SIZES = { facts: 40, nodes: 300, schema: 300, items: 1500, map: 1500 } as const;
 /** Even a few entities can have many facts between them, which share their edges. */
 const MIN_RELATIONS = 1200;
 /** Steps of a path: relations, or facts and memories between entities, of which each has two relations. */
@@ -36,11 +43,15 @@ const PATH_STEPS = 6;
 
 export function parseGraphSearch(search: Record<string, unknown>): GraphSearch {
   const text = (name: string) => (typeof search[name] === "string" ? search[name] || undefined : undefined);
+  const label = (name: string) => (search[name] === "" ? "" : text(name));
   const minWeight = Number(search.minWeight);
   return {
-    show: (["facts", "nodes", "items", "map"] as const).find((each) => each === search.show),
+    show: (["facts", "nodes", "schema", "items", "map"] as const).find((each) => each === search.show),
     q: typeof search.q === "number" ? String(search.q) : text("q"),
     user: ["number", "boolean"].includes(typeof search.user) ? String(search.user) : text("user"),
+    label: label("label"),
+    relation: text("relation"),
+    targetLabel: label("targetLabel"),
     around: text("around"),
     hops: search.hops === 0 ? 0 : undefined,
     kinds: text("kinds"),
@@ -48,7 +59,7 @@ export function parseGraphSearch(search: Record<string, unknown>): GraphSearch {
     minWeight: minWeight > 0 && minWeight <= 1 ? minWeight : undefined,
     size: SIZES.find((size) => size === search.size),
     color: search.color === "theme" ? "theme" : undefined,
-    view: search.view === "table" ? "table" : undefined,
+    view: (["dots", "table"] as const).find((each) => each === search.view),
     node: text("node"),
     with: text("with"),
     from: text("from"),
@@ -80,14 +91,26 @@ export function pathVariables(search: GraphSearch) {
     : { maxHops: PATH_STEPS };
 }
 
+/** Return the query for the part of the schema that was clicked; undefined if the graph has something else. */
+export function sampleQuery(search: GraphSearch): string | undefined {
+  const { label, relation, targetLabel = "" } = search;
+  if (search.show !== "nodes" || label === undefined || search.around) return undefined;
+  if (!relation) return nodeQuery(label, graphSize(search));
+
+  // Each relation may bring two nodes.
+  return relationQuery({ source: label, name: relation, target: targetLabel }, graphSize(search) / 2);
+}
+
 /** Return the variables with which the graph is read. `ownKinds` are those of the tenant's own nodes. */
 export function graphVariables(search: GraphSearch, ownKinds: string[] = []) {
   const { around, hops, kinds, relations, minWeight = 0 } = search;
   const maxNodes = graphSize(search);
+  const query = sampleQuery(search);
   return {
+    query,
     around: around ? toList(around) : undefined,
     owner: search.user,
-    hops: hops ?? 1,
+    hops: query ? 0 : (hops ?? 1),
     kinds: search.show === "nodes" ? ownKinds : kinds ? toList(kinds) : undefined,
     relationKinds: relations ? toList(relations) : undefined,
     minWeight,

@@ -1,5 +1,5 @@
-import { suggestQueries } from "../schema/schema";
-import { useGraphSchema } from "../schema/useGraphSchema";
+import { suggestQueries } from "../../../domain/graphSchema";
+import { useGraphSchema } from "../../../drawing/useGraphSchema";
 import file from "./examples.memql?raw";
 
 /** Queries for a first look, which work on any data. */

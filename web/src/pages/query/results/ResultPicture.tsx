@@ -1,5 +1,6 @@
 import { X } from "lucide-react";
 import { useMemo, useState, type ReactNode } from "react";
+import { isCard } from "../../../drawing/labels";
 import { LabelTag } from "../../../drawing/LabelTag";
 import { Picture } from "../../../drawing/Picture";
 import { Button } from "../../../ui/Button";
@@ -19,10 +20,6 @@ import {
   type ResultGraph,
 } from "./values";
 
-/** Kinds whose captions are sentences. */
-const CARD_KINDS = ["Event", "Memory", "Fact", "Insight", "Goal", "Task", "Proposal", "AgentAnswer"];
-/** Nodes of a result up to which they are circles. Cards need less space, so more of them can be read. */
-const MAX_CIRCLES = 16;
 /** A query with its own time: today's relations don't belong between its nodes. */
 const OWN_TIME = /\b(AS\s+OF|VALID\s+AT)\b/i;
 
@@ -39,16 +36,17 @@ export function ResultPicture({ result, query = "", children }: ResultPicturePro
   const [selectedId, select] = useState<string>();
   const [expanded, setExpanded] = useState<readonly string[]>([]);
   const { graph, crowded, isPending, problem } = useResultGraph(result, expanded, !OWN_TIME.test(query));
-  const isLarge = result.ids.length > MAX_CIRCLES;
+  // Expanding a node doesn't change the shapes of the others.
+  const nodeCount = result.ids.length;
   const picture = useMemo(() => {
     const nodes = graph.nodes.map((node) => ({
       id: node.id,
       label: nodeLabel(node),
       caption: nodeText(node),
-      isCard: isLarge || CARD_KINDS.includes(node.kind),
+      isCard: isCard(node.kind, nodeCount),
     }));
     return { nodes, relations: graph.relations };
-  }, [graph, isLarge]);
+  }, [graph, nodeCount]);
   const labels = picture.nodes.map(({ label }) => label);
   const selected = [...graph.nodes, ...graph.relations].find(({ id }) => id === selectedId);
   const size = text.graphSize(graph.nodes.length, graph.relations.length);

@@ -3,17 +3,25 @@ import { useMemo, useState } from "react";
 import { useRead } from "../../../api/hooks";
 import { ReadRows } from "../../../api/operations";
 import { useIsInEach } from "../../../api/tenant";
+import {
+  matchNodes,
+  matchRelations,
+  nodeQuery,
+  quote,
+  relationQuery,
+  type GraphSchema,
+} from "../../../domain/graphSchema";
 import { isOwnKind } from "../../../domain/kinds";
 import { LabelTag } from "../../../drawing/LabelTag";
 import { Picture } from "../../../drawing/Picture";
+import { MAX_DIAGRAM_LABELS, toSchemaGraph } from "../../../drawing/schemaGraph";
+import { useGraphSchema } from "../../../drawing/useGraphSchema";
 import { useReadTime } from "../../../shell/useReadTime";
 import { Button } from "../../../ui/Button";
 import { Dialog } from "../../../ui/Overlay";
 import { Loaded } from "../../../ui/States";
 import { text } from "../text";
-import { matchNodes, matchRelations, nodeQuery, quote, relationQuery, type GraphSchema } from "./schema";
 import styles from "./schema.module.css";
-import { useGraphSchema } from "./useGraphSchema";
 
 interface Actions {
   onRun: (query: string) => void;
@@ -21,7 +29,6 @@ interface Actions {
   onInsert: (text: string) => void;
 }
 
-const MAX_DIAGRAM_LABELS = 40;
 const MAX_LISTED = 100;
 
 /** The labels, relations and properties that the caller sees, and a diagram of them. */
@@ -73,30 +80,10 @@ export function SchemaPanel({ onRun, onInsert }: Actions) {
   );
 }
 
-/** Which labels are joined by which relations. If the tenant has its own, it has these and what they are joined to. */
+/** Which labels are joined by which relations. */
 function Diagram({ schema, onRun }: { schema: GraphSchema; onRun?: Actions["onRun"] }) {
   const [selected, setSelected] = useState<string>();
-  const graph = useMemo(() => {
-    const hasOwn = schema.labels.some(({ name }) => isOwnKind(name));
-    const relations = schema.relations
-      .filter(({ source, target }) => !hasOwn || isOwnKind(source) || isOwnKind(target))
-      .map((each) => ({
-        ...each,
-        id: relationQuery(each),
-        kind: each.name,
-        source: nodeQuery(each.source),
-        target: nodeQuery(each.target),
-      }));
-    const nodes = schema.labels
-      .map(({ name }) => ({ id: nodeQuery(name), label: name, caption: name || "()", isCard: true }))
-      .filter(
-        ({ id, label }) =>
-          !hasOwn ||
-          isOwnKind(label) ||
-          relations.some(({ source, target }) => id === source || id === target),
-      );
-    return { nodes: nodes.slice(0, MAX_DIAGRAM_LABELS), relations, isCut: nodes.length > MAX_DIAGRAM_LABELS };
-  }, [schema]);
+  const graph = useMemo(() => toSchemaGraph(schema, { hasCounts: false }), [schema]);
   return (
     <div className={onRun ? styles.largeDiagram : styles.diagram}>
       <Picture

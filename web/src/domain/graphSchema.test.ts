@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { nodeQuery, parseSchema, relationQuery, suggestQueries } from "./schema";
+import { nodeQuery, parseSchema, relationQuery, suggestQueries } from "./graphSchema";
 
 test("own labels come first, and any name is quoted in queries", () => {
   const schema = parseSchema([
@@ -16,6 +16,6 @@ test("own labels come first, and any name is quoted in queries", () => {
     "MATCH (n:Memory) RETURN n LIMIT 25",
   ]);
   const query = "MATCH p = (:Memory)-[r:`sold\nby`]->(:`a``) b`) RETURN p LIMIT 25";
-  expect(schema.relations.map(relationQuery)).toEqual([query]);
+  expect(schema.relations.map((relation) => relationQuery(relation))).toEqual([query]);
   expect(suggestQueries(schema)[0]).toBe(`// Memory sold by a\`) b\n${query}`);
 });

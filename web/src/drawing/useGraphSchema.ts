@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
-import { unwrap, type ApiError } from "../../../api/errors";
-import { ReadRows } from "../../../api/operations";
-import { request } from "../../../api/request";
-import { useTenant } from "../../../api/tenant";
-import { useReadTime } from "../../../shell/useReadTime";
-import { parseSchema, type GraphSchema } from "./schema";
+import { unwrap, type ApiError } from "../api/errors";
+import { ReadRows } from "../api/operations";
+import { request } from "../api/request";
+import { useTenant } from "../api/tenant";
+import { useReadTime } from "../shell/useReadTime";
+import { parseSchema, type GraphSchema } from "../domain/graphSchema";
 
 /** Nodes and relations up to which each change of the tenant counts them again: that reads all own ones. */
 const MAX_REFRESHED = 20_000;

@@ -1,4 +1,4 @@
-import { isOwnKind } from "../../../domain/kinds";
+import { isOwnKind } from "./kinds";
 
 /** The nodes with one label, or the relations of one kind between two labels. Nodes without a label have "". */
 export interface SchemaEntry {
@@ -8,6 +8,7 @@ export interface SchemaEntry {
   properties: Readonly<Record<string, string>>;
 }
 export type SchemaRelation = SchemaEntry & { source: string; target: string };
+type RelationPattern = Omit<SchemaRelation, "count" | "properties">;
 export interface GraphSchema {
   labels: SchemaEntry[];
   relations: SchemaRelation[];
@@ -27,7 +28,7 @@ const INTERNAL_KINDS = [
 const NAME = "(`(?:[^`]|``)*`|[^`)\\]]+)";
 const PATTERN = new RegExp(`^\\((?::${NAME})?\\)(?:-\\[:${NAME}\\]->\\((?::${NAME})?\\))?$`);
 const MAX_EXAMPLES = 3;
-const LIMIT = "LIMIT 25";
+const DEFAULT_LIMIT = 25;
 
 /** Return the schema in the rows of `CALL db.schema()`, own labels first. The rows of several partitions begin with
  * one more column, and repeat patterns. */
@@ -58,12 +59,14 @@ const node = (label: string, variable = "") => `(${variable}${label && `:${quote
 export const matchNodes = (label: string) =>
   `MATCH ${node(label, "n")}${label ? "" : " WHERE labels(n) = []"}`;
 
-export const nodeQuery = (label: string) => `${matchNodes(label)} RETURN n ${LIMIT}`;
+export const nodeQuery = (label: string, limit = DEFAULT_LIMIT) =>
+  `${matchNodes(label)} RETURN n LIMIT ${String(limit)}`;
 
-export const matchRelations = ({ source, name, target }: SchemaRelation) =>
+export const matchRelations = ({ source, name, target }: RelationPattern) =>
   `MATCH p = ${node(source)}-[r:${quote(name)}]->${node(target)}`;
 
-export const relationQuery = (relation: SchemaRelation) => `${matchRelations(relation)} RETURN p ${LIMIT}`;
+export const relationQuery = (relation: RelationPattern, limit = DEFAULT_LIMIT) =>
+  `${matchRelations(relation)} RETURN p LIMIT ${String(limit)}`;
 
 /** Return queries for a first look at the tenant's own graph, each with its title in a comment. */
 export function suggestQueries({ relations }: GraphSchema): string[] {
