@@ -220,7 +220,7 @@ async def _describe_outing(client: Client) -> dict[str, Any] | None:
     }  # fmt: skip
 
 
-# Three things to try
+# Things to try
 
 
 def _show_shop(folder: Path, settings: Settings, url: str, key: str) -> Iterator[str]:

@@ -68,7 +68,7 @@ def test_home_shows_how_to_record_a_first_event(page: Page) -> None:
     assert find_violations(page) == []
     subprocess.run(["bash", "-c", command], check=True)
     expect(page.get_by_role("main")).to_contain_text("No coffee for me")
-    expect(page.get_by_role("link", name="Events")).to_contain_text("1")
+    expect(page.get_by_role("link", name="Event")).to_have_text(re.compile(r"^1\D*Event$"))
 
 
 def test_first_visit(page: Page, example_server: ServerProcess) -> None:
@@ -128,7 +128,7 @@ def test_first_visit(page: Page, example_server: ServerProcess) -> None:
     expect(second_window.get_by_role("listitem").filter(has_text="Wren Aldous")).to_contain_text("Leith")
 
 
-def test_the_example_opens_with_three_things_to_try(page: Page, example_server: ServerProcess) -> None:
+def test_the_example_opens_with_things_to_try(page: Page, example_server: ServerProcess) -> None:
     """They are those that the terminal prints."""
     execute(example_server, 'mutation { createTenant(input: {name: "demo-shop"}) { __typename } }')
     try:
@@ -136,12 +136,13 @@ def test_the_example_opens_with_three_things_to_try(page: Page, example_server: 
             demo_shop.load_shop(db, ROOT / "examples" / "shop", datetime.now(UTC))
             assert demo_shop.find_outdated_answer(db)
         page.goto("/")
-        expect(page.get_by_role("link", name="13 Product")).to_be_visible()
+        expect(page.get_by_role("link", name="Product nodes")).to_contain_text("13")
         assert find_violations(page) == []
         for link, parameter, result in (
             ("Ask across two documents", demo_shop.QUESTION, "Nadia Brandt"),
             ("Follow complaints", demo_shop.COMPLAINTS_QUERY.partition("RETURN")[0], "Brennmark Metal"),
             ("Trace an outdated answer", "", "The document now says"),
+            ("Find low stock with GraphQL", "query LowStock", '"name": "Eiderholm"'),
         ):
             page.get_by_role("link", name=link).click()
             expect(page.get_by_role("main")).to_contain_text(result)

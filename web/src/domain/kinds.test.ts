@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { ItemSummaryFragment } from "../api/operations";
-import { itemText } from "./kinds";
+import { countedKind, itemText } from "./kinds";
 
 function customItem(
   properties: Record<string, unknown>,
@@ -34,4 +34,10 @@ test("a node without a name is named by its type and its own key", () => {
     labels: ["Order"],
   };
   expect(itemText(order as ItemSummaryFragment)).toBe("Order 10248");
+});
+
+test("a kind agrees with its number", () => {
+  expect([1, 2].map((count) => countedKind("Memory", count))).toEqual(["Memory", "Memories"]);
+  expect([1, 2].map((count) => countedKind("AgentAnswer", count))).toEqual(["Answer", "Answers"]);
+  expect([1, 2].map((count) => countedKind("Person", count))).toEqual(["Person node", "Person nodes"]);
 });

@@ -5,6 +5,8 @@ import { isSection, sectionText } from "./sections";
 
 interface KindStyle {
   plural: string;
+  /** The word for one item, if it isn't the name of the kind. */
+  singular?: string;
   /** One letter, since colour alone doesn't tell kinds apart. */
   letter: string;
   /** Name of the custom property with the colour. */
@@ -26,7 +28,7 @@ export const KINDS: Readonly<Record<string, KindStyle>> = {
   Task: { plural: "Tasks", letter: "T", color: "--kind-task" },
   Proposal: { plural: "Proposals", letter: "P", color: "--kind-proposal" },
   [PLAIN_KIND]: { plural: "Plain nodes", letter: "O", color: "--kind-other" },
-  AgentAnswer: { plural: "Answers", letter: "A", color: "--kind-other" },
+  AgentAnswer: { plural: "Answers", singular: "Answer", letter: "A", color: "--kind-other" },
   GrantResponse: { plural: "Responses to grants", letter: "B", color: "--kind-other" },
   AccessGrant: { plural: "Grants", letter: "H", color: "--kind-other" },
   SavedQuery: { plural: "Saved queries", letter: "Q", color: "--kind-other" },
@@ -48,6 +50,13 @@ export function isOwnKind(kind: string | undefined): boolean {
   return (
     kind !== undefined && (kind === PLAIN_KIND || !(Object.hasOwn(KINDS, kind) || MODEL_KINDS.includes(kind)))
   );
+}
+
+/** Return the words that follow a number of items. The plural of a tenant's own label is unknown, so "nodes" has it. */
+export function countedKind(kind: string, count: number): string {
+  if (!Object.hasOwn(KINDS, kind)) return `${kind} ${count === 1 ? "node" : "nodes"}`;
+  const { singular = kind, plural } = kindStyle(kind);
+  return count === 1 ? singular : plural;
 }
 
 /** Return what an item is to its reader: its kind, but the labels of a plain node. */

@@ -1,7 +1,7 @@
 import { Link, useSearch } from "@tanstack/react-router";
 import type { HomeQuery, ItemSummaryFragment } from "../../api/operations";
 import { EXAMPLE_TENANT } from "../../domain/defaultTenant";
-import { kindStyle, PLAIN_KIND, privateOwner } from "../../domain/kinds";
+import { countedKind, PLAIN_KIND, privateOwner } from "../../domain/kinds";
 import { principalName } from "../../domain/principals";
 import { useScope } from "../../shell/session";
 import { AnswerList } from "../../ui/Answer";
@@ -141,7 +141,7 @@ function Counts({ kinds, labels }: { kinds: Groups; labels: Groups }) {
           <Link to="/items" search={{ kind, label }}>
             <b>{count.toLocaleString()}</b>
             <span>
-              <KindMark kind={label ?? kind} /> {label ?? kindStyle(kind).plural}
+              <KindMark kind={label ?? kind} /> {countedKind(label ?? kind, count)}
             </span>
           </Link>
         </li>

@@ -7,10 +7,15 @@ const QUESTION = "Who leads the team that deals with leaking stoves?";
 const COMPLAINTS_QUERY = `MATCH (m:Memory {role: 'user'})-[:MENTIONS]->(product:Product)<-[:SUPPLIES]-(supplier:Supplier)
 SEARCH m SIMILAR TO 'a complaint about a product', MATCHES 'leak faulty' LIMIT 5
 RETURN supplier, product, m AS complaint`;
+const LOW_STOCK_QUERY = `query LowStock {
+  products(where: {stock: {lt: 5}}) {
+    nodes { name stock supplier { node { name } } }
+  }
+}`;
 
-/** Three things to try in the example of `memql serve --demo`, which prints the same as commands. */
+/** Things to try in the example of `memql serve --demo`, which prints the same as commands. */
 export function Tour({ answer }: { answer: string | undefined }) {
-  const { title, introduction, ask, query, outdated } = text.tour;
+  const { title, introduction, ask, query, outdated, graphql } = text.tour;
   return (
     <Section title={title}>
       <p>{introduction}</p>
@@ -32,6 +37,11 @@ export function Tour({ answer }: { answer: string | undefined }) {
             </Link>
           </li>
         )}
+        <li>
+          <Link to="/query" search={{ q: LOW_STOCK_QUERY, language: "graphql", api: "app" }}>
+            <b>{graphql.title}</b> <span>{graphql.detail}</span>
+          </Link>
+        </li>
       </ol>
     </Section>
   );

@@ -24,11 +24,11 @@ export const text = {
   review: "Review",
   insights: "New insights",
   themes: "Themes and threads",
-  themeSize: (count: number) => `${count} memories`,
+  themeSize: (count: number) => `${count} ${count === 1 ? "memory" : "memories"}`,
   all: (count: number) => `All ${count.toLocaleString()}`,
 
   tour: {
-    title: "Three things to try",
+    title: "Things to try",
     introduction:
       "This example is a shop for camping equipment. Its products, suppliers and orders are a typed graph, " +
       "to which MemQL has linked the shop's handbook and its customers' chats.",
@@ -46,6 +46,11 @@ export const text = {
       title: "Trace an outdated answer",
       detail:
         "The assistant told Elin that she has 30 days to return a mat. The policy that it cited now says 14.",
+    },
+    graphql: {
+      title: "Find low stock with GraphQL",
+      detail:
+        "The shop's types have an API of their own. One operation lists what runs out, and who supplies it.",
     },
   },
 
