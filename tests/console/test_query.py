@@ -284,3 +284,18 @@ def test_typed_api_has_its_own_schema_example_and_address(page: Page) -> None:
     expect(page).to_have_url(re.compile("q="))
     page.reload()
     expect(page.get_by_role("textbox", name="JSON", exact=True)).to_contain_text('"name": "Chai"')
+
+    # Each tab keeps its operation and its variables.
+    editor = page.get_by_role("textbox", name="Operation in GraphQL")
+    variables = page.get_by_role("textbox", name="Variables, as JSON")
+    result = page.get_by_role("textbox", name="JSON", exact=True)
+    page.get_by_role("button", name="New query").click()
+    editor.fill("query Count($first: Int!) { products(first: $first) { totalCount } }")
+    variables.fill('{"first": 1}')
+    page.get_by_role("button", name="Run").click()
+    expect(result).to_contain_text('"totalCount": 2')
+    page.get_by_role("button", name="products", exact=True).click()
+    expect(result).to_contain_text('"name": "Chai"')
+    expect(editor).to_contain_text("products(first: 5)")
+    page.get_by_role("button", name="Count", exact=True).click()
+    expect(variables).to_have_text('{"first": 1}')

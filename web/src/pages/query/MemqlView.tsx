@@ -9,7 +9,7 @@ import { Examples, Library } from "./library/Library";
 import { MemqlEditor } from "./MemqlEditor";
 import { toInputs } from "./parameters/parameters";
 import styles from "./query.module.css";
-import { findProblem } from "./queryText";
+import { findProblem, queryTitle } from "./queryText";
 import { Result } from "./results/Result";
 import { AsCaller, RunAsButton } from "./RunAs";
 import { SchemaPanel } from "./schema/SchemaPanel";
@@ -20,11 +20,12 @@ import { text } from "./text";
 import { useHistory } from "./library/useHistory";
 import { useQueryTabs } from "./tabs/useQueryTabs";
 
+const TABS_KEY = "memql.queries";
 const SCHEMA_KEY = "memql.showsSchema";
 
 /** The open queries, the editor of one of them, the result of its last run, and the schema beside them. */
 export function MemqlView() {
-  const [tabs, run, updateTabs] = useQueryTabs();
+  const [tabs, run, updateTabs] = useQueryTabs(TABS_KEY, toInputs);
   const [history, addToHistory] = useHistory();
   // Counting from zero would find the cached rows of an earlier visit, when the user may have had other rights.
   const [attempt, setAttempt] = useState(() => Date.now());
@@ -89,6 +90,7 @@ export function MemqlView() {
         <div className={styles.main}>
           <TabBar
             tabs={tabs}
+            findTitle={queryTitle}
             onSelect={(id) => updateTabs({ type: "select", id })}
             onClose={(id) => updateTabs({ type: "close", id })}
             onOpen={() => updateTabs({ type: "new" })}

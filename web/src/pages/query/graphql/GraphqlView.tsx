@@ -1,5 +1,5 @@
 import { autocompletion } from "@codemirror/autocomplete";
-import { useNavigate, useSearch } from "@tanstack/react-router";
+import { useSearch } from "@tanstack/react-router";
 import { graphql } from "cm6-graphql";
 import { parse, print } from "graphql";
 import { useMemo, useState } from "react";
@@ -13,15 +13,17 @@ import { memqlLanguage } from "../editor/memqlLanguage";
 import { LanguageSwitch } from "../LanguageSwitch";
 import layout from "../query.module.css";
 import { RunAsButton } from "../RunAs";
-import { loadStored, store } from "../tabs/storage";
+import { TabBar } from "../tabs/TabBar";
+import { activeTab, NO_TABS, type QueryRun } from "../tabs/tabs";
+import { useQueryTabs } from "../tabs/useQueryTabs";
 import styles from "./graphql.module.css";
 import { GraphqlResult } from "./GraphqlResult";
-import { parseOperation, parseVariables, suggestOperation } from "./operations";
+import { operationTitle, parseOperation, parseVariables, suggestOperation } from "./operations";
 import { SchemaDocs } from "./SchemaDocs";
 import { text } from "./text";
 import { useSchema } from "./useSchema";
 
-const STORAGE_KEY = "memql.graphql";
+const STORAGE_KEY = "memql.operations";
 
 interface Draft {
   document: string;
@@ -36,33 +38,27 @@ export default function GraphqlView() {
   return <GraphqlEditor key={storageKey} storageKey={storageKey} path={api && APP_PATH} />;
 }
 
+function toInputs(params: QueryRun["params"]) {
+  return { variables: Object.keys(params).length ? JSON.stringify(params, null, 2) : "" };
+}
+
 function GraphqlEditor({ storageKey, path }: { storageKey: string; path: string | undefined }) {
-  const { q: document, params = {} } = useSearch({ from: "/query" });
-  const navigate = useNavigate({ from: "/query" });
+  const [tabs, lastRun, updateTabs] = useQueryTabs(storageKey, toInputs);
   const schema = useSchema(path);
-  const [shown, setShown] = useState<string>();
   const [attempt, setAttempt] = useState(0);
   const [problem, setProblem] = useState<string>();
-  const [ownDraft, setDraft] = useState(() => loadStored<Draft>(localStorage, storageKey));
-  const example = path ? schema.data && suggestOperation(schema.data) : text.example;
-  const draft = ownDraft ?? { document: example ?? "", variables: "" };
   const extensions = useMemo(() => [autocompletion({ icons: false }), graphql(schema.data)], [schema.data]);
 
-  // The address has another operation, for example after the browser's Back.
-  if (document !== shown) {
-    setShown(document);
-    if (document !== undefined && document !== ownDraft?.document)
-      setDraft({
-        document,
-        variables: Object.keys(params).length ? JSON.stringify(params, null, 2) : "",
-      });
-  }
+  // The first tab has an example until it is edited, which also gives it variables.
+  const tab = activeTab(tabs);
+  const example = path ? schema.data && suggestOperation(schema.data) : text.example;
+  const hasExample = tab.id === NO_TABS.activeId && tab.inputs.variables === undefined;
+  const draft = { document: hasExample ? (example ?? "") : tab.text, variables: tab.inputs.variables ?? "" };
 
   function change(changes: Partial<Draft>) {
-    const next = { ...draft, ...changes };
-    setDraft(next);
+    const { document, variables } = { ...draft, ...changes };
+    updateTabs({ type: "edit", text: document, inputs: { variables } });
     setProblem(undefined);
-    store(localStorage, storageKey, next);
   }
 
   function run() {
@@ -72,7 +68,9 @@ function GraphqlEditor({ storageKey, path }: { storageKey: string; path: string 
       return;
     }
     setAttempt(attempt + 1);
-    void navigate({ search: (old) => ({ ...old, q: draft.document, params: variables }) });
+    // An example that is run becomes the text of its tab.
+    change(draft);
+    updateTabs({ type: "run", run: { query: draft.document, params: variables } });
   }
 
   return (
@@ -88,7 +86,15 @@ function GraphqlEditor({ storageKey, path }: { storageKey: string; path: string 
     >
       <div className={layout.columns}>
         <div className={layout.main}>
+          <TabBar
+            tabs={tabs}
+            findTitle={operationTitle}
+            onSelect={(id) => updateTabs({ type: "select", id })}
+            onClose={(id) => updateTabs({ type: "close", id })}
+            onOpen={() => updateTabs({ type: "new" })}
+          />
           <CodeEditor
+            key={tab.id}
             label={text.editor}
             value={draft.document}
             extensions={extensions}
@@ -96,7 +102,9 @@ function GraphqlEditor({ storageKey, path }: { storageKey: string; path: string 
             onRun={run}
           />
           <div className={styles.variables}>
+            <p aria-hidden>{text.variables}</p>
             <CodeEditor
+              key={tab.id}
               label={text.variables}
               hint={text.variablesHint}
               value={draft.variables}
@@ -117,14 +125,14 @@ function GraphqlEditor({ storageKey, path }: { storageKey: string; path: string 
             </Button>
             {problem && <span role="alert">{problem}</span>}
           </div>
-          {document === undefined ? (
+          {lastRun === undefined ? (
             <Empty title={text.start} />
           ) : (
             <GraphqlResult
-              key={`${document} ${JSON.stringify(params)} ${String(attempt)}`}
-              document={document}
+              key={`${JSON.stringify(lastRun)} ${String(attempt)}`}
+              document={lastRun.query}
               path={path}
-              variables={params}
+              variables={lastRun.params}
             />
           )}
         </div>

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseOperation, parseVariables } from "./operations";
+import { operationTitle, parseOperation, parseVariables } from "./operations";
 
 test("an operation is recognized behind its fragments", () => {
   const document = "fragment F on Memory { text } mutation Forget { forgetItem { __typename } }";
@@ -10,4 +10,10 @@ test("an operation is recognized behind its fragments", () => {
 
 test("variables are a JSON object", () => {
   expect(["", '{"a": 1}', "[1]", "{a: 1}"].map(parseVariables)).toEqual([{}, { a: 1 }, undefined, undefined]);
+});
+
+test("a tab is named after its operation, or else its first field", () => {
+  expect(operationTitle("# query Old\nquery LowStock { products { name } }")).toBe("LowStock");
+  expect(operationTitle("mutation ($input: Order = {film: 1}) { placeOrder(")).toBe("placeOrder");
+  expect(operationTitle("{ ")).toBe("");
 });

@@ -11,6 +11,8 @@ import {
   type OperationTypeNode,
 } from "graphql";
 
+const MAX_TITLE_LENGTH = 28;
+
 export interface ParsedOperation {
   type: OperationTypeNode;
   /** Undefined if it has none. */
@@ -28,6 +30,14 @@ export function parseOperation(document: string): ParsedOperation | { problem: s
     const line = locations?.[0]?.line;
     return { problem: line ? `Line ${String(line)}: ${message}` : message };
   }
+}
+
+/** Return the name of a document's first operation, or else of its first field. It may be unfinished. */
+export function operationTitle(document: string): string {
+  const code = document.replace(/#.*/g, "");
+  const name = /\b(?:query|mutation|subscription)\s+(\w+)/.exec(code.split("{", 1)[0] ?? "");
+  const field = /\{\s*(\w+)/.exec(code.replace(/\([^()]*\)/g, ""));
+  return (name ?? field)?.[1]?.slice(0, MAX_TITLE_LENGTH) ?? "";
 }
 
 /** Return the variables in a text, or undefined if it is no JSON object. */

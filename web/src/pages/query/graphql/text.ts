@@ -7,7 +7,7 @@ export const text = {
   run: "Run",
   format: "Format",
   start: "Run the operation to see its result. Ctrl+Space completes it.",
-  mutationTitle: "This operation writes. Nothing has been sent yet.",
+  mutationTitle: "This operation writes, so it is sent only when you confirm it.",
   send: "Send it",
   subscription: "Subscriptions can't be run here. Use LIVE in MemQL.",
   docs: "Schema",

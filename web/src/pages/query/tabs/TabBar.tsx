@@ -1,22 +1,23 @@
 import { Plus, X } from "lucide-react";
 import styles from "../query.module.css";
-import { queryTitle } from "../queryText";
 import type { QueryTabs } from "./tabs";
 import { text } from "../text";
 
 interface TabBarProps {
   tabs: QueryTabs;
+  /** Return a short name for a query; empty if it has none. */
+  findTitle: (query: string) => string;
   onSelect: (id: number) => void;
   onClose: (id: number) => void;
   onOpen: () => void;
 }
 
 /** The open queries. */
-export function TabBar({ tabs, onSelect, onClose, onOpen }: TabBarProps) {
+export function TabBar({ tabs, findTitle, onSelect, onClose, onOpen }: TabBarProps) {
   return (
     <ul className={styles.tabs} aria-label={text.tabs}>
       {tabs.list.map(({ id, name, text: query }) => {
-        const title = (name ?? queryTitle(query)) || text.untitled;
+        const title = (name ?? findTitle(query)) || text.untitled;
         return (
           <li key={id} data-active={id === tabs.activeId ? "" : undefined}>
             <button

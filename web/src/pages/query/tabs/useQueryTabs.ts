@@ -1,6 +1,5 @@
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useEffectEvent, useReducer, useState } from "react";
-import { toInputs } from "../parameters/parameters";
 import { loadStored, store } from "./storage";
 import {
   activeTab,
@@ -8,31 +7,33 @@ import {
   NO_TABS,
   updateTabs,
   type QueryRun,
+  type QueryTab,
   type QueryTabs,
   type TabAction,
 } from "./tabs";
 
-const STORAGE_KEY = "memql.queries";
-
 /** Return the open queries, the run whose result is shown, and a function that changes them.
  *
  * The address holds the run, so that Back returns to the one before. Each window has its own tabs; a new window starts
- * with those that were changed last. */
-export function useQueryTabs(): [QueryTabs, QueryRun | undefined, (action: TabAction) => void] {
+ * with those that were changed last. `toInputs` returns the texts in which the values of parameters are edited. */
+export function useQueryTabs(
+  storageKey: string,
+  toInputs: (params: QueryRun["params"]) => QueryTab["inputs"],
+): [QueryTabs, QueryRun | undefined, (action: TabAction) => void] {
   const { q: query, params = {} } = useSearch({ from: "/query" });
   const navigate = useNavigate({ from: "/query" });
   const address = query === undefined ? undefined : { query, params };
   const [run, setRun] = useState<QueryRun>();
-  const [tabs, dispatch] = useReducer(updateTabs, NO_TABS, loadTabs);
+  const [tabs, dispatch] = useReducer(updateTabs, storageKey, loadTabs);
   if (!isSameRun(run, address)) {
     setRun(address);
     if (address) dispatch({ type: "show", run: address, inputs: toInputs(address.params) });
   }
 
   useEffect(() => {
-    store(sessionStorage, STORAGE_KEY, tabs);
-    store(localStorage, STORAGE_KEY, tabs);
-  }, [tabs]);
+    store(sessionStorage, storageKey, tabs);
+    store(localStorage, storageKey, tabs);
+  }, [storageKey, tabs]);
 
   function show(next: QueryRun | undefined, replace: boolean) {
     if (isSameRun(next, address)) return;
@@ -50,6 +51,6 @@ export function useQueryTabs(): [QueryTabs, QueryRun | undefined, (action: TabAc
   return [tabs, run, update];
 }
 
-function loadTabs(): QueryTabs {
-  return loadStored(sessionStorage, STORAGE_KEY) ?? loadStored(localStorage, STORAGE_KEY) ?? NO_TABS;
+function loadTabs(storageKey: string): QueryTabs {
+  return loadStored(sessionStorage, storageKey) ?? loadStored(localStorage, storageKey) ?? NO_TABS;
 }
