@@ -53,6 +53,48 @@ def test_types_show_their_rules_and_teams_their_members(page: Page, shop: Databa
     assert not shop.team("support").members()
 
 
+def test_definitions_are_applied_after_their_preview(page: Page, example_server: ServerProcess, tmp_path: Path) -> None:
+    execute(example_server, 'mutation { createTenant(input: {name: "kites"}) { __typename } }')
+    with memql.connect(example_server.url, tenant="kites") as db:
+        db.execute("CREATE (:Kite {name: 'Delta'})")
+    editor = page.get_by_role("textbox", name="Type definitions")
+    preview = page.get_by_role("button", name="Preview the change")
+
+    def replace_text(text: str) -> None:
+        # Chromium would copy the colour of the old text as an inline style, which the page's policy refuses.
+        editor.clear()
+        editor.fill(text)
+
+    page.goto("/types?tenant=kites")
+    page.get_by_role("button", name="Write definitions").click()
+    page.get_by_role("button", name="Start from the existing nodes").click()
+    expect(editor).to_contain_text("type Kite")
+    preview.click()
+    expect(page.get_by_role("list", name="Additions")).to_have_text("Kite")
+    page.get_by_role("button", name="Apply", exact=True).click()
+
+    page.get_by_role("button", name="Edit the definitions").click()
+    replace_text("type Kite @node { name: String! span: Int! }")
+    preview.click()
+    expect(page.get_by_role("alert")).to_contain_text("Delta")
+
+    # Another text needs another preview.
+    apply = page.get_by_role("button", name="Apply, even if clients break")
+    replace_text("type Kite @node { name: String }")
+    preview.click()
+    expect(apply).to_be_visible()
+    replace_text("type Kite @node { name: String span: Int }")
+    expect(apply).to_have_count(0)
+    preview.click()
+    expect(page.get_by_role("list", name="Changes that can break clients")).to_contain_text("name")
+    assert find_violations(page) + find_layout_faults(page, tmp_path) == []
+    assert "span" not in execute(example_server, "{ typedefs { text } }", tenant="kites")["typedefs"]["text"]
+
+    apply.click()
+    page.get_by_text("The applied file").click()
+    expect(page.get_by_text("span: Int")).to_be_visible()
+
+
 def test_queries_run_as_the_chosen_user(page: Page, shop: Database) -> None:
     main = page.get_by_role("main")
     open_query(page, "LIVE MATCH (c:Costing) RETURN c.cost AS cost")
