@@ -93,9 +93,10 @@ function Results({ input, filters }: { input: SearchInput; filters: AskFilters }
   const answer = useAnswer(input, count);
   const own = useOwnItems(input.text);
   const isFiltered = FILTER_NAMES.some((name) => filters[name]);
+  const hasOwnItems = own.totalCount > 0 && !isFiltered;
   return (
     <>
-      {own.totalCount > 0 && !isFiltered && (
+      {hasOwnItems && (
         <Section
           title={text.ownData}
           actions={
@@ -112,6 +113,7 @@ function Results({ input, filters }: { input: SearchInput; filters: AskFilters }
           <HitList
             answer={data}
             question={input.text}
+            hasOwnItems={hasOwnItems}
             isLoading={answer.isPlaceholderData}
             onMore={() => setCount(count + PAGE_SIZE)}
           />
@@ -125,11 +127,13 @@ function Results({ input, filters }: { input: SearchInput; filters: AskFilters }
 interface HitListProps {
   answer: Answer;
   question: string;
+  /** Whether nodes of the tenant's own are listed above the hits. */
+  hasOwnItems: boolean;
   isLoading: boolean;
   onMore: () => void;
 }
 
-function HitList({ answer, question, isLoading, onMore }: HitListProps) {
+function HitList({ answer, question, hasOwnItems, isLoading, onMore }: HitListProps) {
   const list = useRef<HTMLOListElement>(null);
   useListKeys(list);
   const { edges, totalCount, notices } = answer.results;
@@ -145,7 +149,7 @@ function HitList({ answer, question, isLoading, onMore }: HitListProps) {
         {answer.complete ? totalCount > 0 && text.hits(edges.length, totalCount) : text.onlyWords}
       </p>
       {edges.length === 0 && answer.complete && (
-        <Empty title={text.none}>
+        <Empty title={hasOwnItems ? text.noOthers : text.none}>
           <p>{text.noneHint}</p>
         </Empty>
       )}

@@ -10,6 +10,7 @@ export const text = {
   start: "Ask a question in your own words.",
   startHint: "Memories are found by words and by meaning; a name or a time in the question counts too.",
   none: "Nothing relevant was found.",
+  noOthers: "Nothing else was found.",
   noneHint: "Use other words, remove filters, or look at a later point in time.",
   onlyWords: "Found by words so far …",
   more: "Show more",
