@@ -70,10 +70,13 @@ class TurnReader:
         self._zone = read_time_zone(view, key.owner)
         self._conversations: dict[int, Numbers] = {}
         """For each stream that was read, its versions in order."""
+        # By version. The tracker of threads reads a conversation again for each message that may return to it.
+        self._speakers: dict[int, str] = {}
+        self._readings: dict[int, Reading] = {}
         try:
             yield
         finally:
-            del self._view, self._messages, self._conversations
+            del self._view, self._messages, self._conversations, self._speakers, self._readings
 
     def clear(self) -> None:
         """Drop all texts. What was read from one turn may depend on another that has changed."""
@@ -95,6 +98,11 @@ class TurnReader:
     def find_speaker(self, turn: Turn) -> str:
         """Return the name of the person who speaks; nothing for the owner, whose name may change."""
         memory = self.read_memory(turn)
+        if memory.dense not in self._speakers:
+            self._speakers[memory.dense] = self._read_speaker(memory)
+        return self._speakers[memory.dense]
+
+    def _read_speaker(self, memory: ItemState) -> str:
         event = self._view.index.item(str(memory.properties["external_key"])) if "author" in memory.properties else None
         # Without the user's names, which may change: whoever reads the items compares these.
         return "" if judge_authorship(event or memory) is Authorship.OWN else find_author_name(event or memory) or ""
@@ -153,6 +161,11 @@ class TurnReader:
         return prefer_zone(local_time(memory), self._zone)
 
     def _find_reading(self, memory: ItemState) -> Reading:
+        if memory.dense not in self._readings:
+            self._readings[memory.dense] = self._read_entries(memory)
+        return self._readings[memory.dense]
+
+    def _read_entries(self, memory: ItemState) -> Reading:
         """Return the entries of a language model, and in its other parts those that earlier steps have tracked."""
         view, reading = self._view, find_reading(self._view, memory)
         if not self._is_from_other_steps(memory) or not is_from_person(memory):
