@@ -13,6 +13,7 @@ from tests.harness.repository import ROOT
 from tests.harness.rule_extractor import commands_use_rules
 from tests.harness.servers.forked_process import shared_fork_server
 from tests.harness.servers.server_process import ServerProcess
+from tests.harness.shared_data import copy_shared_data
 
 __all__ = ["commands_use_rules"]
 
@@ -43,13 +44,21 @@ def example_server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerP
     their tenants sort after `demo`, since an address without a tenant opens the first one with data."""
     # Only what a test does may end a query.
     limits = {"limits.read_ms": 60_000, "requests.deadline_ms": 60_000, "limits.query_steps": 2**60}
-    server = ServerProcess(tmp_path_factory.mktemp("console") / "data", **limits)
+    server = ServerProcess(copy_shared_data(tmp_path_factory, "console", _import_examples), **limits)
+    server.start()
+    try:
+        yield server
+    finally:
+        server.stop()
+
+
+def _import_examples(data: Path) -> None:
+    server = ServerProcess(data)
     server.start()
     try:
         entities, *streams = sorted(EXAMPLES.glob("*.jsonl"), key=lambda path: path.name != "entities.jsonl")
         _run_memql("tenants", "create", "demo", "--url", server.url)
         _run_memql("import", entities, *streams, "--wait", "--tenant", "demo", "--url", server.url)
-        yield server
     finally:
         server.stop()
 

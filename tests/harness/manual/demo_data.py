@@ -22,6 +22,7 @@ from server.http.app import make_app
 from server.importers.recorder import LineRecorder, wait_for_memories
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
+from tests.harness.shared_data import copy_shared_data
 
 PARSER = create_parser(Settings(fact_extractor="auto"))
 """As by default; None if its model is not installed. All tests share it, so that the model is loaded once."""
@@ -47,8 +48,10 @@ async def serve_in_process(data: Path) -> AsyncIterator[Client]:
 @pytest.fixture(scope="module")
 def demonstration(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A data directory with the demo data, recorded and consolidated."""
-    data = tmp_path_factory.mktemp("manual") / "data"
+    return copy_shared_data(tmp_path_factory, "manual", _record_demo_data)
 
+
+def _record_demo_data(data: Path) -> None:
     (data / "tenants" / TENANT).mkdir(parents=True)
 
     async def record() -> None:
@@ -65,4 +68,3 @@ def demonstration(tmp_path_factory: pytest.TempPathFactory) -> Path:
     assert isinstance(tenant, Tenant)
     with closing(tenant):
         assert tenant.wait_for_stores(60)
-    return data
