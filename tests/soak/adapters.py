@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tests.harness.repository import ROOT
+from tests.harness.servers.forked_process import make_memql_command, shared_fork_server
 
 COMMAND_SECONDS = 2_400
 """All suites of an environment are one command, which CI runs at a low priority. Each test has its own timeout too."""
@@ -90,7 +91,7 @@ class Environment:
         program = self.folder / "bin" / "memql"
         program.parent.mkdir(parents=True)
         variables = [f"PYTHONPATH={ROOT}", f"PYTHONPYCACHEPREFIX={sys.pycache_prefix or ''}"]
-        server = shlex.join(["env", *variables, sys.executable, "-P", "-m", "server.cli"])
+        server = shlex.join(["env", *variables, *make_memql_command(shared_fork_server().socket)])
         program.write_text(f'#!/bin/sh\nexec {server} "$@"\n')
         program.chmod(0o755)
         return self.run(os.path.realpath(sys.executable), "-m", "venv", "--without-pip", "venv") and self.run(
@@ -134,6 +135,7 @@ def main() -> None:
     names = list(dict.fromkeys(arguments.names or SUITES))
     if unknown := [name for name in names if name not in SUITES]:
         parser.error(f"there is no suite {unknown[0]}; choose from {', '.join(SUITES)}")
+    os.environ["TEST_PRELOAD"] = "1"  # Each example starts a server, which is forked from one that has the models.
     failures = []
     for label in dict.fromkeys(SUITES[name].environment for name in names):
         members = [name for name in names if SUITES[name].environment == label]

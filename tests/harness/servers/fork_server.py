@@ -4,7 +4,8 @@
 
 A forked process runs a module as `python -m` does, with the arguments, environment, directory and files of the request.
 It needs no time for the imports, which take two seconds. LISTENER is the file descriptor of a socket for requests; the
-server ends when its standard input is closed. With TEST_PRELOAD=1, it also loads the models.
+server ends when its standard input is closed. With TEST_PRELOAD=1, it also loads the models. If a forked command starts
+a server of its own, as `memql attach` does, that is forked too.
 """
 
 import gc
@@ -21,11 +22,14 @@ import time
 import warnings
 from collections.abc import Mapping
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from engine.database.projections.vectors.table import import_libraries
+from memql.client import local_server
 from server.config.request_limits import RequestLimits
 from server.graphql.schema import make_schema
+from tests.harness.servers.forked_process import make_memql_command
 
 PRELOADED = (
     "pyarrow.dataset", "server.cli.main", "server.cli.demo", "server.http.serving", "uvicorn.lifespan.on",
@@ -96,8 +100,10 @@ if __name__ == "__main__":
     make_schema(RequestLimits())  # creates the types that all schemas share
     if os.environ.get("TEST_PRELOAD"):
         importlib.import_module("tests.harness.servers.preloading").preload()
+    requests = socket.socket(fileno=int(sys.argv[1]))
+    local_server.find_program = partial(make_memql_command, requests.getsockname())
     gc.collect()
     gc.freeze()
     gc.enable()
-    if process_request := serve(socket.socket(fileno=int(sys.argv[1]))):
+    if process_request := serve(requests):
         run(process_request)

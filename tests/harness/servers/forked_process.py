@@ -141,6 +141,11 @@ def shared_fork_server() -> ForkServer:
     return server
 
 
+def make_memql_command(server: str) -> list[str]:
+    """Return a command that works like `memql`. `server` is the socket of a fork server."""
+    return [sys.executable, "-IS", __file__, server, "server.cli"]
+
+
 def _run_command(server: str, arguments: Sequence[str]) -> int:
     command = ForkedProcess(server, arguments)
 

@@ -1,6 +1,5 @@
 """Open data directories with the client. Their servers are forked, which saves the time for their imports."""
 
-import sys
 from collections.abc import Iterator
 
 import pytest
@@ -8,7 +7,7 @@ import pytest
 import memql
 from memql.client import Database
 from memql.client.pytest_plugin import memql_db
-from tests.harness.servers import forked_process
+from tests.harness.servers.forked_process import make_memql_command, shared_fork_server
 
 __all__ = ["SETTINGS", "forked_program", "memql_db", "memql_server"]
 
@@ -18,7 +17,7 @@ SETTINGS = {"embedder": "none", "fact_extractor": "rules"}
 
 def forked_program() -> list[str]:
     """Return a command that works like `memql`."""
-    return [sys.executable, "-IS", forked_process.__file__, forked_process.shared_fork_server().socket, "server.cli"]
+    return make_memql_command(shared_fork_server().socket)
 
 
 @pytest.fixture(scope="module")

@@ -9,12 +9,14 @@ import importlib
 import sys
 from collections.abc import Callable
 
+import httpx
 import httpx2
 
 from engine.embedding import minilm
 from engine.embedding.minilm_models import ENGLISH, VOCABULARY, WEIGHTS
 from engine.text.annotation import estimate
 from engine.text.labels import classifier
+from engine.text.names import usage
 from engine.text.parsing import model_files, parser
 from memql.syntax.parser_tables import load_tables
 from memql.text.lazy_pattern import LazyPattern
@@ -25,8 +27,10 @@ from tests.harness.ssl_contexts import share_default_context
 MODULES = (
     "engine.database.projections.vectors.projection",
     "engine.text.parsing.extractor",
+    "httpcore",
     "numpy.ma",
     "openai.resources",
+    "server.cli.importers.input_files",
     "server.http.node_client",
     "server.mcp.tools",
     "uvloop",
@@ -42,8 +46,10 @@ def preload() -> None:
         if type(value) is LazyPattern:
             value.match("")
     load_tables()
-    share_default_context(httpx2)
-    httpx2.Client().close()
+    usage.is_listed("word")  # loads the frequencies
+    for library in (httpx, httpx2):
+        share_default_context(library)
+        library.Client().close()
 
     for name in classifier._list_weights() - {estimate.ESTIMATE_WEIGHTS, estimate.FIGURE_WEIGHTS}:
         classifier.load_classifier(name)

@@ -18,6 +18,7 @@ from mcp.types import INVALID_PARAMS, Implementation, TextContent, TextResourceC
 from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
 from server.mcp.tools import create_mcp_server
 from tests.harness.repository import ROOT
+from tests.harness.servers.opened_directory import forked_program
 
 
 class Application:
@@ -48,11 +49,11 @@ class Application:
 
 @asynccontextmanager
 async def start_application(data: Path, *options: str, name: str = "program") -> AsyncIterator[Application]:
-    arguments = ["-P", "-m", "server.cli", "mcp", "--data", str(data), "--set", "embedder=none", *options]
+    program, *arguments = [*forked_program(), "mcp", "--data", str(data), "--set", "embedder=none", *options]
     # A search must find what was just recorded, also if the machine is busy.
     environment = {"PYTHONPATH": str(ROOT), "MEMQL_LIMITS__RECENT_MEMORY_WAIT_MS": "60000"}
     environment["PYTHONPYCACHEPREFIX"] = sys.pycache_prefix or ""
-    command = StdioServerParameters(command=sys.executable, args=arguments, env=environment)
+    command = StdioServerParameters(command=program, args=arguments, env=environment)
     async with Client(command, client_info=Implementation(name=name, version="1")) as client:
         yield Application(client)
 
