@@ -1,6 +1,6 @@
 """Pages and dialogs with long texts, on a laptop and a phone: nothing overflows, and the buttons are in view.
 
-To look at the screenshots, add `--basetemp DIRECTORY -o tmp_path_retention_policy=all`.
+To look at screenshots of all, set TEST_SCREENSHOTS=1, and add `--basetemp DIRECTORY -o tmp_path_retention_policy=all`.
 """
 
 import re
