@@ -25,8 +25,8 @@ def install_typescript_client(folder: Path) -> None:
     shutil.copy(PACKAGE / "package.json", target)
 
 
-def compile_application(source: Path, folder: Path) -> None:
-    """Check the types of a program against the client in `folder`, and write its JavaScript there."""
+def compile_applications(folder: Path, *sources: Path) -> None:
+    """Check the types of programs in `folder` against its client, and write their JavaScript beside them."""
     options = "--strict --skipLibCheck --module nodenext --target es2022 --types node --typeRoots".split()
-    command = ["node", _TSC, *options, PACKAGE / "node_modules" / "@types", shutil.copy(source, folder)]
+    command = ["node", _TSC, *options, PACKAGE / "node_modules" / "@types", *sources]
     subprocess.run(command, cwd=folder, check=True)

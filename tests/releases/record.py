@@ -90,7 +90,7 @@ def record_applications(release: Path, clients: Path) -> None:
     """Keep the programs that use REST and the Python and TypeScript clients, and the clients themselves."""
     client_packages.install_python_client(clients)
     client_packages.install_typescript_client(clients)
-    client_packages.compile_application(FOLDER / "application.mts", clients)
+    client_packages.compile_applications(clients, shutil.copy(FOLDER / "application.mts", clients))
     pack(clients, release / "clients.tar.xz")
     for name in ("application.py", "application.mts", "rest_program.py"):
         shutil.copy(FOLDER / name, release)

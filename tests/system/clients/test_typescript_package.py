@@ -23,7 +23,7 @@ from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
-from tests.releases.client_packages import PACKAGE, compile_application
+from tests.releases.client_packages import PACKAGE, compile_applications
 from tests.releases.release_files import RELEASES_WITH_CLIENTS
 
 DEFAULTS = {"MEMQL_EMBEDDER": "auto", "MEMQL_FACT_EXTRACTOR": "auto"}
@@ -129,12 +129,21 @@ def test_program_of_the_manual_has_types_and_runs(application):
     assert run(application, "node", "manual.js").count("Ann is allergic to peanuts") == 2
 
 
+@pytest.fixture(scope="module")
+def compiled_releases(application):
+    """Compile the programs of all releases at once, since the compiler takes longest to read the libraries."""
+    sources = [
+        shutil.copy(path / "application.mts", application / f"{path.name}.mts") for path in RELEASES_WITH_CLIENTS
+    ]
+    compile_applications(application, *sources)
+
+
+@pytest.mark.usefixtures("compiled_releases")
 @pytest.mark.parametrize("release", RELEASES_WITH_CLIENTS, ids=lambda path: path.name)
 def test_program_of_a_release_has_types_and_runs(application, release):
-    compile_application(release / "application.mts", application)
     with memql.open(settings=SETTINGS, program=forked_program()) as db:
         key = (db.path / "admin.key").read_text()
-        assert run(application, "node", "application.mjs", db.url, MEMQL_KEY=key) == "done\n"
+        assert run(application, "node", f"{release.name}.mjs", db.url, MEMQL_KEY=key) == "done\n"
 
 
 def test_example_runs(application):
