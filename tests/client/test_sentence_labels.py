@@ -151,6 +151,7 @@ def test_older_memories_are_labelled_by_words_and_then_by_their_new_vectors(tmp_
 
 
 @pytest.mark.slow
+@pytest.mark.timeout(600)  # The models read each message, which takes four minutes on a busy machine.
 def test_first_day_still_counts_after_thousands_of_messages(ann):
     say(ann, CONDITION, INSTRUCTION)
     for first in range(0, NEWEST_MEMORIES + 400, 200):
