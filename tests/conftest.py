@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
-from functools import cache
+from functools import cache, lru_cache
 from pathlib import Path
 
 import httpx
@@ -17,6 +17,7 @@ import structlog
 import typer.testing
 from hypothesis import HealthCheck, settings
 
+from server.codegen.graphql_clients import operations
 from tests.harness.example_counts import FULL_EXAMPLES, QUICK_EXAMPLES
 from tests.harness.quick_tier import is_quick, may_have_quick_tests
 from tests.harness.servers.forked_process import shared_fork_server
@@ -36,6 +37,9 @@ gc.set_threshold(200_000, 50, 100)
 
 # Typer's runner would build all commands of `memql` anew for each call, which takes longer than most of them run.
 typer.testing._get_command = cache(typer.testing._get_command)
+
+# Each call of `memql codegen` would parse and validate the same schema again, which takes a second.
+operations.parse_schema = lru_cache(maxsize=4)(operations.parse_schema)
 
 share_default_context(httpx)
 

@@ -261,7 +261,7 @@ def test_export_has_the_whole_tenant_and_is_imported_without_partitions(shop, tm
 KILLED_SPLIT = """
 import os, shutil, signal, sys
 from server.cli.main import app
-import engine.tenant.partitions.split.tenant_split, server.webhooks.split
+import engine.tenant.partitions.split.tenant_split, server.config.settings, server.webhooks.split
 
 data, point = sys.argv[1], 0
 while True:  # Each child is killed before one more change of a directory.

@@ -20,6 +20,9 @@ import schemathesis
 from server.http.rest.paths import DESCRIPTION, MEM0_DESCRIPTION
 from tests.harness.repository import ROOT
 from tests.harness.servers.serve_command import run_server
+from tests.harness.ssl_contexts import share_default_context
+
+share_default_context(httpx)  # Schemathesis imports this module in a process of its own, where no conftest.py has.
 
 DESCRIPTIONS = (DESCRIPTION, MEM0_DESCRIPTION)
 CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"

@@ -30,7 +30,8 @@ def test_processes_end_with_the_command_that_started_them(tmp_path: Path) -> Non
         LocalProcess("child", ["sh", "-c", "echo $$ > pid; exec sleep 60"]).start()
         time.sleep(60)
     """
-    command = subprocess.Popen([sys.executable, "-c", program], cwd=tmp_path, env={"PYTHONPATH": str(ROOT)})
+    environment = {"PYTHONPATH": str(ROOT), "PYTHONPYCACHEPREFIX": sys.pycache_prefix or ""}
+    command = subprocess.Popen([sys.executable, "-c", program], cwd=tmp_path, env=environment)
     file = tmp_path / "pid"
     while not file.exists() or not file.read_text():
         time.sleep(0.01)
