@@ -31,7 +31,10 @@ PARSER = create_parser(Settings(fact_extractor="auto"))
 @asynccontextmanager
 async def serve_in_process(data: Path) -> AsyncIterator[Client]:
     """Run the application on this data directory, and yield a client that calls it without a network."""
-    settings = Settings(data=data)
+    # A reader takes seconds between a write and the search for it. A test doesn't, and on a busy machine the memories
+    # can take longer than the second for which a search waits by default.
+    limits = Limits(recent_memory_wait_ms=60_000)
+    settings = Settings(data=data, limits=limits)
     environment = Environment(
         SystemClock(), settings.limits, embedder=HashEmbedder(), consolidate=True,
         extractor=choose_fact_extractor(settings, SystemClock(), PARSER), parser=PARSER,
