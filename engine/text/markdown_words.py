@@ -1,17 +1,17 @@
-"""Reduce Markdown to the words that a reader sees, for a caption of one line. It knows the common marks, and is no
-parser: what it doesn't recognize stays as it is."""
+"""Reduce Markdown to the words that a reader sees, for a caption of one line."""
 
 import re
+from collections.abc import Iterator, Sequence
 
-_CODE = re.compile(r"`([^`\n]+)`")
-_HIDDEN_TEXT = re.compile(r"(?s:<!--.*?-->)|^ {0,3}(?:```|~~~).*|^[-|: =*]{3,}$|\{ ?#[\w.-]{1,200} ?\}", re.MULTILINE)
-"""Comments, fences, rules, the line below a table's header, and the ID of a heading."""
-_LINE_MARKS = re.compile(r"^(?:[ \t]{0,12}(?:#{1,6}|>|[-*+]) )+", re.MULTILINE)
-_TABLE_ROW = re.compile(r"^\|(.*)\|$", re.MULTILINE)
-_LINK = re.compile(r"(?<![\w\]])!?\[([^\[\]]{0,300})\](?:\((?:[^()\0]|\([^()\0]{0,100}\))*+\)|\[[^\[\]\0]{0,100}\])")
-_WIKI_LINK = re.compile(r"!?\[\[(?:[^\[\]|\n\0]{1,300}\|)?([^\[\]\n]{1,300})\]\]")
-_EMPHASIS = re.compile(r"(?<![\w*])(\*{1,3}|_{1,3}|~~)(?=[^\s*_])(.{1,300}?)(?<=\S)\1(?![\w*])")
-_PLACEHOLDER = "\0"
+from markdown_it import MarkdownIt
+from markdown_it.token import Token
+
+_PARSER = MarkdownIt("commonmark").enable(["table", "strikethrough"])
+_CELL_STARTS = ("th_open", "td_open")
+
+# Wikis and site generators add these two to CommonMark, so the parser leaves them in the text.
+_WIKI_LINK = re.compile(r"!?\[\[(?:[^\[\]|]{1,300}\|)?([^\[\]]{1,300})\]\]")
+_HEADING_ID = re.compile(r"\{ ?#[\w.-]{1,200} ?\}$")
 
 
 def strip_markdown(text: str) -> str:
@@ -23,19 +23,32 @@ def strip_markdown(text: str) -> str:
     'size · price M · 4'
     >>> strip_markdown("Call `__init__` with max_row_count = 2 * a[i][j] * 3.")
     'Call __init__ with max_row_count = 2 * a[i][j] * 3.'
+    >>> strip_markdown("# Setup {#setup}\n<!-- draft -->\n2. Run ![this](a.png) &amp; wait:\n```sh\nmake *\n```")
+    'Setup 2. Run this & wait: make *'
     """
-    text = _HIDDEN_TEXT.sub("", text.replace(_PLACEHOLDER, ""))
+    parts = _read_blocks(_PARSER.parse(text))
+    return " ".join(" ".join(parts).split())
 
-    # Marks in code are part of it, so it is set aside.
-    code_spans = _CODE.findall(text)
-    text = _CODE.sub(_PLACEHOLDER, text)
 
-    text = _WIKI_LINK.sub(r"\1", text)
-    text = _LINE_MARKS.sub("", text)
-    text = _TABLE_ROW.sub(lambda row: row[1].replace("|", " · "), text)
-    text = _LINK.sub(r"\1", text)
-    text = _EMPHASIS.sub(r"\2", text)
+def _read_blocks(tokens: Sequence[Token]) -> Iterator[str]:
+    previous_type = ""
+    for token in tokens:
+        if token.type in _CELL_STARTS and previous_type != "tr_open":
+            yield "·"
+        elif token.type == "list_item_open" and token.info:
+            yield token.info + token.markup  # Other sentences may refer to the number.
+        else:
+            yield _read_words(token)
+        previous_type = token.type
 
-    for code in code_spans:
-        text = text.replace(_PLACEHOLDER, code, 1)
-    return " ".join(text.split())
+
+def _read_words(token: Token) -> str:
+    if token.children is not None:
+        return "".join(map(_read_words, token.children))
+    if token.type == "text":
+        return _HEADING_ID.sub("", _WIKI_LINK.sub(r"\1", token.content))
+    if token.type in ("softbreak", "hardbreak"):
+        return " "
+    if token.type in ("html_block", "html_inline") and token.content.lstrip().startswith("<!--"):
+        return token.content.partition("-->")[2]
+    return token.content
