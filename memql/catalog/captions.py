@@ -2,6 +2,14 @@
 
 A context names a typed node by `NodeDisplay.caption` instead. That has the same order without the guesses, since a
 prompt gets only what the types offer to it.
+
+A node of a tenant's own graph gets the first of these that it has:
+
+1. a field with `@name`, or the `text` property of a declared kind;
+2. a usual name: `name`, `productName` for a `Product`, `fullName`, `displayName`, `title`, `text`, `content`, and then
+   any other property that ends in `name` or `title`;
+3. a unique key, or one of `_KEY_NAMES`, also after the label, as in `orderId`;
+4. its first string, or else its first integer.
 """
 
 from collections.abc import Iterator, Mapping, Sequence

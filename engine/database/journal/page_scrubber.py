@@ -4,6 +4,8 @@
 places that their rows had before, and such a copy outlives its row. `VACUUM` would remove it, but writes the whole file
 twice while all writes wait. This reads the file beside the writers, and changes a few bytes that SQLite never reads, so
 a crash meanwhile does no harm. The layout is that of https://sqlite.org/fileformat.html#b_tree_pages.
+
+Indexes and `WITHOUT ROWID` tables are not cleared, so they must hold only IDs, numbers and digests.
 """
 
 import os

@@ -3,6 +3,8 @@
 A cursor names the last row or message itself, not the number of those before it, so that concurrent writes neither skip
 nor repeat any. Its text has the kind, the version of the format, and numbers; clients treat it as opaque. It grants no
 access: what follows is read with the permissions of whoever sends the cursor.
+
+A cursor doesn't hold the row's sort values, since these may be a whole text.
 """
 
 from collections.abc import Sequence

@@ -2,6 +2,8 @@
 
 The id of a trusted document may be sent wherever a document's text is expected. It is `sha256:` and 64 hexadecimal
 digits, as in the GraphQL over HTTP specification, and is never valid GraphQL. Nothing here depends on the caller.
+
+Strawberry's caches are not used, since they limit neither length nor cost.
 """
 
 import hashlib

@@ -1,1 +1,4 @@
-"""An executor that compiles each selection to a Python function."""
+"""An executor that compiles each selection to a Python function.
+
+A refusal of which the operation selects no field becomes an error here, so that no resolver can forget it.
+"""
