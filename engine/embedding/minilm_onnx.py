@@ -8,8 +8,6 @@ takes megabytes (31). The quantized graph comes with its matrices as arrays, rou
 Texts are token ids of equal length, since there is no attention mask and padding would count as words. The output has a
 vector for each token, not for each text: ONNX Runtime sums the tokens of a single text in another order than those of
 several, so the last bits of a vector would depend on the batch of its text.
-
-In 8 bits each text runs alone, because a batch would share one rounding scale.
 """
 
 import json

@@ -1,8 +1,6 @@
 """Judge whether a later sentence replaces a statement: a logistic regression on what the two share and what is new.
 
 `./run train replacements` fits the weights in the file beside this one.
-
-An earlier fit found 2 of 60 freely worded, model-labelled replacements that it wasn't trained on.
 """
 
 import json
