@@ -543,7 +543,7 @@ class Tenant:
         catalog = self.catalog  # Read once: the rules for prompts must be of the same types.
         return ReadView(
             scope, index, self.adjacency, self.grants, self.properties, self.committer.key_indexes, self.stores,
-            self.property_text_index, catalog, self.catalog_for, self.limits,
+            self.property_text_index, self._plain_names, catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
             self._node_names, self.analysis_file, label_sentences, self.embedder, self.reader,

@@ -83,7 +83,9 @@ def _compute_rows(execution: QueryExecution, operator: ProcedureCall, values: Se
 
 def _describe_schema(schema: GraphSchema) -> Iterator[Row]:
     definitions = {element.pattern: describe_element(element) for element in schema.types.elements}
-    return ({**row, "definition": definitions.get(str(row["pattern"]), "")} for row in _list_patterns(schema))
+    for row in _list_patterns(schema):
+        yield {**row, "definition": definitions.get(str(row["pattern"]), "")}
+    schema.announce_sample()
 
 
 def _list_patterns(schema: GraphSchema) -> Iterator[Row]:

@@ -17,6 +17,7 @@ from engine.database.projections.analysis_file import AnalysisFile
 from engine.database.projections.columns.adjacency import Adjacency, Direction, RelationSteps
 from engine.database.projections.columns.grants import Grants
 from engine.database.projections.columns.key_index import KeyIndexes
+from engine.database.projections.columns.plain_names import PlainNameCollector
 from engine.database.projections.columns.property_cache import PropertyColumns
 from engine.database.projections.columns.visibility import Mask, Numbers, Scope, visible_owners
 from engine.database.projections.stores import Stores
@@ -62,6 +63,7 @@ class ReadView:
     key_indexes: KeyIndexes
     stores: Stores
     property_text_index: PropertyTextIndex
+    plain_names: PlainNameCollector
     catalog: Catalog
     catalog_for: Callable[[Principal], Catalog]
     limits: Limits

@@ -1,5 +1,6 @@
 """CALL … YIELD, and SHOW."""
 
+from engine.database.query import graph_schema
 from memql.types.values import iso
 from tests.harness.worlds.statements import ANN, BOB, execute, open_tenant, refuse, tenant
 
@@ -67,4 +68,31 @@ def test_calls_count_towards_the_limits(tmp_path):
     for _ in range(12):
         execute(small, "UNWIND range(1, 10) AS n CREATE ()")
     assert "query_steps" in str(refuse(small, "CALL db.schema()"))
+    small.close()
+
+
+def test_large_graph_is_sampled_with_exact_names_and_counts(tenant, monkeypatch):
+    execute(tenant, "UNWIND range(1, 900) AS n CREATE (:Film {n: n})<-[:SAW {stars: n}]-(:Person:Fan)", ANN)
+    execute(tenant, "MATCH (f:Film {n: 452})<-[r]-(p) SET f.title = 'Up', r.at = 1.5, p:Critic", ANN)
+    execute(tenant, "MATCH (f:Film {n: 7}) DETACH DELETE f", ANN)
+    execute(tenant, "REMEMBER (:Memory {text: 'tea'})-[:MENTIONS]->(:Entity {name: 'Ed'})", ANN)
+    execute(tenant, MOVIES.replace("300", "'Cars'"), BOB)
+    exact = [execute(tenant, call, user) for call in CALLS for user in (ANN, BOB)]
+    assert not any(result.notices for result in exact)
+
+    monkeypatch.setattr(graph_schema, "MAX_UNSAMPLED_ROWS", 500)
+    sampled = [execute(tenant, call, user) for call in CALLS for user in (ANN, BOB)]
+    assert [result.rows for result in sampled] == [result.rows for result in exact]
+    assert "sample" in str(execute(tenant, "CALL db.schema()", ANN).notices)
+    assert not execute(tenant, "CALL db.schema()", BOB).notices
+
+
+def test_sampled_rows_alone_count_as_steps(tmp_path, monkeypatch):
+    small = open_tenant(tmp_path, query_steps=3_000)
+    for _ in range(20):
+        execute(small, "UNWIND range(1, 100) AS n CREATE (:Film {n: n})<-[:SAW]-(:Person)")
+    assert "query_steps" in str(refuse(small, "CALL db.schema()"))
+
+    monkeypatch.setattr(graph_schema, "MAX_UNSAMPLED_ROWS", 500)
+    assert execute(small, "CALL db.schema() YIELD count").rows == [(2_000,), (2_000,), (2_000,)]
     small.close()

@@ -7,7 +7,7 @@ import threading
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import NamedTuple, TypeAlias
+from typing import Literal, NamedTuple, TypeAlias
 
 import numpy as np
 from cachetools import LRUCache
@@ -72,6 +72,14 @@ class PlainNameCollector:
             if (key := (catalog.version, names)) not in self._catalogs:
                 self._catalogs[key] = replace(catalog, plain_names=names)
             return self._catalogs[key]
+
+    def find_shapes(self, kind: Literal["nodes", "relations"], rows: Numbers) -> Numbers:
+        """Return a code for each of these versions, which is the same for the same labels or type and the same names of
+        properties. It is 0 for what isn't plain."""
+        with self._lock:
+            self._update()
+            table = self._nodes if kind == "nodes" else self._relations
+            return table.codes[rows].astype(np.int64)
 
     @property
     def is_in_use(self) -> bool:
