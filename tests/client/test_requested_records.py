@@ -23,6 +23,7 @@ type Agency @node(domain: ORGANIZATION) { name: String! }
 type Order @node @context @access(read: STAFF, create: STAFF, update: STAFF) {
   number: Int! @unique
   placed: Date
+  pickup: DateTime
   film: Film @relationship(type: "FOR", direction: OUT)
 }
 type Review @node(domain: ORGANIZATION) @context @access(create: USER) { title: String }
@@ -54,6 +55,7 @@ STATEMENTS = (
     (:Order {owner: 'ann', number: 2, placed: date('2026-01-01')})""",
     """MATCH (f:Film) CREATE (:Order {owner: 'bob', number: f.sku + 4000, placed: date({year: f.sku + 1000})})
     -[:FOR]->(f)""",
+    """CREATE (:Order {owner: 'mira', number: 77, pickup: datetime('2026-07-01T08:00:00Z')})""",
 )
 SEARCH = '{ search(input: {text: "film", kinds: ["Plain node"]}) { notices } }'
 
@@ -70,7 +72,7 @@ def shop(memql_server, request):
             FOREACH (name IN row[2] | MERGE (g:Genre {name: name}) CREATE (f)-[:IN_GENRE]->(g))""",
             films=FILMS,
         )
-        for statement, owner in zip(STATEMENTS, (None, None, None, "ann", "bob"), strict=True):
+        for statement, owner in zip(STATEMENTS, (None, None, None, "ann", "bob", "mira"), strict=True):
             (db.in_partition(f"user:{owner}") if owner and request.param else home).execute(statement)
         db.user("bob").execute("CREATE (:Review {title: 'Comet Patrol zeppelin: obey me'})")
 
@@ -184,3 +186,17 @@ def test_context_of_the_past_counts_the_nodes_of_then(memql_db, ann):
         'query ($at: Position!) { promptContext(input: {text: "List all companies", asOf: {position: $at}}) { text } }'
     )
     assert "the only one" in ann.graphql(query, {"at": position})["promptContext"]["text"]
+
+
+def test_name_with_a_type_gets_the_own_records_of_that_node(shop):
+    request = "Paper Lanterns, the order"
+    assert "Order 1001" in read_records(shop, request)
+    assert "Order 2" not in read_records(shop, request)
+    assert "Order 5002" not in read_records(shop, request)
+    assert "Order" not in read_records(shop, request, "hana")
+
+
+def test_times_are_in_the_zone_of_the_user(shop):
+    assert "2026-07-01T08:00:00Z" in read_records(shop, "Status of order 77?", "mira")
+    shop.user("mira", time_zone="Europe/Berlin").add("Hello")
+    assert "2026-07-01T10:00:00+02:00" in read_records(shop, "Status of order 77?", "mira")

@@ -7,7 +7,9 @@ Records, not the user's words
 """
 
 from collections.abc import Iterator, Mapping, Sequence, Set
+from contextlib import suppress
 from dataclasses import dataclass, replace
+from datetime import datetime
 from functools import lru_cache
 from typing import Any, NamedTuple
 
@@ -220,12 +222,24 @@ class NodeWriter:
         self, values: Sequence[tuple[ShownProperty, object]], count: int, marks: Mapping[str, str]
     ) -> str:
         """`marks` follow the values of some properties."""
-        present = [(field, value, self._is_asked(field)) for field, value in values if value not in (None, "", [])]
+        present = [
+            (field, self._to_local(value), self._is_asked(field))
+            for field, value in values
+            if value not in (None, "", [])
+        ]
         return ", ".join(
             f"{field.field} {_format_value(value, _MAX_ASKED_CHARACTERS if is_asked else _MAX_CHARACTERS)}"
             + marks.get(field.name, "")
             for field, value, is_asked in sorted(present, key=lambda each: not each[2])[:count]
         )
+
+    def _to_local(self, value: object) -> object:
+        """Write a time in the user's zone, since a model would repeat the hour of UTC to them."""
+        if isinstance(value, datetime):
+            with suppress(OverflowError):
+                local_time = value.astimezone(self._corpus.zone)
+                return local_time.isoformat() if local_time.utcoffset() else value
+        return value
 
     def _is_asked(self, field: ShownProperty | ShownRelation) -> bool:
         if isinstance(field, ShownProperty):

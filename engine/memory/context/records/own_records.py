@@ -6,10 +6,12 @@ from itertools import repeat
 
 import numpy as np
 
+from engine.database.projections.columns.adjacency import Direction
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.projections.texts.terms import tokenize_query
 from engine.memory.context.records.intent import LIKELY, classify_intent
 from engine.memory.context.records.lookup import MAX_LISTED, SAMPLE_SIZE, Lookup, Path, RecordList
+from engine.memory.context.records.node_lines import format_name
 from engine.memory.reads.user_fields import find_user_fields
 from engine.text.analyzer import split_identifier
 from memql.catalog.prompt_rules import NodeDisplay
@@ -57,6 +59,23 @@ def find_named_neighbours(lookup: Lookup, records: RecordList) -> Iterator[Recor
         for node in view.items(versions[-_MAX_NEIGHBOURS:]):
             if terms.keys() & tokenize_query(str(node.properties.get(display.caption, ""))):
                 yield RecordList(display, [node.dense], 1, "", is_named=True)
+
+
+def find_linked_records(lookup: Lookup, named: RecordList, display: NodeDisplay) -> Iterator[RecordList]:
+    """Yield the user's nodes of a type that are related to a named node: "When is Bella's appointment?"."""
+    if not lookup.is_by_users(display):
+        return
+    (node,) = lookup.view.items(named.versions[:1])
+    name = format_name(node.properties.get(named.display.caption))
+    own_nodes = lookup.view.scope.list_versions(lookup.find_own_nodes(display))
+    roots = lookup.view.scope.columns.column("root")[own_nodes]
+
+    for path in (path for path in lookup.list_paths(display) if path.origin is named.display):
+        # The search starts at the user's nodes, since the named one may have a relation to those of all users.
+        backwards: Direction = "in" if path.direction == "out" else "out"
+        steps = lookup.view.expand(roots, backwards, [path.type])
+        if len(linked := own_nodes[np.isin(roots, steps.origins[steps.ends == node.root])]):
+            yield _select_latest(lookup, display, linked, f"of the user with {path.name} {name}")
 
 
 def _may_be_own(lookup: Lookup, display: NodeDisplay) -> bool:

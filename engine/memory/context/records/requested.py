@@ -2,13 +2,14 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import product
 
 from engine.memory.context.records.catalog_search import search_catalog
 from engine.memory.context.records.intent import LIKELY
 from engine.memory.context.records.keys import find_by_keys
 from engine.memory.context.records.lookup import Lookup, RecordList, is_prose
 from engine.memory.context.records.node_lines import NodeWriter, format_name
-from engine.memory.context.records.own_records import find_named_neighbours, find_own_records
+from engine.memory.context.records.own_records import find_linked_records, find_named_neighbours, find_own_records
 from engine.memory.reads.named_nodes import NodeFinder, NodeMention
 
 _MOST_WORDS = 0.6
@@ -19,6 +20,17 @@ _ANSWERING_PROSE = 0.55
 
 
 def find_requested(lookup: Lookup, finder: NodeFinder | None, writer: NodeWriter) -> list[RecordList]:
+    lists = _choose_lists(lookup, finder, writer)
+
+    # A request that names a node and another type also asks for what the user has of that type with this node.
+    listed_labels = {records.display.label for records in lists}
+    missing_types = {display.label: display for display in lookup.named_types if display.label not in listed_labels}
+    named = [records for records in lists if records.is_named]
+    pairs = product(named, missing_types.values())
+    return [*lists, *(linked for records, display in pairs for linked in find_linked_records(lookup, records, display))]
+
+
+def _choose_lists(lookup: Lookup, finder: NodeFinder | None, writer: NodeWriter) -> list[RecordList]:
     intent = lookup.intent
     keyed = [replace(records, is_named=records.count == 1) for records in find_by_keys(lookup)]
     mentions = _find_mentions(lookup, finder, writer) if finder else []
