@@ -74,6 +74,18 @@ def test_search_covers_the_types(shop, holders):
     assert not any("twice" in text for text in search("ann", text="Quillon", kinds=["Film"]))
 
 
+def test_search_in_a_type_lists_nodes_without_the_words(shop):
+    def search(name, **arguments):
+        return shop.user(name).tools().call("search", arguments)
+
+    shop.execute("CREATE (:Poster {size: 'SMALL'})")
+    text = search("ann", text="what is in stock", kinds=["Poster"])
+    assert all(part in text for part in ("None has these words", "SMALL"))
+    assert "Nothing was found" not in text
+    assert "twenty weeks" not in search("ann", text="zeppelin", kinds=["Policy", "Poster"])
+    assert "SMALL" not in search("ann", text="zeppelin", kinds=["Poster", "Memory"])
+
+
 def test_memories_filter_and_order(shop, holders):
     def list_titles(name, arguments):
         return [
