@@ -126,6 +126,11 @@ def test_bad_rows_are_named_before_anything_is_written(db, tmp_path):
         path.write_text(HEADER + text)
         assert list_problems(db, path) == [(code, "line 2")]
 
+    database = path.with_suffix(".db")
+    with closing(sqlite3.connect(database)) as connection:
+        connection.execute("CREATE TABLE films (id)")
+    assert list_problems(db, database) == [("INVALID_FILE", str(database))]
+
     db.sync_table("Film", [{"id": 3, "code": "T"}])
     assert list_problems(db, [{"id": 1, "code": "T"}]) == [("NOT_UNIQUE", "row 1, column `code`")]
     assert list_problems(db, [{"id": 1, "director": 9}]) == [("NOT_FOUND", "row 1, column `director`")]

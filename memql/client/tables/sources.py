@@ -84,6 +84,9 @@ def _read_file(path: Path, is_known: Callable[[str], bool], encoding: str | None
         raise refuse("NO_FILE", f"it can't be read: {error.strerror}", str(path)[:300], "check the path") from None
     if data.startswith(_ARCHIVE_SIGNATURES):
         raise refuse("INVALID_FILE", "it is a workbook or an archive", str(path), "unpack it, or save it as CSV")
+    if data.startswith(b"SQLite format 3\0"):
+        hint = "in Python, pass `sync_table` the cursor of a SELECT; or export the table as CSV"
+        raise refuse("INVALID_FILE", "it is an SQLite database", str(path), hint)
     if data.startswith(b"PAR1"):
         return read_cells(_read_parquet(path, data), is_known, encoding)
 
