@@ -200,3 +200,12 @@ def test_times_are_in_the_zone_of_the_user(shop):
     assert "2026-07-01T08:00:00Z" in read_records(shop, "Status of order 77?", "mira")
     shop.user("mira", time_zone="Europe/Berlin").add("Hello")
     assert "2026-07-01T10:00:00+02:00" in read_records(shop, "Status of order 77?", "mira")
+
+
+def test_own_shared_node_is_found_through_the_own_record(shop):
+    assert "Order 1001" in read_records(shop, "how old is my film")
+    assert "Order" not in read_records(shop, "Which films do you have?")
+
+
+def test_heading_has_the_bound_that_nothing_meets(shop):
+    assert "(none has price at most 2)" in read_records(shop, "do you have action movies under $2")

@@ -111,9 +111,9 @@ class _CatalogSearch:
         return self._list_all(wanted_types[0], lookup.find_nodes(wanted_types[0])) if wanted_types else None
 
     def _list_all(self, display: NodeDisplay, mask: Mask) -> RecordList | None:
-        versions, conditions = filter_by_numbers(self._lookup, display, self._view.scope.list_versions(mask))
+        versions, selection = filter_by_numbers(self._lookup, display, self._view.scope.list_versions(mask))
         newest = versions[::-1][:MAX_LISTED].tolist()
-        return RecordList(display, newest, len(versions), _join_conditions(conditions)) if newest else None
+        return RecordList(display, newest, len(versions), selection) if newest else None
 
     def _search(self, displays: Sequence[NodeDisplay], mask: Mask) -> RecordList | None:
         lookup = self._lookup
@@ -211,9 +211,9 @@ class _CatalogSearch:
             mask[best.dense] = True
             conditions.append(f"the word{'s' * (len(words) > 1)} {format_name(' '.join(words.values()))}")
 
-        versions, bounds = filter_by_numbers(self._lookup, display, self._view.scope.list_versions(mask))
+        versions, selection = filter_by_numbers(self._lookup, display, self._view.scope.list_versions(mask), conditions)
         shown = self._choose_shown(versions, categories)
-        return RecordList(display, shown, len(versions), _join_conditions([*conditions, *bounds]), is_counted)
+        return RecordList(display, shown, len(versions), selection, is_counted)
 
     def _select_by_words(
         self, display: NodeDisplay, mask: Mask, words: Mapping[str, str], categories: Categories
@@ -262,7 +262,3 @@ class _CatalogSearch:
 
 def _order_hit(hit: _Hit) -> tuple[float, int]:
     return -hit.score, -hit.dense
-
-
-def _join_conditions(conditions: Sequence[str]) -> str:
-    return f"with {' and '.join(conditions)}" if conditions else ""

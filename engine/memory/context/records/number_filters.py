@@ -2,6 +2,7 @@
 
 import math
 import re
+from collections.abc import Sequence
 
 import numpy as np
 
@@ -22,9 +23,13 @@ def list_bounds(text: str) -> list[re.Match[str]]:
     return [*BOUND.finditer(text), *YEAR.finditer(text)][:_MAX_BOUNDS]
 
 
-def filter_by_numbers(lookup: Lookup, display: NodeDisplay, versions: Numbers) -> tuple[Numbers, list[str]]:
-    """Return the nodes within the bounds, and these as texts. A bound that no node meets is left out."""
-    conditions = []
+def filter_by_numbers(
+    lookup: Lookup, display: NodeDisplay, versions: Numbers, conditions: Sequence[str] = ()
+) -> tuple[Numbers, str]:
+    """Return the nodes within the bounds, and the words of a heading for them and for the earlier `conditions`. A bound
+    that no node meets narrows nothing, and the heading says so."""
+    met = list(conditions)
+    unmet = []
     for bound in list_bounds(lookup.text) if len(versions) <= _MAX_NODES else ():
         if field := _choose_field(lookup, display, versions, bound):
             values = _read_numbers(lookup, display, field, versions)
@@ -32,8 +37,12 @@ def filter_by_numbers(lookup: Lookup, display: NodeDisplay, versions: Numbers) -
             is_within = (values >= minimum) & (values <= maximum)
             if is_within.any():
                 versions = versions[is_within]
-                conditions.append(f"{field.field} {text}")
-    return versions, conditions
+                met.append(f"{field.field} {text}")
+            else:
+                unmet.append(f"(none has {field.field} {text})")
+
+    selection = [f"with {' and '.join(met)}"] if met else []
+    return versions, " ".join([*selection, *unmet])
 
 
 def _choose_field(

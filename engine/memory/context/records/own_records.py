@@ -97,9 +97,17 @@ def _measure_fit(lookup: Lookup, display: NodeDisplay) -> float:
         fit = lookup.intent.account
     if display in lookup.named_types:
         fit += 1
+    elif _leads_to_named_type(lookup, display):
+        fit += 1 / 2
     elif vectors is not None and query.vector is not None:
         fit += bool(lookup.corpus.calibration.convert_matches(vectors @ query.vector).max() >= _SIMILAR_TYPE) / 2
     return lookup.intent.own * fit
+
+
+def _leads_to_named_type(lookup: Lookup, display: NodeDisplay) -> bool:
+    """A shared node is the user's only through a record of theirs: "my course" is that of their enrolment."""
+    shared_labels = {named.label for named in lookup.named_types if not lookup.is_by_users(named)}
+    return lookup.is_by_users(display) and any(field.label in shared_labels for field in display.relations)
 
 
 def _list_nodes(lookup: Lookup, display: NodeDisplay) -> Iterator[RecordList]:
