@@ -2,8 +2,9 @@
 
     python -m bench.algorithms [--nodes 3300] [--relations 67000]
 
-It needs networkx and SciPy. Times are CPU times of the thread. MemQL's are for the whole query, without a server;
-networkx has its graph already, with one edge for each pair of nodes where that is faster and gives the same result.
+It needs networkx and SciPy, which the dependency group `peers` has. Times are CPU times of the thread. MemQL's are for
+the whole query, without a server; networkx has its graph already, with one edge for each pair of nodes where that is
+faster and gives the same result.
 """
 
 import argparse

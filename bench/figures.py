@@ -37,7 +37,7 @@ PERFORMANCE: Mapping[str, Commands] = {
     "graph-load": ("python -m bench.graph chat sync",),
     "memories": ("python bench/memql.py",),
     "typed-api": ("python -m bench.typed_api",),
-    "algorithms": ("python -m bench.algorithms",),
+    "algorithms": ("{peers/bin/python} -m bench.algorithms",),
     "scale": ("python -m bench.scale",),
     "erasure": ("python -m bench.users --users 100 3000",),
     "names": ("python -m bench.names --turns 12",),
