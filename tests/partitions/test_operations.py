@@ -25,27 +25,39 @@ def test_table_has_each_root_field_once():
     )
 
 
+def fill(db):
+    db.apply_typedefs(TYPES)
+    db.put_document("handbook", "Parcels go back within 30 days.", domain="organization")
+    for number in range(14):
+        place = "domain: ORGANIZATION" if number % 4 == 3 else f'owner: "{USERS[number % 5]}"'
+        category = f'category: "c{number % 3}"' if number % 2 else ""
+        values = f'text: "note {number * 5 % 14:02}", importance: 0.{number % 3 * 25}, tags: ["t{number % 4}"]'
+        read(db, f"mutation {{ remember(input: {{{values}, {place}, {category}}}) {{ __typename }} }}")
+    for number, name in enumerate(USERS):
+        user = db.user(name)
+        user.put_document(f"diary{4 - number}", "Dear diary.")
+        user.execute(f"CREATE (:Shelf{number} {{row{number}: 1}})")
+        for _ in range(number + 1):
+            user.add(f"I live in Lisbon since {2000 + _}.")
+        read(db, "{ position(waitForMemories: true) }")
+    db.add_retention_rule("old", db.preview_retention(query="MATCH (m:Memory {text: 'none'}) RETURN m"))
+
+
 @pytest.fixture(scope="module")
 def twins(memql_server):
     """Two tenants with the same data: one without partitions, and one with three."""
     with open_tenant(memql_server, None) as whole, open_tenant(memql_server, 3) as divided:
-        for db in (whole, divided):
-            db.apply_typedefs(TYPES)
-            db.put_document("handbook", "Parcels go back within 30 days.", domain="organization")
-            for number in range(14):
-                place = "domain: ORGANIZATION" if number % 4 == 3 else f'owner: "{USERS[number % 5]}"'
-                category = f'category: "c{number % 3}"' if number % 2 else ""
-                values = f'text: "note {number * 5 % 14:02}", importance: 0.{number % 3 * 25}, tags: ["t{number % 4}"]'
-                read(db, f"mutation {{ remember(input: {{{values}, {place}, {category}}}) {{ __typename }} }}")
-            for number, name in enumerate(USERS):
-                user = db.user(name)
-                user.put_document(f"diary{4 - number}", "Dear diary.")
-                user.execute(f"CREATE (:Shelf{number} {{row{number}: 1}})")
-                for _ in range(number + 1):
-                    user.add(f"I live in Lisbon since {2000 + _}.")
-                read(db, "{ position(waitForMemories: true) }")
-            db.add_retention_rule("old", db.preview_retention(query="MATCH (m:Memory {text: 'none'}) RETURN m"))
+        fill(whole)
+        fill(divided)
         yield whole, divided
+
+
+@pytest.fixture(scope="module")
+def searched(memql_server):
+    """A tenant with three partitions for searches. They count in its analytics, which would set a twin apart."""
+    with open_tenant(memql_server, 3) as db:
+        fill(db)
+        yield db
 
 
 def without_ids(data):
@@ -157,19 +169,19 @@ def test_ids_are_found_in_every_journal(twins):
         'memql(query: "MATCH (m:Memory) RETURN count(m)") { ... on MemqlResult { rows } }',
     ],
 )
-def test_what_covers_one_journal_needs_its_name(twins, selection):
-    body = post(twins[1], f"{{ {selection} }}")
+def test_what_covers_one_journal_needs_its_name(searched, selection):
+    body = post(searched, f"{{ {selection} }}")
     (problem,) = body["errors"][0]["extensions"]["problems"]
     assert (problem["code"], "X-MemQL-Partition" in problem["hint"]) == ("PARTITION_REQUIRED", True)
-    named = post(twins[1], f"{{ {selection} }}", partition=f"user:{USERS[1]}")
+    named = post(searched, f"{{ {selection} }}", partition=f"user:{USERS[1]}")
     assert ("errors" in named, named["extensions"]) == (False, {"partition": "1"})
 
 
 @pytest.mark.slow
-def test_search_runs_where_its_filter_says(twins):
+def test_search_runs_where_its_filter_says(searched):
     query = '{ search(input: {text: "Lisbon", where: {owner: {eq: "%s"}}}) { nodes { owner } } }'
     for name in USERS:
-        assert {each["owner"] for each in read(twins[1], query % name)["search"]["nodes"]} == {name}
+        assert {each["owner"] for each in read(searched, query % name)["search"]["nodes"]} == {name}
 
 
 @pytest.mark.slow
