@@ -77,6 +77,7 @@ def test_another_node_takes_over_without_a_loss(servers: list[ServerProcess]) ->
         positions[text] = execute(entry, REMEMBER, text=text, key=text)["remember"]["position"]
 
     entry = servers[0]
+    earlier_count = execute(entry, "{ memories { totalCount } }")["memories"]["totalCount"]
     write(0)
     owner = find_owner(servers)
     entry = next(server for server in servers if server is not owner)
@@ -93,9 +94,9 @@ def test_another_node_takes_over_without_a_loss(servers: list[ServerProcess]) ->
         write(number)
     miles = '{ memql(query: "MATCH ()-[r:ROUTE]->() RETURN sum(r.miles)") { ... on MemqlResult { rows } } }'
     assert execute(entry, miles)["memql"]["rows"] == [[5_050]]
-    data = execute(entry, "{ memories(first: 100) { totalCount nodes { text } } }")
+    data = execute(entry, "{ memories(last: 60) { totalCount nodes { text } } }")
     assert {node["text"] for node in data["memories"]["nodes"]} == positions.keys()
-    assert len(set(positions.values())) == len(positions) == data["memories"]["totalCount"]
+    assert len(set(positions.values())) == len(positions) == data["memories"]["totalCount"] - earlier_count
     cluster = execute(entry, "{ cluster { leader nodes { name state } } }")["cluster"]
     assert {"name": cluster["leader"], "state": "SERVING"} in cluster["nodes"]
     owner.start()
@@ -126,7 +127,7 @@ def test_erased_content_is_in_no_file(servers: list[ServerProcess]) -> None:
     execute(entry, REMEMBER, text="more")
     assert find_in_files(directory, "Zuzzle")
     owner.start()
-    memories = execute(entry, "{ memories(first: 100) { nodes { id text } } }")["memories"]["nodes"]
+    memories = execute(entry, "{ memories(last: 2) { nodes { id text } } }")["memories"]["nodes"]
     (erased,) = (memory["id"] for memory in memories if memory["text"] == "Zuzzle")
     while (payload := execute(entry, ERASE, id=erased)["erase"])["unpurgedPlaces"]:
         assert not payload["purged"]

@@ -203,7 +203,7 @@ async def test_one_of_several_authors_has_to_be_named(server: Caller) -> None:
 async def test_user_without_a_name_has_a_profile(server: Caller, author: str | None, domain: str) -> None:
     user = server.acting_as(Principal(f"{author}-{domain}"))
     events = [{"author": author, "role": "user", "content": "I am allergic to peanuts."}]
-    (stream,) = (await user.do("createStream", name="chat", domain=domain))["ids"]
+    (stream,) = (await user.do("createStream", name="help desk", domain=domain))["ids"]
     await user.do("recordEvents", stream={"id": stream}, events=events)
     (line,) = lines_of(await read_own(user))["CONSTRAINTS"]
     assert line.endswith("is allergic to peanuts")
