@@ -196,6 +196,7 @@ class CachedContext:
 
     identity = LOCAL
     session_position = 0
+    merged_part = None
 
     def __init__(self, result: object) -> None:
         self._result = result
@@ -209,6 +210,7 @@ class RecordingContext:
 
     identity = LOCAL
     session_position = 0
+    merged_part = None
 
     def __init__(self, tenant: Tenant) -> None:
         self._tenant = tenant
