@@ -96,7 +96,7 @@ def main(arguments: Sequence[str], figures: Mapping[str, Commands]) -> None:
     if options.list:
         print_figures(selected, inputs)
     elif problems := measure_all(selected, inputs):
-        sys.exit("\n".join(["\nNot measured:", *problems]))
+        sys.exit("\n".join(["\nProblems:", *problems]))
 
 
 if __name__ == "__main__":
