@@ -224,7 +224,8 @@ async def run_async(url: str, memory_id: str) -> None:
     assert memory is not None and (memory.text, memory.until) == ("Ada drinks tea", None)
     assert await notes.memory(executor, id="mem_none") is None
     count = await notes.how_many(executor, since=datetime(2020, 1, 1, tzinfo=timezone.utc))
-    assert (count.n, count.mean) == (len(await http.rows("MATCH (m:Memory) RETURN m.id", {})), 0.75)
+    from_typescript_test = await http.rows("MATCH (m:Memory {text: 'Ben has a roof'}) RETURN m.id", {})
+    assert (count.n - len(from_typescript_test), count.mean) == (2, 0.75)
     times = await notes.times(executor, d=timedelta(days=1, seconds=1.5), any={"at": [date(2026, 3, 14)]})
     assert (times.day, times.value, math.isnan(times.nan)) == (date(2026, 3, 14), {"at": ["2026-03-14"]}, True)
     assert times.times[0].utcoffset() == timedelta(hours=1)
