@@ -3,8 +3,8 @@
 
 import { deepStrictEqual as equal, match, ok, rejects } from "node:assert";
 
-import { InvalidInputError, NotFoundError, StatementError, connect } from "memql-client";
-import type { Context, Grant, Item, User } from "memql-client";
+import { ForbiddenError, InvalidInputError, NotFoundError, StatementError, connect } from "memql-client";
+import type { Context, Grant, Item, Team, User } from "memql-client";
 
 const warnings: string[] = [];
 const db = connect(String(process.argv[2]), { onWarning: (message) => warnings.push(message) });
@@ -89,6 +89,37 @@ equal((await dora.finishTask(task.id)).status, "done");
 equal((await dora.reopenTask(task.id)).status, "open");
 equal((await dora.amounts())[0].value, 12);
 equal([await dora.goals(), await dora.threads()], [[], []]);
+
+const team: Team = db.team("support");
+const hana = db.user("hana");
+equal(await team.add("hana", "ivo"), ["hana", "ivo"]);
+equal(await team.remove("ivo"), ["ivo"]);
+equal(await team.members(), ["hana"]);
+await db.putDocument("goodwill", "Support may refund up to 50 euros.", { team: "support" });
+const note = await db.remember("The spare keys are in the blue drawer.", { team: "support" });
+equal((await hana.documents())[0].key, "goodwill");
+equal((await hana.get(note.id))?.caption, "The spare keys are in the blue drawer.");
+equal([await bob.documents(), await bob.get(note.id)], [[], null]);
+equal((await db.removeDocument("goodwill", { team: "support" })).removed, 1);
+
+const types = `
+  type Booking @node @access(create: STAFF, update: STAFF, delete: STAFF) { euros: Int! }
+  type Mutation {
+    "Book a bike for the user."
+    bookBike(days: Int!): Booking!
+      @tool
+      @access(call: USER, writeAs: STAFF)
+      @cypher(statement: "CREATE (n:Booking {euros: 30 * $days}) RETURN n")
+  }`;
+await db.graphql("mutation ($types: String!) { applyTypedefs(input: {text: $types}) { __typename } }", { types });
+const finn = db.user("finn");
+match(String((await finn.query("EXPLAIN MATCH (b:Booking) RETURN b.euros")).plan), /Booking/);
+await rejects(finn.execute("CREATE (:Booking {euros: 0})"), ForbiddenError);
+const tools = await finn.tools().load();
+ok([...tools].some(({ name }) => name === "bookBike"));
+equal(JSON.parse(await tools.call("bookBike", { days: 2 })).result.euros, 60);
+const [booking] = (await finn.erase()).retained;
+ok((await db.eraseUser("finn")).ids.includes(booking));
 
 await ann.erase();
 equal(await ann.memories(), []);

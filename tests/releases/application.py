@@ -2,18 +2,30 @@
 The sentences are model-written."""
 
 import asyncio
+import json
 import sys
 from contextlib import closing
 from datetime import UTC, date, datetime, timedelta
 
 import memql
-from memql.client import InvalidInputError, NotFoundError, Retries, StatementError
+from memql.client import ForbiddenError, InvalidInputError, NotFoundError, Retries, StatementError, TableError
 
 CHAT = [
     {"role": "system", "content": "Be brief."},
     {"role": "user", "content": "I am allergic to peanuts.", "time": "2024-03-02T10:00:00Z"},
     {"role": "assistant", "content": "Noted."},
 ]
+TYPES = """
+type Bike @node(domain: ORGANIZATION) @context { id: Int! @unique  name: String! @name  euros: Int! @range(min: 0) }
+type Booking @node @access(create: STAFF, update: STAFF, delete: STAFF) { euros: Int! }
+type Mutation {
+  "Book a bike for the user."
+  bookBike(name: String!, days: Int!): Booking!
+    @tool
+    @access(call: USER, writeAs: STAFF)
+    @cypher(statement: "MATCH (b:Bike {name: $name}) CREATE (n:Booking {euros: b.euros * $days}) RETURN n")
+}
+"""
 
 
 def fails(error_type, call, *arguments):
@@ -138,6 +150,44 @@ def use_steering(eva):
     assert [(each.recurrence, each.is_reminder) for each in eva.tasks()] == [("FREQ=WEEKLY;BYDAY=TH", True)]
 
 
+def use_teams(db, hana, bob):
+    team = db.team("support")
+    assert team.add("hana", "ivo") == ["hana", "ivo"]
+    assert team.remove("ivo") == ["ivo"]
+    assert team.members() == ["hana"]
+
+    db.put_document("goodwill", "Support may refund up to 50 euros.", team="support")
+    note = db.remember("The spare keys are in the blue drawer.", team="support")
+    assert [each.key for each in hana.documents()] == ["goodwill"]
+    assert hana.get(note.id).caption == "The spare keys are in the blue drawer."
+    assert (bob.documents(), bob.get(note.id)) == ([], None)
+    assert db.remove_document("goodwill", team="support").removed == 1
+
+
+def use_tables(db):
+    access = {each.name: each for each in db.apply_typedefs(TYPES).access}
+    assert (access["Bike"].domain, access["Booking"].prompt_fields) == ("organization", ())
+
+    bikes = [{"id": 1, "name": "Tandem", "euros": 30}, {"id": 2, "name": "Roadster", "euros": 12}]
+    assert db.sync_table("Bike", bikes).created == (1, 2)
+    change = db.sync_table("Bike", [{"id": 1, "Price": 35}], columns={"Price": "euros"}, preview=True)
+    assert (change.updated, change.missing) == ((1,), (2,))
+    assert db.sync_table("Bike", bikes, key="id", delete=True).unchanged_count == 2
+    assert fails(TableError, db.sync_table, "Bike", [{"id": 3, "name": "Trike", "euros": "many"}])
+
+
+def use_rules_and_tools(db, finn):
+    assert "Bike" in finn.query("EXPLAIN MATCH (b:Bike) RETURN b.name").plan
+    assert fails(ForbiddenError, finn.execute, "CREATE (:Booking {euros: 0})")
+
+    tools = finn.tools().load()  # Without `load`, a slow server would list only the built-in tools.
+    assert "bookBike" in [tool.name for tool in tools]
+    assert json.loads(tools.call("bookBike", {"name": "Tandem", "days": 2}))["result"]["euros"] == 60
+
+    (booking,) = finn.erase().retained
+    assert booking in db.erase_user("finn", reason="asked for").ids
+
+
 async def use_coroutines(url):
     async with memql.connect_async(url) as db:
         cleo = db.user("cleo")
@@ -145,6 +195,8 @@ async def use_coroutines(url):
         assert "The user lives in Tartu" in str(await cleo.context("Where do I live?"))
         assert (await cleo.erase()).ids
         assert await cleo.memories() == []
+        assert await db.team("support").members() == ["hana"]
+        assert "bookBike" in [tool.name for tool in await cleo.tools().load()]
 
 
 with memql.connect(sys.argv[1], timeout=120, retries=Retries(max_retries=2)) as database:
@@ -157,5 +209,8 @@ with memql.connect(sys.argv[1], timeout=120, retries=Retries(max_retries=2)) as 
     use_cypher(database, user)
     use_tracked_items(database.user("dora", time_zone="Europe/Lisbon"))
     use_steering(database.user("eva"))
+    use_teams(database, database.user("hana"), database.user("bob"))
+    use_tables(database)
+    use_rules_and_tools(database, database.user("finn"))
 asyncio.run(use_coroutines(sys.argv[1]))
 sys.stdout.write("done\n")

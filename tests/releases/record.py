@@ -25,10 +25,19 @@ from server.cluster.etcd_client import EtcdClient
 from tests.harness.embedding_api import serve_api
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
+from tests.harness.scripted_claims import serve_claims
 from tests.harness.servers.etcd_process import create_node_directory, run_etcd
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
 from tests.harness.waiting import wait_until
-from tests.releases import client_packages, interfaces, sample_chats, sample_data, sample_decisions, sample_shop
+from tests.releases import (
+    client_packages,
+    interfaces,
+    sample_chats,
+    sample_data,
+    sample_decisions,
+    sample_desk,
+    sample_shop,
+)
 from tests.releases.release_files import FOLDER, KEY_PREFIX, SECRET_PREFIX, ask
 from tests.server.conftest import Caller, run_server
 
@@ -52,6 +61,7 @@ def main() -> None:
         record_client(draft)
         record_typed_client(draft)
         record_shop(draft, work / "shop")
+        record_desk(draft, work / "desk")
         record_applications(draft, work / "clients")
         asyncio.run(record_data(draft, work))
         record_chats(draft, work / "chats")
@@ -170,6 +180,28 @@ def record_shop(release: Path, data: Path) -> None:
                 states[tenant] = {name: sample_shop.read_state(db.user(name)) for name in sample_shop.USERS}
     write_json(release / "shop.json", states)
     pack_tenants(data, release / "shop.tar.xz")
+
+
+def record_desk(release: Path, data: Path) -> None:
+    """Write a data directory that has the help desk with and without partitions, what each user sees of it, an export,
+    and the schema of its types."""
+    types = FOLDER / "desk_types.graphql"
+    shutil.copy(types, release)
+    (release / "desk_schema.graphql").write_text(generate_schema(str(types)), "utf-8")
+
+    states = {}
+    with serve_claims() as (_, settings), memql.open(data, settings=settings) as server:
+        for tenant, partitions in sample_desk.TENANTS.items():
+            sample_chats.mutate(server, "createTenant", name=tenant, partitions=partitions)
+            with memql.open(data, tenant=tenant) as db:
+                sample_desk.fill(db, types.read_text("utf-8"), has_partitions=partitions is not None)
+                states[tenant] = sample_desk.read_state(db, tenant)
+    write_json(release / "desk.json", states)
+    pack_tenants(data, release / "desk.tar.xz")
+
+    export = data.with_suffix(".jsonl")
+    run_memql("export", export, "--tenant", "whole", "--data", data, "--set", "embedder=none")
+    (release / "desk.jsonl.xz").write_bytes(lzma.compress(export.read_bytes()))
 
 
 def pack_tenants(data: Path, archive_path: Path) -> None:

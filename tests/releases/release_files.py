@@ -17,6 +17,8 @@ RELEASES_WITH_CHATS = [path for path in RELEASES_WITH_DOCUMENTS if path.name != 
 """These also have the REST API and mem0's routes."""
 RELEASES_WITH_DECISIONS = [path for path in RELEASES_WITH_CHATS if path.name != "0.4.0"]
 RELEASES_WITH_TYPES = [path for path in RELEASES_WITH_DECISIONS if path.name != "0.5.0"]
+RELEASES_WITH_RULES = [path for path in RELEASES_WITH_TYPES if path.name != "0.6.0"]
+"""These also have teams, own operations, synced tables, relations in bulk and `@extract`."""
 KEY_PREFIX, SECRET_PREFIX = "mk_", "whsec_"
 """Keys and secrets of webhooks are recorded without these, since scanners for leaked credentials look for them."""
 

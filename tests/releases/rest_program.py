@@ -45,6 +45,18 @@ def use_items():
     assert call("GET /api/profile?user=ann")["facts"] == []
 
 
+def use_teams():
+    """REST has no route that changes a team."""
+    join = 'mutation { changeTeam(input: {team: "support", add: ["hana"]}) { __typename } }'
+    assert "errors" not in call("POST /graphql", query=join)
+    assert call("PUT /api/documents", team="support", key="goodwill", text="Support may refund 50 euros.")["added"] == 1
+    assert "errors" not in call("POST /graphql", query="{ position(waitForMemories: true) }")
+
+    question = "How much may support refund?"
+    assert "50 euros" in call("POST /api/context", user="hana", question=question)["text"]
+    assert "50 euros" not in call("POST /api/context", user="bob", question=question)["text"]
+
+
 def to_texts(response):
     return sorted(each["memory"] for each in response["results"])
 
@@ -91,4 +103,5 @@ with httpx.Client(base_url=sys.argv[1], timeout=120) as http:
     use_mem0("dora", add="/v1/memories/", search="/v2/memories/search/", memories="/v1/memories/")
     use_mem0("emil", add="/memories", search="/search", memories="/memories/")
     use_mem0_lists()
+    use_teams()
 sys.stdout.write("done\n")

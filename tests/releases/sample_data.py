@@ -180,6 +180,7 @@ async def write_items(caller):
     await caller.do("undo", position=(await caller.do("remember", text="The oars are lost."))["position"])
     await _run_statements(caller)
     await _put_documents(caller)
+    await _add_team(caller)
 
     for decision, text in (("acceptProposal", "Sails"), ("rejectProposal", "Ropes"), (None, "Maps")):
         input_ = {"text": f"{text} are kept in the loft."}
@@ -205,6 +206,8 @@ async def _run_statements(caller):
         "MERGE (b:Boat {name: 'Tern'}) SET b.seats = [2, 4]",
         "CREATE (:Boat {name: 'Wreck'})-[:MOORED_AT]->(:Pier:Closed {number: 4})",
         "MATCH (b:Boat {name: 'Wreck'}) DETACH DELETE b",
+        # So many relations are stored as a run, which the backup and the cluster's log then have too.
+        "MATCH (p:Pier {number: 3}), (b:Boat) UNWIND range(1, 32) AS day CREATE (b)-[:LEFT {day: day}]->(p)",
     ):
         assert "rows" in (await caller.ask(document, text=statement))["memqlWrite"], statement
 
@@ -220,6 +223,13 @@ async def _put_documents(caller):
     await caller.ask("{ position(waitForMemories: true) }")
     await caller.do("removeDocument", key="lease", owner="ada")
     await caller.do("putDocument", key="lease", owner="ada", text="The tenant sweeps the stairs monthly.")
+
+
+async def _add_team(caller):
+    """Make Bob the member of a team, and give it a memory."""
+    result = await caller.ask(build_mutation("changeTeam", ""), input={"team": "crew", "add": ["bob"]})
+    assert result["answer"]["__typename"].endswith("Payload"), result
+    await caller.do("remember", text="The crew meets at the slipway.", owner="memql:team:crew")
 
 
 async def add_invoice(url):

@@ -30,7 +30,7 @@ def check_list(release, subject, current_lines):
 
 def test_releases_are_recorded():
     """Without any, the other tests would be skipped."""
-    assert {"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"} <= {release.name for release in RELEASES}
+    assert {"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"} <= {release.name for release in RELEASES}
 
 
 def test_schema_has_what_was_released(release):

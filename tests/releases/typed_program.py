@@ -7,6 +7,20 @@ import sys
 from typed_client import Client, ConflictError
 
 
+async def use_own_operations_and_upserts(client):
+    bargains = await client.bargains(price=20)
+    assert [product.name for product in bargains.cheaper_than] == ["Chai"]
+    assert [supplier.name for supplier in bargains.suppliers.nodes] == ["Leaf & Co"]
+    assert int(bargains.products.aggregate.barcode_exact.max) == 4000000000017
+
+    order = (await client.reorder(number=1, new_number=8)).reorder
+    assert order.status == "OPEN"
+    assert [product.name for product in order.products.nodes] == ["Chai"]
+
+    saved = (await client.save_order(number=8, status="PAID")).upsert_order.order
+    assert (saved.id, saved.status) == (order.id, "PAID")
+
+
 async def main(url, key):
     async with Client(url, token=key) as client:
         catalog = await client.catalog(minimum=5)
@@ -38,6 +52,8 @@ async def main(url, key):
         assert [version.node.status for version in versions] == ["OPEN", "PAID"]
         await client.cancel(number=7)
         assert (await client.order_history(number=7)).order is None
+
+        await use_own_operations_and_upserts(client)
     sys.stdout.write("done\n")
 
 
