@@ -22,7 +22,7 @@ from tests.harness.manual_node import KEYS, ManualNode
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, requires_etcd, run_etcd
 from tests.harness.servers.opened_directory import forked_program
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.releases.release_files import KEY_PREFIX, find_changed_answers, read_json, unpack
 
 CLOCK = SystemClock()
@@ -99,7 +99,7 @@ async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_p
         answers = load_cluster(release, tmp_path, client)
         (node,) = etcd.create_nodes(tmp_path, 1, **{"cluster.name": KEYS.name})
         node.start()
-        async with httpx.AsyncClient(base_url=node.url.removesuffix("/graphql"), timeout=60) as http:
+        async with httpx.AsyncClient(base_url=node.url.removesuffix("/graphql"), timeout=MAX_SECONDS) as http:
             # The node has added a key for its administrator, so the list of keys differs.
             questions = answers["tenant"] + [question for question in answers["keys"] if "key" in question]
             questions += [answers["webhook"]] if "webhook" in answers else []
@@ -121,4 +121,4 @@ def start_node(data, endpoint, archive):
     settings = f"cluster.etcd={endpoint}", f"cluster.name={KEYS.name}", f"cluster.archive={archive}"
     command = [*forked_program(), "serve", "--data", str(data), "--port", "0"]
     command += [word for setting in settings for word in ("--set", setting)]
-    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
+    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=MAX_SECONDS, check=False)

@@ -12,7 +12,7 @@ from server.cli.typedefs import generate_schema
 from server.graphql.schema_compatibility import find_breaks
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.rest_clients import create_key
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.releases.release_files import RELEASES_WITH_TYPES, read_json, unpack
 from tests.releases.sample_chats import say
 from tests.releases.sample_shop import RETURNS, TENANTS, USERS, read_state, set_price
@@ -38,7 +38,7 @@ def test_typed_api_has_what_was_released(release):
 
 def test_released_typed_client_runs(release, db):
     command = [sys.executable, "-B", release / "typed_program.py", db.url, create_key(db, USERS[0], "USER")]
-    program = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    program = subprocess.run(command, capture_output=True, text=True, timeout=MAX_SECONDS, check=False)
     assert program.stdout == "done\n", program.stderr
 
 
