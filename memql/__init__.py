@@ -13,7 +13,7 @@ compiler from text to plan. They do no I/O and read no clock.
 
 from typing import TYPE_CHECKING
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 
 if TYPE_CHECKING:
     from memql.catalog.catalog import Catalog
