@@ -30,6 +30,8 @@ Value: TypeAlias = "bool | int | float | str | TemporalValue | list[Value] | dic
 """A value that a property or parameter can have."""
 
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+EARLIEST = (datetime.min.replace(tzinfo=UTC) - EPOCH) // timedelta(microseconds=1)
+"""The first time that can be written, in microseconds."""
 FOREVER = 2**62
 """The end of a period that has no end, in microseconds: later than every time."""
 

@@ -168,10 +168,14 @@ class SearchSession:
 
     @cached_property
     def _years(self) -> range:
-        """The years of all items that the principal may access."""
+        """The years of all items that the principal may access. Without items it is empty, and the tense decides."""
         scope = self._view.scope
         moments = scope.columns.column("valid_from")[scope.rows][scope.accessible_mask[scope.rows]]
-        first, last = (_year_of(int(moments.min())), _year_of(int(moments.max()))) if len(moments) else (0, 0)
+        if not len(moments):
+            return range(0)
+
+        first = _year_of(int(moments.min()))
+        last = _year_of(int(moments.max()))
         return range(max(first, last - _MAX_YEARS), last + 1)
 
 

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime, timedelta, tzinfo
+from datetime import MAXYEAR, MINYEAR, UTC, datetime, timedelta, tzinfo
 
 from engine.text.english.grammar import CLAUSE_START
 from engine.text.english.times import (
@@ -76,7 +76,10 @@ class PhraseResolver:
         if is_ahead and _level(first) < _DAY_LEVEL:  # "For Friday, 9 January" is also for 9 January.
             by_level[0] = replace(by_level[0], preposition=first.preposition)
         is_yearly = by_level[0].kind in _YEARLY and "year" not in by_level[0].groups
-        containers = [year_period(year) for year in self.years] if self.years and is_yearly else [None]
+        containers: Sequence[Period | None] = [None]
+        if self.years and is_yearly:
+            # The last year of the calendar has no end that a `datetime` can hold.
+            containers = [year_period(year) for year in self.years if MINYEAR <= year < MAXYEAR]
         periods = [self._resolve_within(by_level, container) for container in containers]
         return [period for period in periods if period]
 

@@ -12,7 +12,7 @@ from engine.memory.context.state_lines import StateLine, format_days
 from engine.model.state import ItemState
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import FINISHED_STATUSES
-from memql.types.values import FOREVER, iso, micros
+from memql.types.values import EARLIEST, FOREVER, iso, micros
 
 _MAX_QUOTED_CHARACTERS = 160
 _STALE_DAYS = 7
@@ -64,7 +64,7 @@ class WorkLists:
 
     def list_appointments(self) -> WorkList:
         """Those of today count too, whatever their hour."""
-        first = self._own.now - DAY
+        first = max(self._own.now - DAY, EARLIEST)
         items = [item for item in self._items if item.properties.get("category") == "appointment"]
         coming = [item for item in items if _read_due(item) >= first or "recurrence" in item.properties]
         is_coming = f"w.due_at IS NULL OR w.due_at >= datetime('{iso(first)}') OR w.recurrence IS NOT NULL"

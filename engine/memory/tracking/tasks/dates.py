@@ -36,7 +36,10 @@ def find_due(text: str, said_at: datetime, sentence: str = "") -> Due:
     text = english.SPELLED_DAY.sub(lambda day: f"{english.ORDINALS.index(day[0]) + 1}th".ljust(len(day[0])), text)
     if (match := english.DELAY.search(text)) and (delay := _read_delay(match["ahead"] or match["behind"])):
         return Due(spans=(match.span(),), delay=delay)
-    return _find_moment(text, said_at, sentence or text)
+    try:
+        return _find_moment(text, said_at, sentence or text)
+    except OverflowError:
+        return Due()  # Its day is outside the calendar.
 
 
 def _read_delay(words: str) -> timedelta:

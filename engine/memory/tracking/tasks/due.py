@@ -37,7 +37,13 @@ class Due:
 
     def resolve(self, said_at: datetime, former: datetime | None = None) -> datetime | None:
         """Return the moment in the speaker's zone. What wasn't named is taken from the `former` one, if something is
-        moved. Otherwise an hour without a day is the next one."""
+        moved. Otherwise an hour without a day is the next one. A moment outside the calendar counts as not named."""
+        try:
+            return self._resolve(said_at, former)
+        except OverflowError:
+            return former
+
+    def _resolve(self, said_at: datetime, former: datetime | None) -> datetime | None:
         if self.delay:
             return (said_at.astimezone(UTC) + self.delay).astimezone(said_at.tzinfo)
         if not self:
