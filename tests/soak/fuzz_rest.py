@@ -1,7 +1,8 @@
 """Send requests that Schemathesis generates from both OpenAPI descriptions, valid and invalid ones. No response may be
 an internal error, or differ from its description.
 
-    python -m tests.soak.fuzz_rest --examples 500
+    python -m tests.soak.fuzz_rest --examples 500    # for a user who has memories
+    python -m tests.soak.fuzz_rest --minutes 20      # in the states with which an application begins
 
 This module is also the hooks of Schemathesis.
 """
@@ -12,15 +13,22 @@ import os
 import subprocess
 import sys
 import tempfile
+from functools import partial
 from pathlib import Path
 
 import httpx
 import schemathesis
 
+from server.http.rest.mem0.memories import format_id
 from server.http.rest.paths import DESCRIPTION, MEM0_DESCRIPTION
+from tests.harness.little_data.reads import STATEMENTS
+from tests.harness.little_data.rest_reads import list_read_routes
+from tests.harness.little_data.states import USER, LittleTenant, State
+from tests.harness.little_data.texts import choose_text
 from tests.harness.repository import ROOT
 from tests.harness.servers.serve_command import run_server
 from tests.harness.ssl_contexts import share_default_context
+from tests.soak.fuzz_states import CALLERS, IDS, Round, count_outcome, next_headers, run_rounds
 
 share_default_context(httpx)  # Schemathesis imports this module in a process of its own, where no conftest.py has.
 
@@ -28,6 +36,8 @@ DESCRIPTIONS = (DESCRIPTION, MEM0_DESCRIPTION)
 CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"
 CASE_NUMBERS, ADDITIVES = itertools.count(), itertools.count(100)
 RANDOM_KEY_EVERY, VALID_BODY_EVERY = 20, 4
+UNCHANGED_EVERY = 7
+"""It has no divisor in common with the numbers of callers and kinds of text, which also take turns."""
 KEPT_FIELDS = {
     "messages",
     "question",
@@ -68,11 +78,49 @@ def create_valid_fields(path: str) -> dict[str, object]:
     }[path.removeprefix("/api/")]  # fmt: skip
 
 
+def adapt_to_round(case, number: int) -> None:
+    """Give a case the key of a caller, and most cases the user, an ID of the tenant and a sentence of the corpus. Half
+    of those keep their random options."""
+    case.headers = next_headers()
+    if number % UNCHANGED_EVERY == 0:
+        return
+
+    if "memory_id" in (case.path_parameters or {}):
+        case.path_parameters["memory_id"] = format_id(IDS[number % len(IDS)], USER)
+        return
+
+    is_ours = case.path.startswith("/api/")
+    fields = case.body if isinstance(case.body, dict) else case.query
+    if not isinstance(fields, dict) or "ping" in case.path or "batch" in case.path:
+        return
+
+    text = choose_text(number, "")
+    values = {"question": text, "text": text, "messages": text, "query": text, "id": IDS[number % len(IDS)]}
+    if case.path == "/api/query":
+        values["query"] = STATEMENTS[number // UNCHANGED_EVERY % len(STATEMENTS)]
+        fields["parameters"] = {"text": text}
+    if number // len(CALLERS) % 2:
+        for name in fields.keys() - {*values, "parameters", "ids", "key", "given_items"}:
+            del fields[name]
+
+    fields.update({name: value for name, value in values.items() if name in fields})
+    fields["user" if is_ours else "user_id"] = USER
+
+
+@schemathesis.hook
+def after_call(context, case, response) -> None:
+    count_outcome(str(response.status_code))
+
+
 @schemathesis.hook
 def before_call(context, case, kwargs) -> None:
     """Send few cases with their random key, and give half of them a user who has memories, and few options. Otherwise
     most are refused before they reach a handler."""
     number = next(CASE_NUMBERS)
+    if CALLERS:
+        adapt_to_round(case, number)
+        return
+
     if number % RANDOM_KEY_EVERY != 1:
         case.headers = {}
     if number % 2:
@@ -107,11 +155,34 @@ def fuzz(folder: Path, description: str, examples: int, seed: int = 1) -> tuple[
     return process, (folder / "serve.log").read_text()
 
 
+def _list_arguments(description: str, tenant: LittleTenant, folder: Path, *, writes: bool) -> list[str]:
+    names = [] if writes else [f"{route.method} {route.path}" for route in list_read_routes()]
+    selection = [f"--include-name={name}" for name in names if ("/api/" in name) == (description == DESCRIPTION)]
+    return [tenant.url + description, "--checks", CHECKS, "--mode", "all", *selection]
+
+
+def list_rounds() -> list[Round]:
+    """Return the reads of both descriptions in each state, and then all their routes, beginning with one record."""
+    rounds = []
+    for description in DESCRIPTIONS:
+        rounds += [Round(description, state, partial(_list_arguments, description, writes=False)) for state in State]
+        with_writes = partial(_list_arguments, description, writes=True)
+        rounds.append(Round(f"{description} with writes", State.ONLY_RECORD, with_writes, writes=True))
+    return rounds
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--examples", type=int, default=200, help="for each operation")
+    parser.add_argument("--minutes", type=float, help="for all states together")
     parser.add_argument("--seed", type=int, default=1)
-    arguments, status = parser.parse_args(), 0
+    arguments = parser.parse_args()
+
+    if arguments.minutes:
+        has_passed = run_rounds(list_rounds(), "tests.soak.fuzz_rest", arguments.minutes, arguments.seed)
+        sys.exit(0 if has_passed else 1)
+
+    status = 0
     for description in DESCRIPTIONS:
         with tempfile.TemporaryDirectory() as folder:
             process, log = fuzz(Path(folder), description, arguments.examples, arguments.seed)
