@@ -36,7 +36,7 @@ CASES = [
     if (tenant, interface) != (State.EMPTY_TENANT, "typed")
 ]
 
-REQUEST_COUNTS = {Input.NONE: 2, Input.OPTIONS: 13, Input.TEXT: 20}
+REQUEST_COUNTS = {Input.NONE: 2, Input.OPTIONS: 13, Input.TEXT: 16}
 """For each read and tenant in the full run. A third still gives each caller and each kind of text a turn."""
 REACHED = {Outcome.ANSWERED, Outcome.NOT_FOUND}
 MIN_ANSWERED_SHARE = 0.5

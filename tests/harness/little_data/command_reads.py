@@ -108,7 +108,9 @@ def _run(name: str, draw: Draw) -> Reply:
 
     has_crashed = result.exception is not None and not isinstance(result.exception, SystemExit)
     text = result.output + (repr(result.exception) if has_crashed else "")
-    return Reply(words, text, result.exit_code == ExitCode.OK, has_crashed)
+    # The exit code of `doctor` tells of the machine, such as its free space.
+    is_answer = result.exit_code == ExitCode.OK or name == "doctor"
+    return Reply(words, text, is_answer, has_crashed)
 
 
 def _name_tenant(name: str, draw: Draw) -> list[str]:
