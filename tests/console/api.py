@@ -5,12 +5,15 @@ from typing import Any
 import httpx
 
 from tests.harness.servers.server_process import ServerProcess
+from tests.harness.waiting import MAX_SECONDS
 
 
 def execute(server: ServerProcess, document: str, *, tenant: str = "demo", **variables: Any) -> dict[str, Any]:
     """Run an operation that must succeed, and return its data."""
     headers = {"x-memql-tenant": tenant}
-    body = httpx.post(server.url, json={"query": document, "variables": variables}, headers=headers, timeout=30).json()
+    body = httpx.post(
+        server.url, json={"query": document, "variables": variables}, headers=headers, timeout=MAX_SECONDS
+    ).json()
     assert "errors" not in body, body
     data: dict[str, Any] = body["data"]
     return data

@@ -14,6 +14,7 @@ from tests.harness.rule_extractor import commands_use_rules
 from tests.harness.servers.forked_process import shared_fork_server
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.shared_data import copy_shared_data
+from tests.harness.waiting import MAX_SECONDS
 
 __all__ = ["commands_use_rules"]
 
@@ -33,7 +34,7 @@ DISABLED_FEATURES = (
 
 EXAMPLES = ROOT / "examples" / "cliff-lift"
 
-TIMEOUT_MS = 30_000
+TIMEOUT_MS = MAX_SECONDS * 1_000
 """Longest time for an expectation, as for an action by default. Shared machines can be slow, and a page that has lost
 its server tries to connect every ten seconds."""
 
@@ -43,7 +44,7 @@ def example_server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerP
     """A server with the example data in the tenant `demo`. Tests that write use items of their own. The names of
     their tenants sort after `demo`, since an address without a tenant opens the first one with data."""
     # Only what a test does may end a query.
-    limits = {"limits.read_ms": 60_000, "requests.deadline_ms": 60_000, "limits.query_steps": 2**60}
+    limits = {"limits.query_steps": 2**60}
     server = ServerProcess(copy_shared_data(tmp_path_factory, "console", _import_examples), **limits)
     server.start()
     try:

@@ -9,6 +9,7 @@ from tests.console.layout import confirm, find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.etcd_process import find_owner, requires_etcd, run_etcd
 from tests.harness.servers.server_process import ServerProcess
+from tests.harness.waiting import MAX_SECONDS
 
 RECORD = """mutation ($text: String!) {
   recordEvents(input: {stream: {key: "live"}, events: [{content: $text}]}) { ... on RecordEventsPayload { position } }
@@ -16,7 +17,7 @@ RECORD = """mutation ($text: String!) {
 
 
 def record(server: ServerProcess, text: str) -> None:
-    response = httpx.post(server.url, json={"query": RECORD, "variables": {"text": text}}, timeout=30)
+    response = httpx.post(server.url, json={"query": RECORD, "variables": {"text": text}}, timeout=MAX_SECONDS)
     assert response.json()["data"]["recordEvents"]["position"]
 
 

@@ -12,7 +12,7 @@ from engine.tenant.partitions.copy_check import find_differing_copies
 from engine.tenant.partitions.journals import read_partition_map
 from memql.catalog.partitions import PartitionMap
 from tests.harness.clients import backup_commands
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 CREATE = """mutation ($input: CreateTenantInput!) {
     createTenant(input: $input) { ... on CreateTenantPayload { created } ... on Error { problems { code } } }
@@ -34,7 +34,7 @@ def open_tenant(server, partitions=4, **fields):
     name = f"test-{uuid.uuid4().hex}"
     result = server.graphql(CREATE, {"input": {"name": name, "partitions": partitions, **fields}})
     assert result["createTenant"] == {"created": True}
-    with memql.open(server.path, tenant=name) as database:
+    with memql.open(server.path, tenant=name, timeout=MAX_SECONDS) as database:
         database.tenant_name = name
         yield database
     assert server.graphql(_DELETE, {"name": name})["deleteTenant"]["__typename"] == "DeleteTenantPayload"
@@ -47,7 +47,7 @@ def post(db, query, variables=None, *, partition=None, key=None, headers=None):
     headers |= {} if partition is None else {"x-memql-partition": str(partition)}
     body = {"query": query, "variables": variables or {}}
     url = db.url.removesuffix("/graphql")
-    return httpx.post(f"{url}/graphql", json=body, headers=headers, timeout=60, trust_env=False).json()
+    return httpx.post(f"{url}/graphql", json=body, headers=headers, timeout=MAX_SECONDS, trust_env=False).json()
 
 
 def read(db, query, variables=None, **options):

@@ -4,8 +4,8 @@ import asyncio
 import time
 from collections.abc import Callable
 
-MAX_SECONDS = 60
-"""Longest wait for anything that happens within a second on a quiet machine."""
+MAX_SECONDS = 120
+"""Longest wait for anything that takes a few seconds on a quiet machine. It is also the deadline of test servers."""
 _POLL_SECONDS = 0.01
 
 

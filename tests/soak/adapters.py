@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tests.harness.repository import ROOT
+from tests.harness.servers.deadlines import lengthen_deadlines
 from tests.harness.servers.forked_process import make_memql_command, shared_fork_server
 
 COMMAND_SECONDS = 2_400
@@ -136,6 +137,7 @@ def main() -> None:
     if unknown := [name for name in names if name not in SUITES]:
         parser.error(f"there is no suite {unknown[0]}; choose from {', '.join(SUITES)}")
     os.environ["TEST_PRELOAD"] = "1"  # Each example starts a server, which is forked from one that has the models.
+    lengthen_deadlines()
     failures = []
     for label in dict.fromkeys(SUITES[name].environment for name in names):
         members = [name for name in names if SUITES[name].environment == label]

@@ -23,6 +23,7 @@ from server.importers.recorder import LineRecorder, wait_for_memories
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 from tests.harness.shared_data import copy_shared_data
+from tests.harness.waiting import MAX_SECONDS
 
 PARSER = create_parser(Settings(fact_extractor="auto"))
 """As by default; None if its model is not installed. All tests share it, so that the model is loaded once."""
@@ -70,4 +71,4 @@ def _record_demo_data(data: Path) -> None:
     tenant = Tenant.open(TENANT, data / "tenants" / TENANT, Environment(SystemClock(), Limits()))
     assert isinstance(tenant, Tenant)
     with closing(tenant):
-        assert tenant.wait_for_stores(60)
+        assert tenant.wait_for_stores(MAX_SECONDS)

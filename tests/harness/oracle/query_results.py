@@ -20,6 +20,7 @@ from engine.model.commands import Principal
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.oracle.comparison import compile_question, run_on_engine
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.queries import QuestionGenerator
 from tests.harness.worlds.tenants import PRINCIPALS, open_tenant
 
@@ -60,7 +61,7 @@ def always_use_graph() -> Iterator[None]:
 def main() -> None:
     directory, seed, engine = sys.argv[1:]
     with always_use_graph(), open_tenant(Path(directory), cast(GraphEngine, engine)) as tenant:
-        assert tenant.wait_for_stores(60), tenant.statuses()
+        assert tenant.wait_for_stores(MAX_SECONDS), tenant.statuses()
         print("ANSWERS " + json.dumps(run_questions(tenant, int(seed))))  # noqa: T201
 
 

@@ -20,6 +20,7 @@ from server.graphql.schema import make_schema
 from server.http.app import make_app
 from tests.harness.minilm_model import MODEL, needs_model
 from tests.harness.parser_model import load_parser, needs_parser
+from tests.harness.waiting import MAX_SECONDS
 
 NEEDS_MODELS = [needs_model, needs_parser]
 
@@ -57,7 +58,7 @@ class ClockedServer:
         thread.start()
         self._stack.callback(thread.join)
         self._stack.callback(setattr, server, "should_exit", True)
-        self.db = self._stack.enter_context(memql.connect(url))
+        self.db = self._stack.enter_context(memql.connect(url, timeout=MAX_SECONDS))
         return self
 
     def __exit__(self, *_):

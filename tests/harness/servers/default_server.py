@@ -6,12 +6,11 @@ from functools import cache
 import pytest
 
 import memql
-from memql.client.pytest_plugin import memql_db
 from tests.harness.minilm_model import needs_model
 from tests.harness.parser_model import needs_parser
+from tests.harness.partitions import open_tenant
 from tests.harness.servers.opened_directory import forked_program
-
-__all__ = ["memql_db", "memql_server", "open_with_defaults"]
+from tests.harness.waiting import MAX_SECONDS
 
 
 def open_with_defaults(path=None, settings=None, **options):
@@ -20,7 +19,7 @@ def open_with_defaults(path=None, settings=None, **options):
         if marker.args[0]:
             pytest.skip(marker.kwargs["reason"])
     settings = {"fact_extractor": "auto", **(settings or {})}
-    return memql.open(path, settings=settings, program=forked_program(), **options)
+    return memql.open(path, settings=settings, program=forked_program(), **{"timeout": MAX_SECONDS, **options})
 
 
 @cache
@@ -34,3 +33,10 @@ def _open_shared_server():
 @pytest.fixture(scope="session")
 def memql_server():
     return _open_shared_server()
+
+
+@pytest.fixture
+def memql_db(memql_server):
+    """A tenant for one test. Unlike the fixture that applications get, its client waits as long as the server."""
+    with open_tenant(memql_server, None) as database:
+        yield database

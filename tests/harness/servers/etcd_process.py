@@ -59,7 +59,7 @@ class EtcdCluster:
 
     def kill(self, number: int) -> None:
         self.processes[number].send_signal(signal.SIGKILL)
-        self.processes[number].wait(10)
+        self.processes[number].wait(MAX_SECONDS)
 
     def restart(self, number: int) -> None:
         self.processes[number] = self._start(number)

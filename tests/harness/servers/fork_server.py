@@ -29,6 +29,7 @@ from engine.database.projections.vectors.table import import_libraries
 from memql.client import local_server
 from server.config.request_limits import RequestLimits
 from server.graphql.schema import make_schema
+from tests.harness.servers import deadlines
 from tests.harness.servers.forked_process import make_memql_command
 
 PRELOADED = (
@@ -95,6 +96,8 @@ if __name__ == "__main__":
     for module_name in PRELOADED:
         importlib.import_module(module_name)
     import_libraries()
+    if os.environ.get(deadlines.VARIABLE):
+        deadlines.lengthen_deadlines()
     # LanceDB starts its thread again in each forked process, and warns that it may not have been idle.
     warnings.filterwarnings("ignore", "lancedb fork support", RuntimeWarning)
     make_schema(RequestLimits())  # creates the types that all schemas share

@@ -10,6 +10,7 @@ import httpx
 from websockets.exceptions import WebSocketException
 
 from tests.harness.servers.server_process import connect_websocket
+from tests.harness.waiting import MAX_SECONDS
 
 CONNECTION_ERRORS = (OSError, httpx.HTTPError, WebSocketException, TimeoutError, EOFError)
 
@@ -43,7 +44,7 @@ class ResumingSubscriber:
                 async with connect_websocket(self._choose_url(), {"tenant": self._tenant}) as socket:
                     await socket.subscribe(self._query, after=self.cursor)
                     while True:
-                        async with asyncio.timeout(30):
+                        async with asyncio.timeout(MAX_SECONDS):
                             message = json.loads(await socket.connection.recv())
                         if message["type"] == "complete":
                             break
@@ -55,7 +56,7 @@ class ResumingSubscriber:
         headers = {"accept": "text/event-stream", "x-memql-tenant": self._tenant}
         while True:
             with suppress(*CONNECTION_ERRORS):
-                async with httpx.AsyncClient(timeout=30) as http:
+                async with httpx.AsyncClient(timeout=MAX_SECONDS) as http:
                     body = {"query": self._query, "variables": {"after": self.cursor}}
                     async with http.stream("POST", self._choose_url(), json=body, headers=headers) as response:
                         async for line in response.aiter_lines():

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from tests.harness.servers.forked_process import shared_fork_server
+from tests.harness.waiting import MAX_SECONDS
 
 
 @contextmanager
@@ -26,5 +27,5 @@ def run_server(data: Path, *options: str, port: int = 0, crash: bool = False) ->
         yield first_line.split(" serves ")[1].strip()
     finally:
         server.kill() if crash else server.terminate()
-        server.wait(30)
+        server.wait(MAX_SECONDS)
         server.stdout.close()

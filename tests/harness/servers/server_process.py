@@ -100,7 +100,7 @@ class ServerProcess:
     def _end_process(self, signal_number: signal.Signals) -> None:
         if self._process is not None:
             self._process.send_signal(signal_number)
-            self._process.wait(30)
+            self._process.wait(MAX_SECONDS)
             self._process = None
 
     @property

@@ -19,11 +19,11 @@ import httpx
 
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
+from tests.harness.waiting import MAX_SECONDS
 
 PRIVATE_TENANT, PUBLIC_TENANT = "with", "without"
 ROLES = ("reader", "member", "curator")
 PRIVATE_PREFIX = "private"
-TIMEOUT_SECONDS = 60
 
 _ID = re.compile(r"\b([a-z]{2,12})_[0-9A-HJKMNP-TV-Z]{26}\b")
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z")
@@ -267,7 +267,7 @@ class TenantClient:
 
         def wait() -> bool:
             with self.tenants.use(self.tenant) as tenant:
-                return isinstance(tenant, Tenant) and tenant.wait_for_stores(TIMEOUT_SECONDS)
+                return isinstance(tenant, Tenant) and tenant.wait_for_stores(MAX_SECONDS)
 
         assert await asyncio.to_thread(wait)
 

@@ -21,6 +21,7 @@ from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.parsing.parser import Parser
 from engine.text.rule_extractor import RuleFactExtractor
 from memql.errors import Refusal
+from tests.harness.servers.deadlines import LONG_DEADLINES
 
 ADA, BO, CLERK = Principal("usr_ada"), Principal("usr_bo"), Principal("agt_clerk", owners=frozenset({"usr_ada"}))
 ADMIN = Principal("root", admin=True)
@@ -31,7 +32,7 @@ class World:
     """A tenant that consolidates events, with functions that write to it and read the results."""
 
     def __init__(self, directory: Path, embedder: Embedder | None, parser: Parser | None = None, **limits: Any) -> None:
-        settings = {"consolidation_gather_ms": 0, "text_commit_ms": 0, "graph_gather_ms": 0, "wait_ms": 20_000}
+        settings = {"consolidation_gather_ms": 0, "text_commit_ms": 0, "graph_gather_ms": 0, **LONG_DEADLINES["limits"]}
         settings |= {"model_gather_ms": 0, **limits}
         self.directory, self.embedder, self.limits = directory, embedder, Limits(small_tenant_items=0, **settings)
         self.parser = parser

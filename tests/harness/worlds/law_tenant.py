@@ -26,6 +26,7 @@ from memql.errors import Refusal
 from tests.harness.example_counts import count_examples
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.store_searches import search_text, search_vector
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import WORDS, CommandGenerator, Step
 
 GRAPH_ENGINE: GraphEngine = "ladybug" if os.environ.get("MEMQL_TEST_GRAPH") == "ladybug" else "kuzu"
@@ -61,7 +62,7 @@ def write_step(tenant: Tenant, world: CommandGenerator, step: Step, key: str | N
 
 def read_stores(tenant: Tenant) -> dict[str, Any]:
     """Return the content of the stores, the in-memory columns and the catalog."""
-    assert tenant.wait_for_stores(60), tenant.statuses()
+    assert tenant.wait_for_stores(MAX_SECONDS), tenant.statuses()
     columns = {
         name: tenant.columns.column(name).tolist()
         for name in ("root", "born", "died", "owner", "valid_to", "author", "stream")

@@ -22,6 +22,7 @@ from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.waiting import MAX_SECONDS
 
 ADA, EVE = Principal("usr_ada"), Principal("usr_eve")
 WORDS = "tea coffee river stone paper lamp winter garden milk cup sugar bread salt ship sail wind north harbour".split()
@@ -44,7 +45,7 @@ class SearchWorld:
         self.entities: list[str] = []
         self._dense_ids: dict[str, int] = {}
         self._write_items(random.Random(5), hidden_items, memories)
-        assert self.tenant.wait_for_stores(60)
+        assert self.tenant.wait_for_stores(MAX_SECONDS)
 
     def _write_items(self, rng: random.Random, hidden_items: bool, memories: int) -> None:
         self.write(DeclareLabel(label="Pinned"))
@@ -88,7 +89,7 @@ class SearchWorld:
         return result.rows
 
     def run_query(self, query: str, **params: Any) -> QueryResult | Refusal:
-        assert self.tenant.wait_for_stores(20)
+        assert self.tenant.wait_for_stores(MAX_SECONDS)
         return run(self.tenant, query, params, ADA)
 
     def dense(self, id_: str) -> int:

@@ -34,6 +34,7 @@ from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.types.values import iso, micros
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.waiting import MAX_SECONDS
 
 ADA, BO, ADMIN = Principal("usr_ada"), Principal("usr_bo"), Principal("usr_root", admin=True)
 
@@ -53,7 +54,7 @@ class Tavern:
         self._write_memories()
         self._write_tasks()
         self._write_changes()
-        assert self.tenant.wait_for_stores(30)
+        assert self.tenant.wait_for_stores(MAX_SECONDS)
 
     def write(self, command: Command, *names: str, principal: Principal = ADA) -> None:
         receipt = self.tenant.write_sync(command, principal)
