@@ -15,19 +15,13 @@ import httpx
 import pytest
 import structlog
 import typer.testing
-from hypothesis import HealthCheck, settings
 
 from server.codegen.graphql_clients import operations
-from tests.harness.example_counts import FULL_EXAMPLES, QUICK_EXAMPLES
+from tests.harness import example_counts
 from tests.harness.quick_tier import is_quick, may_have_quick_tests
+from tests.harness.servers.deadlines import lengthen_deadlines
 from tests.harness.servers.forked_process import shared_fork_server
 from tests.harness.ssl_contexts import share_default_context
-
-# How long an example takes says nothing on a busy machine.
-settings.register_profile(
-    "full", max_examples=FULL_EXAMPLES, deadline=None, suppress_health_check=[HealthCheck.too_slow]
-)
-settings.register_profile("quick", settings.get_profile("full"), max_examples=QUICK_EXAMPLES)
 
 # pytest-xdist sets a width for its workers, by which `memql` would wrap its tables.
 os.environ.pop("COLUMNS", None)
@@ -42,6 +36,7 @@ typer.testing._get_command = cache(typer.testing._get_command)
 operations.parse_schema = lru_cache(maxsize=4)(operations.parse_schema)
 
 share_default_context(httpx)
+lengthen_deadlines()
 
 
 MEMORY = "/dev/shm"
@@ -66,10 +61,23 @@ SLOW_FOLDERS = ("tests/console/", "tests/system/")
 LONGEST_FIRST = ("tests/system/", "tests/cluster/", "tests/console/", "tests/laws/", "tests/server/")
 
 
+@pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
-    """Give properties fewer examples if only the quick tier runs."""
-    has_few_examples = _select_tiers(config) == {False} and not config.getoption("--all-examples")
-    settings.load_profile("quick" if has_few_examples else "full")
+    """Choose the number of random examples and their seeds, before Hypothesis reads its options."""
+    is_full = config.getoption("--full")
+    if is_full or config.getoption("--all-examples"):
+        percent = example_counts.FULL_PERCENT
+    elif _select_tiers(config) == {False}:
+        percent = example_counts.QUICK_PERCENT
+    else:
+        percent = example_counts.ORDINARY_PERCENT
+
+    example_counts.configure_examples(percent, has_new_seeds=is_full)
+    config.option.hypothesis_seed = example_counts.read_first_seed() or config.option.hypothesis_seed
+
+
+def pytest_report_header() -> str:
+    return example_counts.describe_examples()
 
 
 def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
@@ -95,6 +103,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         programs = list(item.iter_markers("needs_program"))
         if programs or item.nodeid.startswith(SLOW_FOLDERS):
             item.add_marker(pytest.mark.slow)
+        if item.get_closest_marker("installation") and not (config.getoption("--full") or _has_paths(config)):
+            item.add_marker(pytest.mark.skip(reason="this installation is left to --full"))
         for name, how_to_install in (marker.args for marker in programs):
             if shutil.which(name) is None:
                 item.add_marker(pytest.mark.skip(reason=f"{name} is not installed: {how_to_install}"))
@@ -115,8 +125,15 @@ def _select_tiers(config: pytest.Config) -> set[bool]:
     """Return the tiers that run; true is the slow one. Whoever names files or folders gets all of their tests."""
     if config.getoption("--slow"):
         return {True}
-    has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
-    return {False, True} if config.getoption("--all") or has_paths else {False}
+    return {False, True} if _is_long_run(config) or _has_paths(config) else {False}
+
+
+def _has_paths(config: pytest.Config) -> bool:
+    return config.args_source is pytest.Config.ArgsSource.ARGS
+
+
+def _is_long_run(config: pytest.Config) -> bool:
+    return any(map(config.getoption, ("--slow", "--all", "--full")))
 
 
 def _rank_by_folder(item: pytest.Item) -> list[bool]:
@@ -128,7 +145,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     if any("tests/unit/" not in item.nodeid for item in session.items) and not session.config.option.collectonly:
         from engine.database.projections.vectors.table import import_libraries
 
-        if session.config.getoption("--slow") or session.config.getoption("--all"):
+        if _is_long_run(session.config):
             share_default_context(importlib.import_module("httpx2"))
             _preload_models()
         import_libraries()
@@ -145,7 +162,8 @@ def _preload_models() -> None:
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--all", action="store_true", help="run all tests, not only the quick tier")
     parser.addoption("--slow", action="store_true", help="run only the tests outside the quick tier")
-    parser.addoption("--all-examples", action="store_true", help="give the quick tier's properties all their examples")
+    parser.addoption("--full", action="store_true", help="run all tests with all random examples, from new seeds")
+    parser.addoption("--all-examples", action="store_true", help="try all random examples, from the fixed seeds")
     parser.addoption("--reverse", action="store_true", help="run the tests backwards, to find those that need others")
     parser.addoption(
         "--rewrite", action="store_true", help="write the current results into the cases and manuals, for review"
@@ -162,4 +180,12 @@ def restore_logging() -> Iterator[None]:
     root.handlers[:] = handlers
     root.setLevel(level)
     logging.captureWarnings(False)
+    _reset_structlog()
+
+
+def _reset_structlog() -> None:
+    """Restore the defaults, but with plain tracebacks: drawing one with its source and variables takes seconds."""
     structlog.reset_defaults()
+    *processors, _ = structlog.get_config()["processors"]
+    renderer = structlog.dev.ConsoleRenderer(colors=False, exception_formatter=structlog.dev.plain_traceback)
+    structlog.configure(processors=[*processors, renderer])

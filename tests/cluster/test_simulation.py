@@ -8,6 +8,7 @@ import pytest
 from tests.cluster.simulator.checked_etcd import Violation
 from tests.cluster.simulator.controls import CONTROLS
 from tests.cluster.simulator.simulation import simulate
+from tests.harness.example_counts import list_seeds
 
 SEEDS = 200
 """Each control below breaks a promise within these seeds. A seed takes a third of a second."""
@@ -33,12 +34,11 @@ EXPECTED_VIOLATIONS = {
 """For each control, a seed to try first, and the violation that its rule prevents."""
 
 
-@pytest.mark.parametrize("first", range(1, SEEDS, 100))
+@pytest.mark.parametrize("seed", list_seeds(SEEDS))
 @pytest.mark.slow
-def test_simulated_cluster_keeps_its_promises(first: int) -> None:
+def test_simulated_cluster_keeps_its_promises(seed: int) -> None:
     """No acknowledged write is lost, none is applied twice, and no read is older than an acknowledged write."""
-    for seed in range(first, first + 100):
-        simulate(seed)
+    simulate(seed)
 
 
 def test_seed_determines_the_simulation() -> None:

@@ -21,6 +21,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.model.commands import CreateGrant, EraseItem, Principal, Remember, Undo
 from engine.runtime.refusals import unwrap
 from memql.errors import Refusal
+from tests.harness.example_counts import list_seeds
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO, CLERK, World
 
 PRINCIPALS = (ADA, ADA, BO, CLERK, ADMIN, Principal("usr_cy", is_end_user=True))
@@ -146,7 +147,7 @@ def open_tenant(directory):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", list_seeds(4))
 def test_bulk_writes_equal_single_ones(tmp_path, monkeypatch, seed):
     rng = random.Random(seed)
     outcomes = Counter()

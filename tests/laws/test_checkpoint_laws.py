@@ -22,7 +22,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.model.commands import EraseItem, Principal, Remember
 from engine.runtime.clock import SystemClock
 from tests.harness.repository import ROOT
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, CommandGenerator
 from tests.harness.worlds.law_tenant import (
     check_opening,
@@ -35,7 +35,7 @@ from tests.harness.worlds.law_tenant import (
 
 
 def read_answers(tenant):
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     options = ReadOptions(stores=("vectors", "texts"))
     answers = [tenant.read_sync(read_everything, principal, options) for principal in (ADMIN, *PEOPLE)]
     for answer in answers:  # Recent relations come last.

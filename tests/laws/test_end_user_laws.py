@@ -4,16 +4,15 @@ They know every id and key of each other and of the organization, and use the sa
 and text scores, which depend on the whole tenant (docs/reference/security.md).
 """
 
-import os
 import random
 from collections import Counter
 
 import pytest
 
 from server.auth.identity import ROLES, Role, make_principal
+from tests.harness.example_counts import list_seeds
 from tests.harness.hash_embedder import HashEmbedder
 
-SEEDS = int(os.environ.get("MEMQL_EXAMPLES", "4"))
 STEPS = 50
 NAMES = ("Lea", "Tartu", "Narva", "Kestrel", "Support")
 SENTENCES = (
@@ -121,7 +120,7 @@ async def settle(admin):
         )
 
 
-@pytest.mark.parametrize("seed", [pytest.param(seed, marks=[pytest.mark.slow] * (seed > 0)) for seed in range(SEEDS)])
+@pytest.mark.parametrize("seed", list_seeds(4))
 @pytest.mark.slow
 async def test_end_user_changes_no_read_of_another(open_server, seed):
     rng, outcomes = random.Random(seed), Counter()

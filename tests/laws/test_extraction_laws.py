@@ -12,7 +12,7 @@ import pytest
 
 import memql
 from tests.harness.clients.operations import mutate
-from tests.harness.example_counts import count_examples
+from tests.harness.example_counts import list_seeds
 from tests.harness.files import find_in_files
 from tests.harness.partitions import CREATE, USERS
 from tests.harness.scripted_claims import TYPES, read_graph, serve_claims, wait_for_nodes
@@ -164,7 +164,7 @@ def read_graphs(db):
 
 @pytest.mark.parametrize("partitions", [None, 2])
 def test_graph_follows_from_what_remains(tmp_path, monkeypatch, partitions):
-    stories = [Story(seed) for seed in range(count_examples(2 if partitions else 3))]
+    stories = [Story(seed) for seed in list_seeds(2 if partitions else 3)]
     monkeypatch.delenv("MEMQL_EXAMPLES", raising=False)  # A server would take it for a setting.
     with serve_claims() as (_, settings):
         settings |= {"embedder": "none"}

@@ -1,13 +1,12 @@
 """A sample of the queries of `python -m tests.soak.fuzz_queries`, and tests of its checks."""
 
-import os
-
 import pytest
 
 from engine.database.query.queries import QueryResult
 from memql.errors import Problem, Reason, Refusal, Span
 from memql.syntax.parser import parse_statement
 from memql.syntax.printer import print_tree
+from tests.harness.example_counts import count_examples, read_first_seed
 from tests.soak.fuzz_queries import Fuzzer, find_faults, fuzz
 
 
@@ -16,9 +15,7 @@ def test_no_query_crashes_hangs_or_raises() -> None:
     """The queries run in a separate process. Valid ones return rows, and broken ones are refused with a proper
     message."""
     faults: list[str] = []
-    outcomes = fuzz(
-        int(os.environ.get("MEMQL_QUERIES", "500")), seed=int(os.environ.get("MEMQL_SEED", "1")), on_fault=faults.append
-    )
+    outcomes = fuzz(count_examples(500), seed=read_first_seed() + 1, on_fault=faults.append)
     assert not faults, "\n".join(faults)
     assert outcomes["rows"] > outcomes.total() / 10
     assert outcomes["Q001"] > outcomes.total() / 20
@@ -27,7 +24,7 @@ def test_no_query_crashes_hangs_or_raises() -> None:
 @pytest.mark.slow
 def test_printed_random_queries_parse_to_the_same_tree() -> None:
     """This includes broken queries that still parse. Printing the tree again gives the same text."""
-    fuzzer, parsed_count = Fuzzer(3), 0
+    fuzzer, parsed_count = Fuzzer(read_first_seed() + 3), 0
     for number in range(1_500):
         tree = parse_statement(fuzzer.generate(number)[0][:4_000])
         if not isinstance(tree, Refusal):

@@ -24,8 +24,9 @@ from server.codegen.generator import generate_client
 from server.graphql.execution.selection import selects_fields_of
 from server.graphql.schema import schema_text
 from tests.harness.clients.unusual_schemas import OperationGenerator, odd_schema, random_value
+from tests.harness.example_counts import list_seeds
 
-ROUNDS, OPERATIONS_PER_ROUND = 12, 8
+OPERATIONS_PER_ROUND = 8
 
 
 def import_results(files: dict[str, str], folder: Path, name: str) -> ModuleType:
@@ -75,7 +76,7 @@ def random_response(schema: GraphQLSchema, text: str, random: Random) -> object:
 def test_client_reads_every_possible_response(schema_name: str, tmp_path: Path) -> None:
     """Serializing what the client has read returns the original response, without missing or additional fields."""
     schema = odd_schema() if schema_name == "odd" else build_schema(schema_text())
-    for seed in range(ROUNDS):
+    for seed in list_seeds(12):
         random = Random(seed)
         text = OperationGenerator(schema, random).generate(OPERATIONS_PER_ROUND)
         generated = generate_client({"drawn.graphql": text}, schema, "python")

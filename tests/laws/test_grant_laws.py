@@ -6,7 +6,6 @@ console use these fields.
 """
 
 import asyncio
-import os
 import random
 from collections import Counter
 from collections.abc import Callable
@@ -20,6 +19,7 @@ from memql.types.values import iso
 from tests.harness.clients.answers import rows
 from tests.harness.clients.field_queries import HISTORY_NAMES, QUERIES, REQUEST_LIMITS, WITH_GRAPH_STORE, shared_schema
 from tests.harness.clients.field_subscriptions import MessageRecorder, wait_until_quiet
+from tests.harness.example_counts import list_seeds
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.servers.tenant_pair import TenantClient, create_keys
@@ -30,7 +30,6 @@ from tests.server.conftest import Caller
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(300)]
 
-EXAMPLES = int(os.environ.get("MEMQL_EXAMPLES", "1"))
 ROUNDS, STEPS_PER_ROUND = 3, 20
 READER = frozenset({"alice", "team"})
 """The owners of the key `curator`."""
@@ -115,7 +114,7 @@ def read_live_texts(recorder: MessageRecorder) -> set[str]:
     return set(texts.values())
 
 
-@pytest.mark.parametrize("seed", range(EXAMPLES))
+@pytest.mark.parametrize("seed", list_seeds(1))
 async def test_no_door_shows_anything_without_a_grant(open_server: Callable[..., Any], seed: int) -> None:
     clock = ManualClock()
     options = {"requests": REQUEST_LIMITS, "schema": shared_schema(), "limits": {} if seed % 2 else WITH_GRAPH_STORE}
@@ -147,7 +146,7 @@ async def test_no_door_shows_anything_without_a_grant(open_server: Callable[...,
         assert shown & ever_readable - world.markers["alice"], "nothing was shared with the reader"
 
 
-@pytest.mark.parametrize("seed", range(2 * EXAMPLES))
+@pytest.mark.parametrize("seed", list_seeds(2))
 async def test_erased_user_leaves_no_byte(open_server: Callable[..., Any], tmp_path: Path, seed: int) -> None:
     """Also not in the answers of others, in grants, in feedback, or in what consolidation and learning have derived."""
     clock = ManualClock()

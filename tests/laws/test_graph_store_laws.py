@@ -1,7 +1,6 @@
 """The graph store and its cache return the same rows in the same order, whatever the pattern, its conditions, the
 caller and the position of the store."""
 
-import os
 import random
 from collections.abc import Iterator
 from contextlib import closing
@@ -34,13 +33,14 @@ from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.compiler import compile_query
 from memql.errors import Refusal
+from tests.harness.example_counts import list_seeds
 from tests.harness.oracle.comparison import comparable_value
 from tests.harness.other_engine import run_tests_with_ladybug
 from tests.harness.store_calls import graph_statements, with_limits
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import ADMIN, PEOPLE
 from tests.harness.worlds.tenants import ENGINE, VALUES
 
-SEEDS = range(3, 3 + int(os.environ.get("MEMQL_EXAMPLES", "2")))
 """The first has a retired item with a lasting relation to itself."""
 TEXTS = (*VALUES["string"], "tea for two", "green tea and a long text", "a\0b", "[1]", '{"a": 1}', "a\\n", " ")
 RELATION_KINDS = ("SIMILAR_TO", "ABOUT", "DERIVED_FROM", "SUPPORTS", "EXTENDS")
@@ -158,14 +158,14 @@ class RandomQuery:
         return self._rng.choice(("-[{}]->", "-[{}]->", "<-[{}]-", "-[{}]-")).format(inside) + quantifier
 
 
-@pytest.fixture(params=SEEDS)
+@pytest.fixture(params=list_seeds(2))
 def world(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[RandomTenant]:
-    limits = Limits(small_tenant_items=0, read_ms=600_000, graph_gather_ms=3_600_000, graph_delay_ms=3_600_000)
+    limits = Limits(small_tenant_items=0, graph_gather_ms=3_600_000, graph_delay_ms=3_600_000)
     tenant = Tenant.open("t", tmp_path, Environment(SystemClock(), limits, engine=ENGINE))
     assert isinstance(tenant, Tenant)
     with closing(tenant):
-        world = RandomTenant(tenant, random.Random(request.param))
-        assert tenant.wait_for_stores(60)
+        world = RandomTenant(tenant, random.Random(3 + request.param))
+        assert tenant.wait_for_stores(MAX_SECONDS)
         yield world
 
 
@@ -199,7 +199,7 @@ def test_store_and_cache_return_the_same_rows_in_the_same_order(world: RandomTen
         position = world.tenant.position
         world.rng.choice((world.add_item, world.add_relation, lambda: world.change(may_erase=False)))()
         compare_stores(world, 4)
-        assert world.tenant.wait_for_stores(60)
+        assert world.tenant.wait_for_stores(MAX_SECONDS)
         compare_stores(world, 4, position)
 
 

@@ -1,16 +1,17 @@
 """Properties of filters, orders, pages and aggregates: GraphQL always returns what the equivalent MemQL query returns.
 
-`MEMQL_EXAMPLES` is the number of random queries; a failure names the seed of its data.
+A failure names the seed of its data.
 """
 
-import os
 import random
 from itertools import pairwise
 from typing import Any
 
 import pytest
 
-EXAMPLES = int(os.environ.get("MEMQL_EXAMPLES", "60"))
+from tests.harness.example_counts import list_seeds
+
+EXAMPLES = 60
 WORDS = ("tea", "rain", "Ada", "Tea")
 RELATION_KINDS = ("MENTIONS", "SUPPORTS", "DERIVED_FROM", "DEPENDS_ON")
 COMPARISON_OPERATORS = {"eq": "=", "ne": "<>", "gt": ">", "gte": ">=", "lt": "<", "lte": "<="}
@@ -155,7 +156,7 @@ class RandomData:
         return rows
 
 
-@pytest.fixture(params=range(2))
+@pytest.fixture(params=list_seeds(2))
 async def random_data(caller: Any, request: Any) -> RandomData:
     data = RandomData(caller, request.param)
     await data.create()

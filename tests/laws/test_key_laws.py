@@ -1,6 +1,5 @@
 """Whatever happens to the items that have had an external key, it names the only one that is true now or later."""
 
-import os
 import random
 
 import pytest
@@ -11,9 +10,9 @@ from engine.model.commands import EraseItem, Remember, RetireItem, ReviseItem, U
 from engine.model.key_scopes import item_scope
 from engine.model.record_format import Receipt
 from memql.types.values import instant
+from tests.harness.example_counts import list_seeds
 from tests.harness.ledger import ME, Ledger, SteppingClock
 
-EXAMPLES = int(os.environ.get("MEMQL_EXAMPLES", "3"))
 DAY = 86_400_000_000
 
 
@@ -32,7 +31,7 @@ def create_command(rng, ids, position, now):
     return rng.choices(commands, [8, 2, 2, 4, 4, 2, 1])[0]
 
 
-@pytest.mark.parametrize("seed", range(EXAMPLES))
+@pytest.mark.parametrize("seed", list_seeds(3))
 def test_key_has_at_most_one_lasting_item_and_leads_to_it(tmp_path, seed):
     rng, clock, ids, position = random.Random(seed), SteppingClock(), [], 0
     ledger = Ledger(tmp_path, clock, Limits())

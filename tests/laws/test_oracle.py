@@ -32,6 +32,7 @@ from tests.harness.oracle.comparison import (
     run_on_oracle,
 )
 from tests.harness.store_calls import graph_statements, with_limits
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.queries import Question, QuestionGenerator
 from tests.harness.worlds.tavern import ADMIN, Tavern
 from tests.harness.worlds.tenants import PRINCIPALS, fill, open_tenant
@@ -67,7 +68,7 @@ def test_engine_and_oracle_return_the_same_rows(seed: int) -> None:
     rng = random.Random(seed)
     with tempfile.TemporaryDirectory() as folder, open_tenant(Path(folder) / "t") as tenant:
         fill(tenant, rng)
-        assert tenant.wait_for_stores(60)
+        assert tenant.wait_for_stores(MAX_SECONDS)
         principal = rng.choice(PRINCIPALS)
 
         def check(view: ReadView) -> None:

@@ -14,7 +14,7 @@ from engine.model.commands import Principal
 from engine.runtime.refusals import unwrap
 from memql.optimizer import count_pushdown
 from memql.optimizer.rules import OPTIMIZER_RULES
-from tests.harness.example_counts import count_examples
+from tests.harness.example_counts import list_seeds
 from tests.harness.oracle.comparison import REFUSAL, compile_question, run_on_engine, run_on_oracle
 from tests.harness.store_calls import with_limits
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO
@@ -56,7 +56,7 @@ def check_questions(tenant, rng, principal, position):
     return answered
 
 
-@pytest.mark.parametrize("seed", range(count_examples(6)))
+@pytest.mark.parametrize("seed", list_seeds(6))
 @pytest.mark.slow
 def test_arrays_and_oracle_return_the_same_rows(tmp_path, monkeypatch, seed):
     monkeypatch.setattr(count_pushdown, "MIN_ROWS", 0)

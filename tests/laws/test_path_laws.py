@@ -1,7 +1,6 @@
 """Paths on random graphs: quantifiers, groups and selectors return the same paths as an enumeration of all trails, from
 whichever end the search starts, with all optimizer rules and with none."""
 
-import os
 import random
 import tempfile
 from collections import Counter, defaultdict
@@ -24,12 +23,14 @@ from engine.tenant.tenant import Tenant
 from memql.compiler import compile_query
 from memql.errors import Refusal
 from memql.optimizer.rules import OPTIMIZER_RULES
+from tests.harness.example_counts import list_seeds
 
 ME = Principal("usr_me", admin=True)
 KINDS = ("SIMILAR_TO", "SUPPORTS")
-LIMITS = Limits(graph_gather_ms=0, query_steps=200_000_000, query_rows_held=50_000_000, read_ms=600_000)
+LIMITS = Limits(graph_gather_ms=0, query_steps=200_000_000, query_rows_held=50_000_000)
 """High limits, since some queries can only be answered by enumerating many paths."""
-GRAPH_COUNT, QUERIES_PER_GRAPH = int(os.environ.get("MEMQL_EXAMPLES", "25")), 16
+SEEDS = list_seeds(25)
+QUERIES_PER_GRAPH = 16
 
 
 # Random graphs
@@ -304,7 +305,7 @@ def check_paths(query: PathQuery, expected: dict[tuple[str, str], list[FoundPath
                 ), query.text
 
 
-@pytest.mark.parametrize("seed", range(GRAPH_COUNT))
+@pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.slow
 def test_path_search_equals_enumeration(tenant: Tenant, seed: int) -> None:
     """For every selector, quantifier, group and direction, whichever ends are bound, with and without optimizer
@@ -322,7 +323,7 @@ def test_path_search_equals_enumeration(tenant: Tenant, seed: int) -> None:
     tenant.read_sync(read, ME)
 
 
-@pytest.mark.parametrize("seed", range(GRAPH_COUNT))
+@pytest.mark.parametrize("seed", SEEDS)
 def test_relations_of_a_path_connect_its_adjacent_nodes(tenant: Tenant, seed: int) -> None:
     rng = random.Random(1_000 + seed)
     graph = create_graph(tenant, rng, f"v{seed}")

@@ -42,6 +42,7 @@ from memql.planner.operators import Expand, GraphMatch, Operator
 from memql.planner.traversal import walk_operators
 from tests.harness.other_engine import run_tests_with_ladybug
 from tests.harness.store_calls import graph_statements
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds import tenants
 from tests.harness.worlds.commands import ADMIN, STEPS, Step
 from tests.harness.worlds.law_queries import (
@@ -228,7 +229,7 @@ def test_graph_engine_matches_the_same_cycles_as_expansion(
         assert isinstance(tenant, Tenant)
         try:
             write_cycles(tenant, rng)
-            assert tenant.wait_for_stores(60)
+            assert tenant.wait_for_stores(MAX_SECONDS)
 
             def check(view: ReadView) -> None:
                 for text in queries:
@@ -252,7 +253,7 @@ def test_graph_engine_finds_cycles_of_parallel_relations(tmp_path: Path, last_ar
         for source, target in ((0, 1), (0, 1), (1, 2), (1, 2), (0, 2), (0, 2), (2, 0), (2, 2)):
             relate = Relate(kind="SIMILAR_TO", source=ids[source], target=ids[target])
             assert isinstance(tenant.write_sync(relate, ADMIN), Receipt)
-        assert tenant.wait_for_stores(60)
+        assert tenant.wait_for_stores(MAX_SECONDS)
         query = f"MATCH (a)-[x:SIMILAR_TO]->(b)-[y:SIMILAR_TO]->(c){last_arrow}(a) RETURN x.id, y.id, z.id"
 
         def check(view: ReadView) -> None:
@@ -283,7 +284,7 @@ def test_cycle_query_uses_the_graph_engine_only_with_its_data(tenant_with_cycles
         with tenant.read_view(ADMIN) as view:
             ((relation,),) = execute(view, compile_valid_query(view, FIRST_RELATION, ()), {}).rows
         assert isinstance(tenant.write_sync(ReviseRelation(id=relation, weight=0.5), ADMIN), Receipt)
-        assert tenant.wait_for_stores(60)
+        assert tenant.wait_for_stores(MAX_SECONDS)
         expected = tenant.read_sync(lambda view: run_query(view, TRIANGLE, ()), ADMIN)
         assert not statements
         for options in (ReadOptions(), ReadOptions(as_of=tenant.position - 1)):

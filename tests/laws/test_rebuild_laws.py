@@ -2,7 +2,6 @@
 
 import importlib.util
 import json
-import os
 import random
 import shutil
 import subprocess
@@ -14,15 +13,16 @@ import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
+from tests.harness.example_counts import count_examples, list_seeds
 from tests.harness.oracle.query_results import always_use_graph, run_questions
 from tests.harness.servers.forked_process import shared_fork_server
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.tenants import PRINCIPALS, fill, grow, open_tenant
 
-EXAMPLES = int(os.environ.get("MEMQL_EXAMPLES", "10"))
 STORES = ("graph.kuzu", "vectors", "text")
 
 laws = settings(
-    max_examples=EXAMPLES,
+    max_examples=count_examples(10),
     deadline=None,
     suppress_health_check=list(HealthCheck),
     phases=(Phase.explicit, Phase.reuse, Phase.generate),
@@ -51,7 +51,7 @@ def test_results_are_the_same_after_all_stores_are_rebuilt(seed: int) -> None:
             for path in directory.glob(f"{name}*"):
                 shutil.rmtree(path) if path.is_dir() else path.unlink()
         with open_tenant(directory) as tenant:
-            assert tenant.wait_for_stores(60), tenant.statuses()
+            assert tenant.wait_for_stores(MAX_SECONDS), tenant.statuses()
             assert run_questions(tenant, seed, principal) == expected
 
 
@@ -77,7 +77,7 @@ def test_results_as_of_a_position_do_not_change(seed: int) -> None:
 @pytest.mark.slow
 def test_graph_engines_return_the_same_results() -> None:
     """Each engine runs in its own process, on the same journals."""
-    for seed in range(max(2, EXAMPLES // 5)):
+    for seed in list_seeds(2):
         with tempfile.TemporaryDirectory() as folder:
             directory = Path(folder) / "t"
             with open_tenant(directory) as tenant:

@@ -24,6 +24,7 @@ from engine.model.commands import EraseItem, EventInput, RecordEvents, Undo
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import unwrap
 from engine.tenant.partitions.journals import read_index
+from tests.harness.example_counts import list_seeds
 from tests.harness.files import find_in_files
 from tests.harness.journal_copies import export, open_copy
 from tests.harness.waiting import wait_until
@@ -96,7 +97,7 @@ def write_history(tenant, seed):
     ]
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", list_seeds(3))
 def test_runs_equal_single_relations(tmp_path, monkeypatch, seed):
     for name in ("single", "runs", "follower"):
         (tmp_path / name).mkdir()

@@ -27,6 +27,7 @@ from memql.errors import Refusal
 from tests.harness.files import find_in_files
 from tests.harness.ledger import SteppingClock
 from tests.harness.other_engine import run_tests_with_ladybug
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, CommandGenerator, Step
 from tests.harness.worlds.law_tenant import (
     GRAPH_ENGINE,
@@ -94,7 +95,7 @@ def wait_for_missing_vectors() -> None:
     """Wait for the worker that embeds items with vectors of another model, which ends by itself."""
     for thread in threading.enumerate():
         if thread.name == VectorWorker.name:
-            thread.join(60)
+            thread.join(MAX_SECONDS)
             assert not thread.is_alive()
 
 
@@ -116,7 +117,7 @@ def test_rebuilt_graphs_equal_the_live_ones_at_every_position(steps: list[Step])
         contents: dict[int, tuple[object, ...]] = {}
         for step in steps:
             if isinstance(result := write_step(tenant, world, step), Receipt) and result.position not in contents:
-                assert tenant.wait_for_stores(60)
+                assert tenant.wait_for_stores(MAX_SECONDS)
                 contents[result.position] = (
                     tenant.stores.graph.dump(),
                     tenant.stores.vectors.dump(),
@@ -253,11 +254,11 @@ def test_erased_content_is_in_no_file(tmp_path: Path) -> None:
                 NameEntity(name=f"{secret} {n}", category=secret),
             )
         ]
-        assert tenant.wait_for_stores(30)
+        assert tenant.wait_for_stores(MAX_SECONDS)
         for receipt in receipts:  # while a store may still be rebuilding because of the previous erasure
             assert isinstance(receipt, Receipt)
             assert isinstance(tenant.write_sync(EraseItem(id=receipt.ids[0]), ADMIN), Receipt)
-        assert tenant.wait_for_stores(30)
+        assert tenant.wait_for_stores(MAX_SECONDS)
     assert find_in_files(tmp_path, secret) == []
 
 

@@ -6,7 +6,7 @@ import random
 import pytest
 
 from tests.harness.clients.typed_api import PROBLEMS, TypedApi, pluck
-from tests.harness.example_counts import count_examples
+from tests.harness.example_counts import count_examples, list_seeds, read_first_seed
 
 TYPES = """
     type Box { id: Int! @unique, size: Int, name: String, day: Date, tags: [String!]
@@ -146,7 +146,8 @@ async def read_pages(api, **variables):
 @pytest.mark.slow
 @pytest.mark.parametrize(("seed", "count"), [(0, 40), (1, 40), (2, 150)])
 async def test_typed_queries_answer_as_memql_does(caller, seed, count):
-    rng, admin = random.Random(seed), TypedApi(caller.http)
+    rng = random.Random(read_first_seed() + seed)
+    admin = TypedApi(caller.http)
     await load(admin, create_graph(rng, count))
     for _ in range(count_examples(40)):
         api = rng.choice((admin, admin.acting_for("ann")))
@@ -171,7 +172,7 @@ async def test_typed_queries_answer_as_memql_does(caller, seed, count):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", list_seeds(2))
 async def test_user_gets_the_same_answers_and_errors_without_the_hidden_nodes(open_server, tmp_path, seed):
     rng = random.Random(seed)
     statements = create_graph(rng, 40)

@@ -5,7 +5,7 @@ import random
 import pytest
 
 from tests.harness.clients.typed_api import TypedApi
-from tests.harness.example_counts import count_examples
+from tests.harness.example_counts import count_examples, read_first_seed
 from tests.harness.servers.server_process import connect_websocket
 
 pytestmark = pytest.mark.slow
@@ -72,7 +72,7 @@ async def write_at_random(rng, caller, api):
 
 @pytest.mark.parametrize(("seed", "user"), [(0, None), (1, "ann")])
 async def test_live_list_equals_a_new_query(caller, seed, user):
-    rng = random.Random(seed)
+    rng = random.Random(read_first_seed() + seed)
     admin = TypedApi(caller.http)
     api = admin.acting_for(user) if user else admin
     await admin.apply(TYPES)

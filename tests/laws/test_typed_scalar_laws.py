@@ -10,7 +10,7 @@ from datetime import date, datetime, time, timedelta
 import pytest
 
 from tests.harness.clients.typed_api import TypedApi, codes, pluck
-from tests.harness.example_counts import count_examples
+from tests.harness.example_counts import count_examples, read_first_seed
 
 pytestmark = pytest.mark.slow
 
@@ -149,7 +149,7 @@ async def check_keys(api, scalar, forms):
 @pytest.mark.parametrize("scalar", SCALARS)
 async def test_scalar_behaves_as_in_python(caller, scalar):
     api = TypedApi(caller.http)
-    rng = random.Random(scalar)
+    rng = random.Random(f"{scalar} {read_first_seed()}")
     parse, all_forms = SCALARS[scalar]
     await api.apply(TYPES.replace("SCALAR", scalar))
 

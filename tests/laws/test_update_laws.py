@@ -14,6 +14,7 @@ from engine.database.query.queries import run
 from engine.model.commands import Undo
 from engine.runtime.refusals import unwrap
 from memql.errors import Refusal
+from tests.harness.example_counts import list_seeds
 from tests.harness.oracle.comparison import comparable_result
 from tests.harness.worlds.consolidation import ADA, BO, World
 from tests.harness.worlds.queries import QuestionGenerator
@@ -169,7 +170,7 @@ def read_model(tenant, principal):
     return Model(list(by_id.values()), [Relation(by_id[a], kind, by_id[b], weight) for a, kind, b, weight in rows])
 
 
-@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(each, marks=pytest.mark.slow) for each in range(2, 30))])
+@pytest.mark.parametrize("seed", list_seeds(30))
 @pytest.mark.slow
 def test_statements_agree_with_the_model(tmp_path, seed):
     """A refused statement leaves nothing, and neither does one that is undone."""
@@ -208,7 +209,8 @@ WRITES = (
 )
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(each, marks=pytest.mark.slow) for each in range(1, 20))])
+@pytest.mark.parametrize("seed", list_seeds(20))
+@pytest.mark.slow
 def test_queries_see_a_draft_as_they_see_it_committed(tmp_path, seed):
     """A random query returns the same rows after a write in the same statement as on its own afterwards."""
     rng, compared_count = random.Random(seed), 0

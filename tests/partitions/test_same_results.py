@@ -146,7 +146,7 @@ def _remove_ids(text):
 
 
 # An example takes seconds, which rules out shrinking.
-@settings(max_examples=count_examples(4), phases=[Phase.explicit, Phase.generate], derandomize=True)
+@settings(max_examples=count_examples(4), phases=[Phase.explicit, Phase.generate])
 @given(st.lists(steps, min_size=15, max_size=30))
 @example([
     ("say", USERS[0], MESSAGES[0]), ("say", USERS[1], MESSAGES[4]), ("put_own", USERS[2], DOCUMENTS[1]),
@@ -277,7 +277,7 @@ shop_steps = st.one_of(
 )
 
 
-@settings(max_examples=count_examples(5), phases=[Phase.explicit, Phase.generate], derandomize=True)
+@settings(max_examples=count_examples(5), phases=[Phase.explicit, Phase.generate])
 @given(st.lists(shop_steps, min_size=25, max_size=40, unique=True))
 @example([(caller, "query", query, 2, 1) for caller in (ADMIN, SERVICE, ANN) for query in QUERIES])
 @example(

@@ -193,6 +193,7 @@ def check_unit(operator: Operator) -> None:
 
 
 @pytest.mark.timeout(1200)
+@pytest.mark.installation
 @pytest.mark.needs_program("debootstrap", "apt-get install debootstrap")
 @pytest.mark.needs_program("systemd-nspawn", "apt-get install systemd-container")
 def test_guides_lead_to_a_server_in_production(operator: Operator) -> None:
