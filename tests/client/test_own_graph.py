@@ -1,6 +1,7 @@
 """The client in a program with a graph of its own: typed values, several event loops, and no needless waits."""
 
 import asyncio
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from datetime import UTC, date, datetime, time, timedelta
@@ -9,7 +10,11 @@ from uuid import UUID
 import pytest
 
 import memql
+from engine.memory.lifecycle.workers.worker import ConsolidationWorker
 from memql.client import ConflictError, InvalidInputError
+from tests.harness.minilm_model import needs_model
+from tests.harness.parser_model import needs_parser
+from tests.harness.servers.clocked_server import ClockedServer
 from tests.harness.servers.rest_clients import create_key
 
 VALUES = {
@@ -54,16 +59,41 @@ def test_each_call_has_its_own_event_loop(memql_db, key, ann, threads):
         asyncio.run(db.query("RETURN 1"))
 
 
+@pytest.fixture
+def lazy_server(tmp_path, monkeypatch):
+    """A server that makes no memories until a read waits for them."""
+    is_awaited = threading.Event()
+    take_turns = ConsolidationWorker._take_turns
+    report_progress = ConsolidationWorker.report_progress
+
+    def take_turns_when_awaited(worker):
+        is_awaited.wait()
+        return take_turns(worker)
+
+    def release_worker(worker, listener):
+        is_awaited.set()
+        return report_progress(worker, listener)
+
+    monkeypatch.setattr(ConsolidationWorker, "_take_turns", take_turns_when_awaited)
+    monkeypatch.setattr(ConsolidationWorker, "report_progress", release_worker)
+    with ClockedServer(tmp_path) as server:
+        yield server
+        is_awaited.set()
+
+
+@needs_model
+@needs_parser
 @pytest.mark.slow
-def test_own_graph_does_not_wait_for_conversations(memql_db, key, ann):
-    memql_db.execute("CREATE (:Lamp)-[:IN]->(:Room)")
+def test_own_graph_does_not_wait_for_conversations(lazy_server):
+    db = lazy_server.db
+    db.execute("CREATE (:Lamp)-[:IN]->(:Room)")
     count = "MATCH (m:Memory) RETURN count(m) AS n"
-    with memql.connect(memql_db.url, key=key) as other:
-        ann.add([f"I visited house {number} in Porto, and I liked its garden very much." for number in range(400)])
-        assert memql_db.query("MATCH (l:Lamp) RETURN count(l) AS n")[0]["n"] == 1
-        memql_db.execute("MATCH (:Lamp)-[:IN]->(room) MERGE (:Desk)-[:IN]->(room)")
-        assert other.query(count)[0]["n"] < 400
-    assert memql_db.query(count)[0]["n"] == 400
+    with memql.connect(db.url, key=create_key(db, "app", "ADMIN")) as other:
+        db.user("ann").add([f"I visited house {number} in Porto, and I liked its garden." for number in range(4)])
+        assert db.query("MATCH (l:Lamp) RETURN count(l) AS n")[0]["n"] == 1
+        db.execute("MATCH (:Lamp)-[:IN]->(room) MERGE (:Desk)-[:IN]->(room)")
+        assert other.query(count)[0]["n"] == 0
+    assert db.query(count)[0]["n"] == 4
 
 
 @pytest.mark.parametrize(

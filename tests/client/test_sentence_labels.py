@@ -6,7 +6,10 @@ from itertools import count
 import pytest
 
 import memql
-from engine.memory.context.history import NEWEST_MEMORIES
+from engine.memory.context import history
+from tests.harness.minilm_model import needs_model
+from tests.harness.parser_model import needs_parser
+from tests.harness.servers.clocked_server import ClockedServer
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.harness.waiting import wait_until
@@ -150,10 +153,16 @@ def test_older_memories_are_labelled_by_words_and_then_by_their_new_vectors(tmp_
         assert line.sentence_labels["health"] == read_probability(db)
 
 
+@needs_model
+@needs_parser
 @pytest.mark.slow
-@pytest.mark.timeout(600)  # The models read each message, which takes four minutes on a busy machine.
-def test_first_day_still_counts_after_thousands_of_messages(ann):
-    say(ann, CONDITION, INSTRUCTION)
-    for first in range(0, NEWEST_MEMORIES + 400, 200):
-        say(ann, *(f"Pallet {number} left bay {number % 7}." for number in range(first, first + 200)))
-    assert read_lines(ann, UNRELATED, "always") == [f"Ann: {CONDITION}", f"Ann: {INSTRUCTION}"]
+def test_first_day_still_counts_when_its_memories_are_no_longer_the_newest(tmp_path, monkeypatch):
+    # With the real thresholds, the models would have to read 2,400 messages. The search for older memories still
+    # returns the same share of them.
+    monkeypatch.setattr(history, "NEWEST_MEMORIES", 20)
+    monkeypatch.setattr(history, "_OLDER_MEMORIES", 30)
+    with ClockedServer(tmp_path) as server:
+        ann = server.db.user("ann", name="Ann")
+        say(ann, CONDITION, INSTRUCTION)
+        say(ann, *(f"Pallet {number} left bay {number % 7}." for number in range(100)))
+        assert read_lines(ann, UNRELATED, "always") == [f"Ann: {CONDITION}", f"Ann: {INSTRUCTION}"]

@@ -240,6 +240,7 @@ PAYLOADS = {
 
 SCOPES = {**REQUIRED_SCOPES, "Mutation": {entry.name: entry.scope for entry in registry.MUTATIONS}}
 """The scope that each root field requires."""
+LIMITED_ROLES = ("reader", "member", "curator")
 
 
 @pytest_asyncio.fixture(loop_scope="module", scope="module")
@@ -263,36 +264,54 @@ def _is_forbidden(response: Mapping[str, Any]) -> bool:
     return "errors" in response and response["errors"][0]["extensions"]["code"] == "FORBIDDEN"
 
 
-@pytest.mark.timeout(300)
-@pytest.mark.parametrize("role", ["reader", "member", "curator"])
+async def _compare_queries(clients: Sequence[TenantClient], role: str) -> list[str]:
+    """Send all queries to both tenants, and return where the responses differ."""
+    differences: list[str] = []
+    for field, documents in QUERIES.items():
+        for document in documents:
+            actual, expected = [client.normalize(await client.execute(role, document)) for client in clients]
+            differences += compare(f"{field}: {document}", actual, expected)
+            assert SCOPES["Query"][field] in ROLES[Role(role)] or _is_forbidden(actual), field
+    return differences
+
+
+async def _compare_mutations(clients: Sequence[TenantClient], role: str) -> list[str]:
+    """Send all mutations to both tenants, and return where the responses differ."""
+    differences: list[str] = []
+    for mutation, inputs in MUTATIONS.items():
+        selection = PAYLOADS.get(mutation, RECEIPT_FIELDS)
+        for input_ in inputs:
+            actual, expected = [
+                client.normalize(await client.run_mutation(role, mutation, input_, selection)) for client in clients
+            ]
+            differences += compare(f"{mutation}: {input_}", actual, expected)
+            for client in clients:
+                await client.wait_for_stores()
+            assert SCOPES["Mutation"][mutation] in ROLES[Role(role)] or _is_forbidden(actual), (mutation, actual)
+    return differences
+
+
+@pytest.mark.parametrize("role", LIMITED_ROLES)
 @pytest.mark.slow
-async def test_responses_hide_private_items(open_server: Callable[..., Any], role: str) -> None:
+async def test_queries_hide_private_items(open_server: Callable[..., Any], role: str) -> None:
     """Results, counts, ranks, plans and errors equal those of a tenant that never had the private items."""
     async with open_server(
         model=HashEmbedder(), requests=REQUEST_LIMITS, schema=shared_schema(), limits=WITH_GRAPH_STORE
     ) as server:
+        differences = await _compare_queries(await create_tenant_pair(server), role)
+    assert not differences, "\n".join(differences)
+
+
+@pytest.mark.parametrize("role", LIMITED_ROLES)
+@pytest.mark.slow
+async def test_mutations_and_later_queries_hide_private_items(open_server: Callable[..., Any], role: str) -> None:
+    async with open_server(
+        model=HashEmbedder(), requests=REQUEST_LIMITS, schema=shared_schema(), limits=WITH_GRAPH_STORE
+    ) as server:
         clients = await create_tenant_pair(server)
-        differences: list[str] = []
-        for field, documents in QUERIES.items():
-            for document in documents:
-                actual, expected = [client.normalize(await client.execute(role, document)) for client in clients]
-                differences += compare(f"{field}: {document}", actual, expected)
-                assert SCOPES["Query"][field] in ROLES[Role(role)] or _is_forbidden(actual), field
-        for mutation, inputs in MUTATIONS.items():
-            for input_ in inputs:
-                selection = PAYLOADS.get(mutation, RECEIPT_FIELDS)
-                actual, expected = [
-                    client.normalize(await client.run_mutation(role, mutation, input_, selection)) for client in clients
-                ]
-                differences += compare(f"{mutation}: {input_}", actual, expected)
-                for client in clients:
-                    await client.wait_for_stores()
-                assert SCOPES["Mutation"][mutation] in ROLES[Role(role)] or _is_forbidden(actual), (mutation, actual)
-        for field, documents in QUERIES.items():
-            for document in documents:
-                actual, expected = [client.normalize(await client.execute(role, document)) for client in clients]
-                differences += compare(f"afterwards {field}: {document}", actual, expected)
-        assert not differences, "\n".join(differences)
+        differences = await _compare_mutations(clients, role)
+        differences += await _compare_queries(clients, role)
+    assert not differences, "\n".join(differences)
 
 
 @uses_shared_tenants

@@ -100,10 +100,10 @@ def workspace(tmp_path_factory: pytest.TempPathFactory) -> Workspace:
     return Workspace(folder, memory_id)
 
 
-@pytest.fixture(scope="module")
-def server(workspace: Workspace) -> Iterator[str]:
-    """Run `memql serve` on the same directory, and yield its URL."""
-    with run_server(workspace.folder / "data") as url:
+@pytest.fixture
+def server(workspace: Workspace, tmp_path: Path) -> Iterator[str]:
+    """Run `memql serve` on a copy of the data, which the test may change, and yield its URL."""
+    with run_server(shutil.copytree(workspace.folder / "data", tmp_path / "data")) as url:
         yield url.removesuffix("/graphql")
 
 
@@ -224,8 +224,7 @@ async def run_async(url: str, memory_id: str) -> None:
     assert memory is not None and (memory.text, memory.until) == ("Ada drinks tea", None)
     assert await notes.memory(executor, id="mem_none") is None
     count = await notes.how_many(executor, since=datetime(2020, 1, 1, tzinfo=timezone.utc))
-    from_typescript_test = await http.rows("MATCH (m:Memory {text: 'Ben has a roof'}) RETURN m.id", {})
-    assert (count.n - len(from_typescript_test), count.mean) == (2, 0.75)
+    assert (count.n, count.mean) == (2, 0.75)
     times = await notes.times(executor, d=timedelta(days=1, seconds=1.5), any={"at": [date(2026, 3, 14)]})
     assert (times.day, times.value, math.isnan(times.nan)) == (date(2026, 3, 14), {"at": ["2026-03-14"]}, True)
     assert times.times[0].utcoffset() == timedelta(hours=1)
