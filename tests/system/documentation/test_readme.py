@@ -29,7 +29,6 @@ import tempfile
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -37,12 +36,14 @@ import pytest
 from platformdirs import user_data_path
 
 import memql
+from tests.harness.example_counts import is_full_run
 from tests.harness.manual.pages import read_examples
 from tests.harness.manual.printed_lines import find_missing_line
 from tests.harness.repository import ROOT, copy_sources
 from tests.harness.servers import forked_process
 from tests.harness.servers.forked_process import ForkServer
 from tests.harness.servers.free_ports import find_free_ports
+from tests.harness.waiting import MAX_SECONDS
 
 READERS = {
     "README": ("README.md", "docs/start.md", "docs/guides/backup.md"),
@@ -63,9 +64,9 @@ SKIPPED_COMMANDS = ("./run test", "./run lint", "./run types", "./run lock", "gi
 LOCKS = ("requirements.lock", "requirements-dev.lock")
 TIMEOUT_SECONDS = 300
 """Maximum duration of a command, and of the wait for expected output."""
-TAKEOVER_SECONDS = 60
+TAKEOVER_SECONDS = MAX_SECONDS
 """How long the nodes of a cluster may take to get the tenants of one that was killed."""
-QUIET_SECONDS = 20
+QUIET_SECONDS = MAX_SECONDS
 """How long to wait for output of the server if a command did not print the expected text."""
 
 
@@ -267,19 +268,34 @@ class PageRunner:
     def stop(self) -> None:
         if self.server:
             self.server.send_signal(signal.SIGINT)
-            self.server.wait(timeout=60)
+            self.server.wait(timeout=MAX_SECONDS)
             if self.server.stdout:
                 self.server.stdout.close()
             self.server = None
 
 
-def _link_or_copy(source: str, target: str) -> None:
-    # Other processes compile modules meanwhile, and rename their temporary files.
-    with suppress(FileNotFoundError):
-        try:
-            os.link(source, target)
-        except OSError:  # another file system
-            shutil.copy2(source, target)
+def _link_environment(original: Path, copy: Path) -> None:
+    """Create a virtual environment whose packages are links to those of `original`."""
+    (packages,) = original.glob("lib/*/site-packages")
+    # Without the files `embedder` and `parser`, `./run` looks for the models as it does for a new user.
+    left_out = shutil.ignore_patterns("lib", "pycache", "torch", "embedder", "parser")
+    shutil.copytree(original, copy, symlinks=True, ignore=left_out)
+
+    linked_packages = copy / packages.relative_to(original)
+    linked_packages.mkdir(parents=True)
+    for entry in packages.iterdir():
+        # MemQL's finder is a relative link, which must lead into the clone.
+        (linked_packages / entry.name).symlink_to(entry.readlink() if entry.is_symlink() else entry)
+
+
+def _link_compiled_files(clone: Path) -> None:
+    """Compiled files are cached by the path of their source. Without them, the first commands compile all packages."""
+    original = ROOT / ".venv" / "pycache"
+    for own_source, source in ((Path(os.__file__).parent,) * 2, (ROOT, clone)):
+        link = clone / ".venv" / "pycache" / source.relative_to("/")
+        if (target := original / own_source.relative_to("/")).is_dir():
+            link.parent.mkdir(parents=True, exist_ok=True)
+            link.symlink_to(target)
 
 
 def _link_installation(folder: Path, home: Path) -> None:
@@ -295,24 +311,8 @@ def _link_installation(folder: Path, home: Path) -> None:
     )
     if os.environ.get("MEMQL_FRESH") or not is_current or not (environment / "made-by-run").exists():
         return
-    try:
-        shutil.copytree(environment, folder / ".venv", symlinks=True, copy_function=_link_or_copy)
-    except (OSError, shutil.Error):  # no space: the clone installs its own packages
-        shutil.rmtree(folder / ".venv", ignore_errors=True)
-        return
-    for file in (folder / ".venv").iterdir():
-        if file.is_file():  # copied, so that ./run does not write to the original through the hard link
-            content = file.read_bytes()
-            file.unlink()
-            file.write_bytes(content)
-    for model in ("embedder", "parser"):
-        (folder / ".venv" / model).unlink(missing_ok=True)
-    # Compiled files are cached by the path of their source. Without them, the first commands compile all packages.
-    compiled_files = folder / ".venv" / "pycache" / ROOT.relative_to("/")
-    if compiled_files.is_dir() and ROOT not in folder.parents:
-        new_path = folder / ".venv" / "pycache" / folder.relative_to("/")
-        new_path.parent.mkdir(parents=True, exist_ok=True)
-        compiled_files.rename(new_path)
+    _link_environment(environment, folder / ".venv")
+    _link_compiled_files(folder)
     if models.is_dir():
         data_directory = home / ".local" / "share" / "memql"
         data_directory.mkdir(parents=True)
@@ -321,7 +321,7 @@ def _link_installation(folder: Path, home: Path) -> None:
 
 @pytest.fixture
 def runner() -> Iterator[PageRunner]:
-    # On the disk, so that the installed packages can be linked.
+    # On the disk, since the clone may have to install its packages.
     with tempfile.TemporaryDirectory(prefix="memql-", dir="/var/tmp") as folder:
         runner = PageRunner(Path(folder))
         runner.clone.mkdir()
@@ -334,10 +334,10 @@ def runner() -> Iterator[PageRunner]:
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("reader", READERS)
 def test_commands_print_the_documented_output(reader: str, runner: PageRunner) -> None:
-    """The commands of all pages run from first to last. Those of the README start as for a new user."""
+    """The commands of all pages run from first to last. In the full run, each of the README's imports MemQL anew."""
     if "docs/guides/cluster.md" in READERS[reader] and shutil.which("etcd") is None:
         pytest.skip("etcd is not installed: apt-get install etcd-server")
-    if reader != "README":
+    if reader != "README" or not is_full_run():
         runner.share_imports()
     for page in READERS[reader]:
         assert _follow_page(page, runner) > 1
