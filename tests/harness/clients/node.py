@@ -1,5 +1,6 @@
 """Find Node for tests that run JavaScript, and install the packages of a lock file."""
 
+import fcntl
 import os
 import shutil
 import subprocess
@@ -15,10 +16,14 @@ def find_node(folder: Path, consequence: str) -> str:
     node, npm = shutil.which("node"), shutil.which("npm")
     if node is None or npm is None:
         fail_or_skip(f"node or npm is not installed: {consequence}")
-    # npm writes this file last.
-    if not (folder / "node_modules" / ".package-lock.json").exists():
-        command = [npm, "ci", "--no-audit", "--no-fund"]
-        result = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=300, check=False)
-        if result.returncode:
-            fail_or_skip(f"npm ci failed: {consequence}: {result.stderr[-200:]}")
+
+    # Tests in other processes need the same packages, and a second `npm ci` would delete those of the first.
+    with (folder / "package-lock.json").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        # npm writes this file last.
+        if not (folder / "node_modules" / ".package-lock.json").exists():
+            command = [npm, "ci", "--no-audit", "--no-fund"]
+            result = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=300, check=False)
+            if result.returncode:
+                fail_or_skip(f"npm ci failed: {consequence}: {result.stderr[-200:]}")
     return node
