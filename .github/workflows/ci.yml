@@ -5,6 +5,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      options:
+        description: Options of .ci/run
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -16,7 +21,7 @@ concurrency:
 jobs:
   checks:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: ${{ inputs.options == '--full' && 180 || 90 }}
     # .ci/run installs Debian's packages as root. Tests that kill servers need an init, and the browser shared memory.
     container:
       image: debian:12
@@ -35,4 +40,4 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run ${{ inputs.options }}

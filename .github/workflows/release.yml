@@ -25,6 +25,8 @@ jobs:
     permissions:
       contents: read
     uses: ./.github/workflows/ci.yml
+    with:
+      options: --full
 
   build-packages:
     needs: version

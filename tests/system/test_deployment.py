@@ -349,11 +349,24 @@ def test_doctor_accepts_the_server_behind_the_site(tmp_path: Path, monkeypatch: 
                 verify=ssl.create_default_context(cafile=authority.file),
             )  # fmt: skip
             assert response.json() == {"data": {"me": {"role": "ADMIN"}}}
-            assert httpx.get(f"http://127.0.0.1:{http_port}/a").headers["location"] == "https://memql.example.org/a"
+            assert (
+                httpx.get(f"http://127.0.0.1:{http_port}/a", timeout=MAX_SECONDS).headers["location"]
+                == "https://memql.example.org/a"
+            )
 
 
 @pytest.mark.needs_program("actionlint", "see .ci/install-servers")
 def test_workflow_is_valid_and_runs_all_checks() -> None:
     workflow = ROOT / ".github" / "workflows" / "ci.yml"
     assert read_output("actionlint", workflow) == ""
-    assert yaml.safe_load(workflow.read_text())["jobs"]["checks"]["steps"][-1] == {"run": ".ci/run"}
+    assert yaml.safe_load(workflow.read_text())["jobs"]["checks"]["steps"][-1] == {
+        "run": ".ci/run ${{ inputs.options }}"
+    }
+
+
+@pytest.mark.parametrize(("name", "trigger"), [("full.yml", "schedule"), ("release.yml", "push")])
+def test_full_checks_run_on_a_schedule_and_before_a_release(name: str, trigger: str) -> None:
+    workflow = yaml.safe_load((ROOT / ".github" / "workflows" / name).read_text())
+    assert trigger in workflow[True]  # YAML reads the key `on` as a boolean.
+    checks = workflow["jobs"]["checks"]
+    assert (checks["uses"], checks["with"]) == ("./.github/workflows/ci.yml", {"options": "--full"})
