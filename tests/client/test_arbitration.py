@@ -8,7 +8,7 @@ import memql
 from tests.harness.chat_api import chat_response, fact, read_data
 from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 OLD, NEW = "The roof is tin.", "The roof is slate."
 
@@ -78,7 +78,7 @@ def test_search_answers_whatever_the_model_does(model_server, responder, count):
 def test_search_does_not_wait_for_a_late_model(model_server):
     db, api = model_server
     has_answer = threading.Event()
-    api.default = lambda handler: has_answer.wait(60) and judge()(handler)
+    api.default = lambda handler: has_answer.wait(MAX_SECONDS) and judge()(handler)
     hits = db.user("ann").search("roof", arbitrate=True)
     has_answer.set()
     assert (len(hits), "llm.search_seconds" in hits.notices[-1]) == (2, True)

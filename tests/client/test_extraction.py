@@ -10,7 +10,7 @@ from tests.harness.clients.operations import mutate, set_labels
 from tests.harness.files import find_in_files
 from tests.harness.partitions import open_tenant
 from tests.harness.scripted_claims import TYPES, open_with_claims, read_graph, wait_for_nodes
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 pytestmark = pytest.mark.slow
 
@@ -79,7 +79,9 @@ def list_proposals(db):
 def query_app(db, user, query):
     key = (db.path / "admin.key").read_text().strip()
     headers = {"authorization": f"Bearer {key}", "x-memql-tenant": db.tenant_name, "x-memql-principal": user}
-    body = httpx.post(f"{db.url.removesuffix('/graphql')}/graphql/app", json={"query": query}, headers=headers).json()
+    body = httpx.post(
+        f"{db.url.removesuffix('/graphql')}/graphql/app", json={"query": query}, headers=headers, timeout=MAX_SECONDS
+    ).json()
     assert "errors" not in body, body
     return body["data"]
 

@@ -9,7 +9,7 @@ from server.diagnosis.model_backlog import check_model_backlog
 from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.harness.summarized_chat import open_with_model, respond
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 pytestmark = pytest.mark.slow
 
@@ -29,7 +29,7 @@ def test_outage_is_shown_and_the_server_stays_ready(tmp_path):
         db.user("ann").add("I live in Porto.")
         wait_until(lambda: read_backlog(db)["problem"])
         headers = {"authorization": f"Bearer {(tmp_path / 'admin.key').read_text().strip()}"}
-        with httpx.Client(base_url=db.url, headers=headers, trust_env=False) as http:
+        with httpx.Client(base_url=db.url, headers=headers, trust_env=False, timeout=MAX_SECONDS) as http:
             report, metrics = http.get("/readyz").json(), http.get("/metrics").text
         facts = report["tenants"]["default"]["facts"]
         assert (report["status"], facts["waiting_events"], facts["lag"] > 0) == ("ready", 1, True)

@@ -9,6 +9,7 @@ import pytest
 import memql
 from tests.harness.repository import ROOT
 from tests.harness.servers.rest_clients import create_key
+from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.slow
 
@@ -188,7 +189,9 @@ def test_typed_api_lists_the_memories_that_the_caller_sees(shop, ann):
     def read(principal, role, after=None):
         headers = {"authorization": f"Bearer {create_key(shop, principal, role)}"}
         body = {"query": query, "variables": {"after": after}}
-        response = httpx.post(f"{shop.url}/graphql/app", json=body, headers=headers, trust_env=False).json()
+        response = httpx.post(
+            f"{shop.url}/graphql/app", json=body, headers=headers, trust_env=False, timeout=MAX_SECONDS
+        ).json()
         assert "errors" not in response, response
         return response["data"]["products"]["nodes"][0]["memories"]
 
@@ -337,5 +340,7 @@ def test_guide_prints_what_it_shows(monkeypatch, capsys, memql_db):
         assert capsys.readouterr().out.strip() == (dedent(expected) if expected.startswith("    ") else "")
     headers = {"authorization": f"Bearer {create_key(memql_db, 'ann', 'USER')}"}
     body = {"query": page.partition("```graphql\n")[2].partition("```")[0]}
-    response = httpx.post(f"{memql_db.url}/graphql/app", json=body, headers=headers, trust_env=False).json()
+    response = httpx.post(
+        f"{memql_db.url}/graphql/app", json=body, headers=headers, trust_env=False, timeout=MAX_SECONDS
+    ).json()
     assert response["data"]["products"]["nodes"][0]["memories"]["nodes"][0]["text"] == COMPLAINT

@@ -3,7 +3,6 @@
 import json
 import shutil
 import subprocess
-import time
 from datetime import date
 
 import pytest
@@ -13,6 +12,7 @@ from engine.embedding.minilm_models import MULTILINGUAL
 from memql.client import UnavailableError
 from memql.client.local_server import find_program
 from tests.harness.minilm_model import MULTILINGUAL_MODEL, needs_model, needs_multilingual_model
+from tests.harness.waiting import wait_until
 
 pytestmark = [pytest.mark.slow, needs_model, needs_multilingual_model]
 
@@ -34,13 +34,6 @@ def tell(user, *texts):
         for minute, (role, text) in enumerate(zip(roles, texts, strict=False))
     ]
     user.add(messages, conversation="chat")
-
-
-def wait_until(condition):
-    deadline = time.monotonic() + 100
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.2)
 
 
 def run_doctor(directory, *options):

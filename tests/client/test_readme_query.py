@@ -12,6 +12,7 @@ from tests.harness.manual.pages import find_examples
 from tests.harness.manual.printed_lines import find_missing_line
 from tests.harness.repository import ROOT
 from tests.harness.servers.default_server import open_with_defaults
+from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.slow
 
@@ -36,7 +37,9 @@ def test_the_query_finds_the_complaints(shop):
 
 def test_the_operation_returns_the_response(shop):
     body, key = {"query": EXAMPLES["graphql"]}, (shop.path / ADMIN_KEY).read_text("ascii").strip()
-    response = httpx.post(f"{shop.url}/graphql/app", json=body, headers={"authorization": f"Bearer {key}"}, timeout=60)
+    response = httpx.post(
+        f"{shop.url}/graphql/app", json=body, headers={"authorization": f"Bearer {key}"}, timeout=MAX_SECONDS
+    )
     assert response.json() == {"data": json.loads(EXAMPLES["json"])}
 
 

@@ -13,7 +13,7 @@ from tests.harness.embedding_api import WIDTH, serve_api, valid_response
 from tests.harness.files import find_in_files
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.opened_directory import forked_program
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 NOISE = "Zq7Lw2Xv9Kd4Hs8Bn3Tf6Jm1Rc5Gy0Pa7Ue2"
 TOKEN = "ghp_" + NOISE
@@ -74,12 +74,13 @@ def test_read_waits_only_for_its_own_user_and_says_what_is_missing(caplog):
 
     def respond(handler):
         if "heron" in str(handler.recorded_request.texts):
-            may_respond.wait(60)
+            may_respond.wait(MAX_SECONDS)
         valid_response(handler)
 
     with serve_api(respond) as embedder:
         settings = {"embedder": "openai", "embedding.base_url": embedder.url, "embedding.dimensions": WIDTH}
-        with memql.open(settings=settings | {"fact_extractor": "rules"}, program=forked_program()) as db:
+        settings |= {"fact_extractor": "rules", "limits.recent_memory_wait_ms": 1_000}
+        with memql.open(settings=settings, program=forked_program()) as db:
             ann, bob = db.user("ann"), db.user("bob")
             bob.add("I live in Porto.")
             db.graphql("{ position(waitForMemories: true) }")

@@ -15,7 +15,7 @@ from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.files import find_in_files
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.harness.summarized_chat import SUMMARY, TALK, open_with_model, respond
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 MESSAGES = [{"role": "user", "content": text, "time": "2026-03-14T12:00:00Z"} for text in TALK]
 METHODS = "MATCH (i:Insight {category: 'conversation'}) RETURN i.method AS method"
@@ -43,7 +43,7 @@ def test_summary_is_found_on_request_and_changes_no_context_or_default_search(me
 @pytest.mark.slow
 def test_nothing_waits_for_the_model_and_a_killed_server_finishes_its_summary(tmp_path):
     is_killed = threading.Event()
-    with serve_api(lambda handler: is_killed.wait(60)) as api:
+    with serve_api(lambda handler: is_killed.wait(MAX_SECONDS)) as api:
         with open_with_model(tmp_path, api, theme_quiet_ms=0) as db:
             db.user("ann").add(MESSAGES)
             wait_until(lambda: any("messages" in read_data(request) for request in api.requests))

@@ -16,6 +16,7 @@ import orjson
 import pytest
 from websockets.exceptions import ConnectionClosed
 
+from tests.harness.machine_speed import scale_to_machine
 from tests.harness.manual_node import find_in_files
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import find_owner, has_tenant, requires_etcd, run_etcd
@@ -49,7 +50,7 @@ def execute(server: ServerProcess, query: str, **variables: object) -> dict[str,
 
 def send(server: ServerProcess, body: dict[str, Any], max_staleness: float = 0) -> dict[str, Any]:
     headers = {"x-memql-max-staleness": str(max_staleness)}
-    response: dict[str, Any] = httpx.post(server.url, json=body, headers=headers, timeout=30).json()
+    response: dict[str, Any] = httpx.post(server.url, json=body, headers=headers, timeout=MAX_SECONDS).json()
     assert "errors" not in response, response
     return dict(response["data"])
 
@@ -89,7 +90,7 @@ def test_another_node_takes_over_without_a_loss(servers: list[ServerProcess]) ->
     started_at = time.monotonic()
     write(50)
     seconds = time.monotonic() - started_at
-    assert seconds < 3 * LEASE_SECONDS, "tests run on busy machines; otherwise it takes one lease and half a second"
+    assert seconds < scale_to_machine(3 * LEASE_SECONDS, time.monotonic), "it takes one lease and half a second"
     for number in range(51, 60):
         write(number)
     miles = '{ memql(query: "MATCH ()-[r:ROUTE]->() RETURN sum(r.miles)") { ... on MemqlResult { rows } } }'
@@ -253,7 +254,7 @@ def test_rolling_restart_fails_no_write(servers: list[ServerProcess]) -> None:
     """Each node is stopped as soon as the one before is ready again."""
     count_query = "{ memories(first: 1) { totalCount } }"
     count = execute(servers[0], count_query)["memories"]["totalCount"]
-    with httpx.Client(timeout=30) as http, ThreadPoolExecutor(1) as pool:
+    with httpx.Client(timeout=MAX_SECONDS) as http, ThreadPoolExecutor(1) as pool:
         for stopping, entry in (servers, reversed(servers)):
             while (readiness := http.get(entry.url.replace("graphql", "readyz"))).status_code != 200:
                 time.sleep(0.01)
@@ -286,7 +287,7 @@ def test_key_is_valid_and_revoked_on_all_nodes(servers: list[ServerProcess]) -> 
 
     def count_accepting() -> int:
         body = {"query": "{ me { principal } }"}
-        responses = [httpx.post(server.url, json=body, headers=headers, timeout=30) for server in servers]
+        responses = [httpx.post(server.url, json=body, headers=headers, timeout=MAX_SECONDS) for server in servers]
         return [response.status_code for response in responses].count(200)
 
     assert count_accepting() == len(servers)
@@ -305,7 +306,7 @@ async def test_account_signs_in_and_is_disabled_on_all_nodes(servers: list[Serve
     invite = 'mutation { inviteAccount(input: {name: "ada"}) { ... on InvitationPayload { invitation } } }'
     disable = 'mutation { updateAccount(input: {name: "ada", disabled: true}) { __typename } }'
     invitation = execute(first, invite)["inviteAccount"] | {"password": person["password"]}
-    async with httpx.AsyncClient(timeout=30) as http, AsyncExitStack() as stack:
+    async with httpx.AsyncClient(timeout=MAX_SECONDS) as http, AsyncExitStack() as stack:
 
         async def post(server: ServerProcess, path: str, fields: dict[str, str]) -> httpx.Response:
             return await http.post(server.url.replace("/graphql", path), json=fields)

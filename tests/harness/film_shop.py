@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 import httpx
 
 from tests.harness.clients.typed_api import GRAPHS
+from tests.harness.waiting import MAX_SECONDS
 
 FILM_TYPES = (GRAPHS / "films.graphql").read_text("utf-8")
 TICKET_TYPES = """
@@ -94,7 +95,7 @@ class KeyHolder:
 
 
 def open_http(db):
-    return httpx.Client(base_url=db.url.removesuffix("/graphql"), trust_env=False, timeout=60)
+    return httpx.Client(base_url=db.url.removesuffix("/graphql"), trust_env=False, timeout=MAX_SECONDS)
 
 
 def create_holder(db, http, principal, role="USER", **fields):

@@ -8,6 +8,7 @@ import httpx
 from memql.catalog.partitions import PartitionMap
 from tests.harness.partitions import name_users, open_tenant
 from tests.harness.servers.rest_clients import create_key
+from tests.harness.waiting import MAX_SECONDS
 
 PARTITIONS = 3
 ADMIN = "admin"
@@ -121,7 +122,10 @@ class TypedShop:
 
 @contextmanager
 def open_shop(server, partitions=PARTITIONS):
-    with open_tenant(server, partitions) as db, httpx.Client(base_url=db.url, timeout=60, trust_env=False) as http:
+    with (
+        open_tenant(server, partitions) as db,
+        httpx.Client(base_url=db.url, timeout=MAX_SECONDS, trust_env=False) as http,
+    ):
         shop = TypedShop(db, http)
         assert shop.apply(TYPES).code is None
         assert shop.execute(ADMIN, _CATALOG).code is None

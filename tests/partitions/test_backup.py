@@ -15,6 +15,7 @@ from tests.harness.clients.backup_commands import run, run_json
 from tests.harness.files import find_in_files
 from tests.harness.partitions import USERS, Shop, list_differing_copies
 from tests.harness.servers.serve_command import run_server
+from tests.harness.waiting import MAX_SECONDS
 from tests.releases.release_files import execute_sql
 
 pytestmark = pytest.mark.slow
@@ -98,7 +99,11 @@ def test_nothing_is_restored_without_all_partitions(shop, tmp_path, problem):
 def test_continuous_backup_of_a_running_server_replaces_its_tenant(shop, tmp_path, processes):
     place = tmp_path / "backup"
     rounds = ContinuousBackup(shop.data, open_storage(str(place)), SystemClock(), 60)
-    with run_server(shop.data, "--processes", processes) as url, closing(rounds), httpx.Client(timeout=60) as http:
+    with (
+        run_server(shop.data, "--processes", processes) as url,
+        closing(rounds),
+        httpx.Client(timeout=MAX_SECONDS) as http,
+    ):
 
         def write():
             for number in range(30):

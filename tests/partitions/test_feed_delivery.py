@@ -12,7 +12,7 @@ from tests.harness.partitions import CREATE, name_users
 from tests.harness.servers.etcd_process import requires_etcd, run_etcd
 from tests.harness.servers.server_process import ServerProcess, connect_websocket
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 pytestmark = pytest.mark.slow
 
@@ -135,7 +135,7 @@ def test_webhook_of_several_processes_survives_a_kill(start, receiver):
 def test_interrupted_creation_or_deletion_is_shown_and_can_be_repeated(start, receiver):
     server = start()
     statement = {"query": 'mutation { memqlWrite(input: {statement: "CREATE (:A)-[:ABOVE]->(:B)"}) { __typename } }'}
-    httpx.post(server.url, json=statement, headers={"x-memql-tenant": "shop"})
+    httpx.post(server.url, json=statement, headers={"x-memql-tenant": "shop"}, timeout=MAX_SECONDS)
     id_ = create_webhook(server, receiver, kinds=["ABOVE"])  # Only one partition has this kind.
     (server.data / "tenants/shop.1/webhooks.json").unlink()
     assert "missing in partition 1" in list_webhooks(server)[0]["problem"]
@@ -187,7 +187,7 @@ async def test_subscription_and_webhook_continue_after_a_failover(tmp_path, rece
             ids = write(survivor)
             nodes[victim].kill()
             wait_until(lambda: "errors" not in httpx.post(
-                survivor.url, json={"query": WEBHOOKS}, headers={"x-memql-tenant": "shop"}, timeout=60
+                survivor.url, json={"query": WEBHOOKS}, headers={"x-memql-tenant": "shop"}, timeout=MAX_SECONDS
             ).json())  # fmt: skip
             ids += write(survivor)
             assert sorted([(await socket.data())["id"] for _ in ids]) == sorted(ids)

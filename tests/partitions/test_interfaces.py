@@ -12,6 +12,7 @@ from server.graphql.execution.documents import document_id
 from tests.harness.partitions import name_users, open_tenant, post, read
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.rest_clients import connect, create_key, service
+from tests.harness.waiting import MAX_SECONDS
 
 __all__ = ["connect", "service"]
 pytestmark = pytest.mark.slow
@@ -39,7 +40,7 @@ def two_processes(tmp_path_factory):
 def test_every_transport_gets_the_merged_answer(two_processes):
     db = two_processes
     headers = {"authorization": f"Bearer {create_key(db, 'boss', 'ADMIN')}"}
-    with httpx.Client(base_url=db.url, headers=headers, trust_env=False) as http:
+    with httpx.Client(base_url=db.url, headers=headers, trust_env=False, timeout=MAX_SECONDS) as http:
         assert http.get("/graphql", params={"query": COUNT}).json()["data"] == COUNTED
         assert http.post("/graphql", json={"documentId": document_id(COUNT)}).json()["data"] == COUNTED
         events = http.post("/graphql", json={"query": COUNT}, headers={"accept": "text/event-stream"}).text
@@ -60,7 +61,7 @@ def test_merged_field_is_admitted_and_charged_once(two_processes):
 
     def spend(**headers):
         headers["authorization"] = f"Bearer {create_key(db, f'boss{len(headers)}', 'ADMIN')}"
-        with httpx.Client(base_url=db.url, headers=headers, trust_env=False) as http:
+        with httpx.Client(base_url=db.url, headers=headers, trust_env=False, timeout=MAX_SECONDS) as http:
             limits = [http.post("/graphql", json={"query": COUNT}).headers["ratelimit"] for _ in range(2)]
         before, after = (int(each.split(";")[1][2:]) for each in limits)
         return before - after

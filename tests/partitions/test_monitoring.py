@@ -12,7 +12,7 @@ from tests.harness.clients.backup_commands import run
 from tests.harness.partitions import CREATE, Shop, name_users
 from tests.harness.servers.etcd_process import requires_etcd, run_etcd
 from tests.harness.servers.server_process import ServerProcess
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 USERS = name_users(3)
 REMEMBER = """mutation ($owner: String, $domain: Domain!, $text: String! = "tea") {
@@ -49,7 +49,7 @@ def test_report_and_metrics_have_one_tenant_with_its_partitions(server, tmp_path
     assert report["backups"] == [{"newerRecords": 4}]
     assert (report["workers"], report["settings"], []) == (plain["workers"], plain["settings"], plain["partitions"])
 
-    lines = httpx.get(server.url.replace("graphql", "metrics")).text.splitlines()
+    lines = httpx.get(server.url.replace("graphql", "metrics"), timeout=MAX_SECONDS).text.splitlines()
     series = [line.replace('process="0",', "").replace('process="1",', "") for line in lines]
     assert 'memql_journal_position{tenant="default"} 0.0' in series
     assert 'memql_journal_position{partition="home",tenant="shop"} 3.0' in series
@@ -66,7 +66,10 @@ def test_a_damaged_partition_is_reported_and_never_left_out_in_silence(server):
     partitions = server.execute(REPORT, "shop")["operations"]["partitions"]
     assert [each["name"] for each in partitions if each["problem"] and not each["load"]] == ["1"]
     request = {"query": "{ operations { pendingEvents } }"}
-    assert httpx.post(server.url, json=request, headers={"x-memql-tenant": "shop"}).json()["data"] is None
+    assert (
+        httpx.post(server.url, json=request, headers={"x-memql-tenant": "shop"}, timeout=MAX_SECONDS).json()["data"]
+        is None
+    )
     assert "partition 1 of `shop`" in diagnose(server.data)["tenants"]
 
 

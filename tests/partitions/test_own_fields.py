@@ -6,6 +6,7 @@ import pytest
 from memql.client import OperationError
 from tests.harness.clients.typed_api import BAKERY_TYPES, LOAVES
 from tests.harness.partitions import name_users, open_tenant
+from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.slow
 
@@ -40,7 +41,7 @@ def ask(db, query, user=None):
     if user:
         headers |= {"x-memql-principal": user, "x-memql-end-user": "true"}
     body = httpx.post(
-        f"{db.url}/graphql/app", json={"query": query}, headers=headers, timeout=60, trust_env=False
+        f"{db.url}/graphql/app", json={"query": query}, headers=headers, timeout=MAX_SECONDS, trust_env=False
     ).json()
     return body["errors"][0]["extensions"]["code"] if "errors" in body else next(iter(body["data"].values()))
 

@@ -17,7 +17,7 @@ from engine.tenant.registry import TenantRegistry
 from tests.harness.files import find_in_files
 from tests.harness.partitions import CREATE, list_differing_copies, name_users
 from tests.harness.servers.server_process import ServerProcess, connect_websocket
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 pytestmark = pytest.mark.slow
 
@@ -49,7 +49,7 @@ def tenant(server, request):
 def send(server, tenant, user, query, headers=None, /, **variables):
     """Send a request on a new connection. A user named so acts as a member, who may write to the organization."""
     headers = {"x-memql-tenant": tenant, **({"x-memql-principal": user} if user else {}), **(headers or {})}
-    return httpx.post(server.url, json={"query": query, "variables": variables}, headers=headers, timeout=60)
+    return httpx.post(server.url, json={"query": query, "variables": variables}, headers=headers, timeout=MAX_SECONDS)
 
 
 def read_texts(server, tenant, user):
@@ -88,7 +88,7 @@ def test_write_to_the_organization_waits_for_a_process_that_is_restarted(server,
     send(server, tenant, None, SHARE, text="before")
     processes = set()
     while len(processes) < 3:
-        processes.add(httpx.get(server.url.replace("graphql", "livez")).json()["process"])
+        processes.add(httpx.get(server.url.replace("graphql", "livez"), timeout=MAX_SECONDS).json()["process"])
     for number, process in enumerate(processes):
         os.kill(process, signal.SIGKILL)
         document = SHARE.replace("text: $text", "text: $text, idempotencyKey: $text")
@@ -127,7 +127,9 @@ def test_partitions_are_no_tenants_for_clients(server, tenant):
 
 @pytest.mark.parametrize("headers", [{}, {"x-memql-peer": ""}, {"x-memql-peer": "0" * 64}])
 def test_only_the_server_itself_copies_records(server, headers):
-    response = httpx.post(server.url.replace("graphql", "partitions/calls"), json={}, headers=headers)
+    response = httpx.post(
+        server.url.replace("graphql", "partitions/calls"), json={}, headers=headers, timeout=MAX_SECONDS
+    )
     assert response.status_code == 403
 
 
@@ -189,7 +191,7 @@ def test_limit_of_a_key_holds_for_all_processes_together(tmp_path):
         spent = 0
         for user in name_users(2) * 30:
             headers = {"x-memql-tenant": "shop", "x-memql-principal": user}
-            result = httpx.post(server.url, json=body, headers=headers, timeout=60).json()
+            result = httpx.post(server.url, json=body, headers=headers, timeout=MAX_SECONDS).json()
             spent += 0 if "errors" in result else result["extensions"]["cost"]["requested"]
         assert 600 < spent <= 1_000
     finally:

@@ -22,7 +22,7 @@ from tests.harness.files import find_in_files
 from tests.harness.partitions import USERS, Shop, list_differing_copies, name_users
 from tests.harness.repository import ROOT
 from tests.harness.servers.default_server import open_with_defaults
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.releases.release_files import FOLDER, RELEASES, read_json, unpack
 from tests.releases.sample_chats import derive_again, mutate, read_state, say
 
@@ -171,7 +171,7 @@ def test_vectors_that_journals_add_in_their_own_order_are_all_found(shop):
             with read_index(directory) as index:
                 (version_count,) = index.db.execute("SELECT count(*) FROM items").fetchone()
             with closing(Tenant.open(name, directory, Environment(SystemClock(), Limits()))) as tenant:
-                assert tenant.wait_for_stores(60)
+                assert tenant.wait_for_stores(MAX_SECONDS)
                 assert list(tenant.stores.vectors.spaces().values()) == [version_count]
 
 

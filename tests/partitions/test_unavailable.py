@@ -5,6 +5,7 @@ import pytest
 
 from tests.harness.partitions import CREATE, name_users
 from tests.harness.servers.server_process import ServerProcess
+from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.slow
 
@@ -38,7 +39,7 @@ def server(request, tmp_path):
 def send(server, query, variables=None, **headers):
     headers = {f"x-memql-{name}": value for name, value in {"tenant": "shop", **headers}.items()}
     body = {"query": query, "variables": variables}
-    return httpx.post(server.url, json=body, headers=headers, timeout=60, trust_env=False).json()
+    return httpx.post(server.url, json=body, headers=headers, timeout=MAX_SECONDS, trust_env=False).json()
 
 
 def test_merged_fields_fail_and_other_users_go_on(server):

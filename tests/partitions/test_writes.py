@@ -8,6 +8,7 @@ from server.auth.erasure_receipts import verify_receipt
 from tests.harness.files import find_in_files
 from tests.harness.partitions import list_differing_copies, name_users, post, read
 from tests.harness.servers.rest_clients import create_key
+from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.slow
 
@@ -246,7 +247,7 @@ def test_typed_api(memql_db, users):
         key = (memql_db.path / "admin.key").read_text().strip()
         headers = {"authorization": f"Bearer {key}", "x-memql-tenant": memql_db.tenant_name}
         url = f"{memql_db.url}/graphql/app"
-        return httpx.post(url, json={"query": query}, headers=headers, trust_env=False).json()
+        return httpx.post(url, json={"query": query}, headers=headers, trust_env=False, timeout=MAX_SECONDS).json()
 
     memql_db.apply_typedefs(
         "type Product @node(domain: ORGANIZATION) { name: String! @unique position: Int } "

@@ -48,6 +48,7 @@ from server.typedefs.prompts import read_prompt_rules
 from tests.harness.rule_extractor import commands_use_rules
 from tests.harness.servers.process_pair import run_process_pair
 from tests.harness.servers.replica_pair import STALENESS, run_replica_pair
+from tests.harness.waiting import MAX_SECONDS
 
 __all__ = ["commands_use_rules"]
 
@@ -220,7 +221,7 @@ async def run_server(
     if server_settings.processes > 1:
         async with (
             run_process_pair(server_settings, environment) as pair,
-            httpx.AsyncClient(base_url=pair.url, timeout=60) as client,
+            httpx.AsyncClient(base_url=pair.url, timeout=MAX_SECONDS) as client,
         ):
             yield Caller(client, pair.tenants, pair.owner, pair.entry)
         return

@@ -33,7 +33,7 @@ from tests.harness.clients.backup_commands import run
 from tests.harness.repository import ROOT
 from tests.harness.servers.certificates import Authority
 from tests.harness.servers.s3_server import use_endpoint
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 LISTING = (
     b"<ListBucketResult><Contents><Key>f/00000001.manifest</Key><Size>1</Size>"
@@ -145,7 +145,7 @@ def test_continuous_backup_ends_with_its_parent_on_other_systems(tmp_path):
     with subprocess.Popen(command, cwd=ROOT, stdin=pipe, stdout=pipe, start_new_session=True) as parent:
         try:
             wait_until((tmp_path / "backup" / "tenants").exists)
-            parent.communicate(b"\n", timeout=20)
+            parent.communicate(b"\n", timeout=MAX_SECONDS)
         finally:
             with suppress(ProcessLookupError):
                 os.killpg(parent.pid, signal.SIGKILL)

@@ -40,7 +40,7 @@ from tests.harness.backups import back_up, restore
 from tests.harness.files import find_in_files
 from tests.harness.ledger import ME, Ledger
 from tests.harness.oracle.query_results import run_questions
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.commands import ADMIN
 from tests.harness.worlds.tenants import fill, grow, open_tenant
 
@@ -93,7 +93,7 @@ def test_backup_during_writes_has_every_read(tmp_path: Path, storage: BackupStor
         restored = tmp_path / f"restored-{position}"
         assert restore(storage, restored, last_position=position).position == position
         with open_tenant(restored) as tenant:
-            assert tenant.wait_for_stores(60), tenant.statuses()
+            assert tenant.wait_for_stores(MAX_SECONDS), tenant.statuses()
             assert run_questions(tenant, 7, as_of=position) == expected[position]
             assert tenant.position > positions[-1], "a position must never refer to two records"
             assert isinstance(tenant.write_sync(AddTask(title="next"), ME), Receipt)

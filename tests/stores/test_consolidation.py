@@ -37,6 +37,7 @@ from memql.types.values import micros
 from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder
 from tests.harness.store_searches import search_text
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.consolidation import ADA, BO, CLERK, NOON, World
 from tests.soak import kill_consolidation
 
@@ -93,7 +94,7 @@ def test_event_becomes_a_memory_with_the_same_text(world: World) -> None:
     assert columns.names[int(columns.column("author")[memory.dense])] == "Ada Marlowe"
     sources = world.read(lambda view: view.sources([memory.root]))
     assert [source.id for source in sources[memory.root]] == [id_]
-    assert world.tenant.wait_for_stores(20)
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     assert [dense for dense, _, _ in world.tenant.stores.vectors.dump()] == [memory.dense]
 
 
@@ -403,7 +404,7 @@ def test_erasing_an_event_erases_its_memory(world: World) -> None:
     world.record("The crane went.")
     assert world.memory_texts() == ["The crane came.", "The crane went."]
     assert world.links("FOLLOWS") == [("The crane went.", "The crane came.")]
-    assert world.tenant.wait_for_stores(30)
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     assert find_in_files(world.directory, "xyzzyplugh") == []
 
 
@@ -436,13 +437,13 @@ def test_text_that_cannot_be_embedded_gets_a_memory_without_a_vector(open_world:
     world = open_world(FaultyEmbedder())
     world.record("The crane came.", "It went unheard.", "The crane went.")
     assert world.memory_texts() == ["The crane came.", "It went unheard.", "The crane went."]
-    assert world.tenant.wait_for_stores(20)
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     assert len(world.tenant.stores.vectors.dump()) == 2
 
 
 def test_event_that_causes_an_exception_does_not_stop_others(open_world: Callable[..., World]) -> None:
     """It is flagged, and the other events get memories."""
-    world = open_world(FaultyEmbedder(), wait_ms=60_000)
+    world = open_world(FaultyEmbedder())
     world.record("The crane came.", "It was poison.", "The crane went.")
     assert world.memory_texts() == ["The crane came.", "The crane went."]
     assert world.noise_flags() == {"It was poison.": Noise.REFUSED}
@@ -451,7 +452,7 @@ def test_event_that_causes_an_exception_does_not_stop_others(open_world: Callabl
 
 def test_event_whose_memory_is_refused_is_flagged(open_world: Callable[..., World]) -> None:
     """For example, a limit was lowered after the event was recorded. The other events get memories."""
-    world = open_world(None, wait_ms=60_000)
+    world = open_world(None)
     world.reopen(consolidate=False)
     world.record("The crane came.", "The crane " + "was very, very old. " * 10, "The crane went.")
     world.limits = world.limits.model_copy(update={"text_characters": 100})

@@ -41,6 +41,7 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.files import find_in_files
 from tests.harness.ledger import Ledger
+from tests.harness.waiting import MAX_SECONDS
 
 ADA, BO = Principal("usr_ada"), Principal("usr_bo")
 CURATOR, ADMIN = Principal("usr_cy", has_erase_scope=True), Principal("usr_root", admin=True)
@@ -48,7 +49,6 @@ SETTINGS = {
     "consolidation_gather_ms": 0,
     "text_commit_ms": 0,
     "graph_gather_ms": 0,
-    "wait_ms": 20_000,
     "small_tenant_items": 0,
 }
 
@@ -139,7 +139,7 @@ def test_waiting_erasures_share_one_copy_of_the_graph(
     world = open_world(apply_records=1, purge_delay_ms=0)
     groups = [world.record(*(f"We frobnicate {group}{n}." for n in range(10))) for group in "abc"]
     world.record("We quibble.")
-    assert world.tenant.wait_for_stores(60)
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     graph = world.tenant.stores.graph
     monkeypatch.setattr(graph, "purge", purge := Mock(wraps=graph.purge))
     with graph._lock:

@@ -2,7 +2,6 @@
 
 The sentences are model-written, and the expected results model-labelled. They show behaviour, not quality."""
 
-import os
 import random
 
 import pytest
@@ -12,6 +11,7 @@ from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.rule_extractor import RuleFactExtractor
 from memql.catalog.predicates import PREDICATES
 from memql.types.values import micros
+from tests.harness.example_counts import read_first_seed
 from tests.harness.parser_model import load_parser, needs_parser
 from tests.harness.text_cases import TEXTS
 from tests.harness.worlds.consolidation import NOON, World
@@ -97,7 +97,7 @@ def test_a_wrapped_statement_never_gives_the_bare_fact(method):
         return extractor.extract([event], [event.id], ["Tom"]).facts
 
     bare_facts = {statement: extract(f"I {statement}")[0] for statement in STATEMENTS}
-    rng, failures = random.Random(int(os.environ.get("MEMQL_SEED", "0"))), []
+    rng, failures = random.Random(read_first_seed()), []
     for _ in range(600):
         statement, is_negated = rng.choice(STATEMENTS), rng.random() < 0.3
         text, bare = (rng.choice(NEGATIONS) if is_negated else "I {}").format(statement), bare_facts[statement]

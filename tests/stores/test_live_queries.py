@@ -34,7 +34,7 @@ from engine.model.commands import (
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal
-from tests.harness.waiting import until
+from tests.harness.waiting import MAX_SECONDS, until
 from tests.harness.worlds.commands import EPOCH
 from tests.harness.worlds.live_tenant import (
     DAY,
@@ -431,7 +431,7 @@ async def test_tenant_with_subscribers_can_be_deleted(tmp_path: Path) -> None:
 
     subscription = asyncio.create_task(subscribe())
     await subscribed.wait()
-    assert await asyncio.wait_for(asyncio.to_thread(tenants.delete, "t"), 20) is None
+    assert await asyncio.wait_for(asyncio.to_thread(tenants.delete, "t"), MAX_SECONDS) is None
     last_message = await subscription
     assert isinstance(last_message, Resume)
     assert last_message.reason == "closing"

@@ -19,6 +19,7 @@ from engine.runtime.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.ledger import ME
+from tests.harness.waiting import MAX_SECONDS
 
 LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0)
 FILLER = "The weather was grey, and we talked about the garden fence until the tea was cold."
@@ -43,7 +44,7 @@ def tenant(tmp_path: Path) -> Iterator[Tenant]:
 def write(tenant: Tenant, command: Remember | RecordEvents | EraseItem) -> Receipt:
     receipt = tenant.write_sync(command, ME)
     assert isinstance(receipt, Receipt), receipt
-    assert tenant.wait_for_stores(20)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     return receipt
 
 
@@ -103,6 +104,6 @@ def test_rebuilt_stores_have_the_same_passages(tmp_path: Path, tenant: Tenant) -
     for seal in tmp_path.rglob("*.seal"):
         seal.unlink()
     rebuilt_tenant = open_tenant(tmp_path)
-    assert rebuilt_tenant.wait_for_stores(20)
+    assert rebuilt_tenant.wait_for_stores(MAX_SECONDS)
     assert (rebuilt_tenant.stores.vectors.dump(), rebuilt_tenant.stores.texts.dump()) == contents
     rebuilt_tenant.close()

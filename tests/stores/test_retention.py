@@ -28,7 +28,7 @@ UNUSED = "MATCH (m:Memory) WHERE m.access_count = 0 AND m.importance < 0.5 RETUR
 
 
 def open_tenant(directory: Path, **limits: Any) -> Tenant:
-    settings: dict[str, Any] = {"text_commit_ms": 0, "graph_gather_ms": 0, "usage_gather_ms": 0, "wait_ms": 20_000}
+    settings: dict[str, Any] = {"text_commit_ms": 0, "graph_gather_ms": 0, "usage_gather_ms": 0}
     tenant = Tenant.open("t", directory, Environment(SystemClock(), Limits(**settings | limits), consolidate=True))
     assert isinstance(tenant, Tenant), tenant
     return tenant

@@ -41,7 +41,7 @@ def registry(tmp_path):
     with closing(
         TenantRegistry(
             tmp_path,
-            Environment(ManualClock(), Limits(erased_items=2, retention_items=3, wait_ms=30_000), consolidate=True),
+            Environment(ManualClock(), Limits(erased_items=2, retention_items=3), consolidate=True),
         )
     ) as registry:
         yield registry

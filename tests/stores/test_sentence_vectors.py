@@ -7,14 +7,14 @@ from engine.memory.lifecycle import pipeline, runs
 from engine.model.commands import EraseItem, EventInput, RecordEvents
 from tests.harness.files import read_files
 from tests.harness.hash_embedder import HashEmbedder
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, World
 
 TEXT = "Thanks! The roof leaks. My cello needs strings."
 
 
 def read_rows(world):
-    assert world.tenant.wait_for_stores(20)
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     return [(SENTENCES in model, vector) for _, model, vector in world.tenant.stores.vectors.dump()]
 
 

@@ -30,7 +30,7 @@ ADA = Principal("usr_ada")
 
 @pytest.fixture
 def tenant(tmp_path: Path) -> Iterator[Tenant]:
-    limits = Limits(consolidation_gather_ms=0, text_commit_ms=0, graph_gather_ms=0, wait_ms=20_000)
+    limits = Limits(consolidation_gather_ms=0, text_commit_ms=0, graph_gather_ms=0)
     environment = Environment(SystemClock(), limits, embedder=HashEmbedder(), consolidate=True)
     new_tenant = Tenant.open("t", tmp_path, environment)
     assert isinstance(new_tenant, Tenant), new_tenant

@@ -30,7 +30,7 @@ from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 from tests.harness.store_searches import search_text
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.commands import ADMIN, PEOPLE
 
 ME = PEOPLE[0]
@@ -145,7 +145,7 @@ def test_deletion_removes_all_files(tmp_path: Path) -> None:
         thread.start()
         thread.join(0.1)
         assert thread.is_alive()
-    thread.join(20)
+    thread.join(MAX_SECONDS)
     assert not thread.is_alive()
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == []
     refusal = tenants.delete("doomed")
@@ -303,7 +303,7 @@ async def test_threads_and_coroutines_can_write_concurrently(tmp_path: Path) -> 
 
     threads = [asyncio.to_thread(write_events, thread) for thread in range(3)]
     coroutines = [tenant.write(event_command(f"n{n}", "async"), ME) for n in range(300)]
-    results = await asyncio.wait_for(asyncio.gather(*threads, *coroutines), 60)
+    results = await asyncio.wait_for(asyncio.gather(*threads, *coroutines), MAX_SECONDS)
     receipts = [receipt for result in results for receipt in (result if isinstance(result, list) else [result])]
     assert sorted(receipt.position for receipt in receipts if isinstance(receipt, Receipt)) == list(range(1, 601))
     await asyncio.to_thread(tenant.close)
@@ -368,7 +368,7 @@ def test_idle_graph_releases_its_memory(tmp_path: Path) -> None:
     try:
         for text in ("a", "b"):
             assert isinstance(tenant.write_sync(Remember(text=text, category="food"), ME), Receipt)
-            assert tenant.wait_for_stores(60)
+            assert tenant.wait_for_stores(MAX_SECONDS)
             wait_until(lambda: not tenant.stores.graph._file.is_open)
         assert len(tenant.stores.graph.dump()[0]) == 2
         assert tenant.stores.graph._file.is_open

@@ -57,7 +57,7 @@ class World:
     """A tenant with memories, whose themes are updated on request."""
 
     def __init__(self, directory: Path, embedder: Embedder | None, *, consolidate: bool = False, **limits: Any) -> None:
-        settings = {"text_commit_ms": 0, "graph_gather_ms": 0, "wait_ms": 20_000} | limits
+        settings = {"text_commit_ms": 0, "graph_gather_ms": 0} | limits
         self.directory = directory
         environment = Environment(SystemClock(), Limits(**settings), embedder=embedder, consolidate=consolidate)
         tenant = Tenant.open("t", directory, environment)

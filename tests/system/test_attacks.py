@@ -8,6 +8,7 @@ import httpx
 import pytest
 
 from tests.harness.servers.server_process import ServerProcess, execute
+from tests.harness.waiting import MAX_SECONDS
 from tests.soak import attacks
 
 LIMITS = {
@@ -35,7 +36,7 @@ MEMORY_BYTES = 1_500_000_000
 @pytest.fixture(scope="module")
 def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
     # Other limits must end the queries, also if the machine is busy.
-    settings = {"requests.request_seconds": 3, "limits.read_ms": 60_000, "requests.deadline_ms": 60_000}
+    settings = {"requests.request_seconds": 3}
     process = ServerProcess(tmp_path_factory.mktemp("data"), **settings)
     process.start()
     yield process
@@ -57,7 +58,7 @@ async def test_waiting_connections_make_room_for_new_ones(tmp_path: Path) -> Non
     process.start()
     try:
         idle_connections = [socket.create_connection(("127.0.0.1", process.port)) for _ in range(50)]
-        async with httpx.AsyncClient() as http:
+        async with httpx.AsyncClient(timeout=MAX_SECONDS) as http:
             assert await execute(http, process.url, "{ __typename }") == {"__typename": "Query"}
         assert idle_connections[0].recv(1) == b"", "the oldest connection was closed"
         for connection in idle_connections:

@@ -15,7 +15,7 @@ from server.installation import PROGRAM
 from tests.harness.backups import read_backup
 from tests.harness.servers.s3_server import BUCKET, requires_s3, run_s3_server, use_endpoint
 from tests.harness.servers.server_process import ServerProcess
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 REMEMBER = "mutation ($text: String!) { remember(input: {text: $text}) { ... on Receipt { ids position } } }"
 ERASE = "mutation ($id: ID!) { erase(input: {selection: {ids: [$id]}}) { ... on ErasePayload { purged } } }"
@@ -23,7 +23,7 @@ ERASE = "mutation ($id: ID!) { erase(input: {selection: {ids: [$id]}}) { ... on 
 
 def read_protected_time(server):
     """Return the time up to which the metric says that the backup has everything."""
-    now, text = time.time(), httpx.get(server.url.replace("graphql", "metrics"), timeout=30).text
+    now, text = time.time(), httpx.get(server.url.replace("graphql", "metrics"), timeout=MAX_SECONDS).text
     return now - min(map(float, re.findall(r"^memql_backup_age_seconds\S* (.+)", text, re.MULTILINE)))
 
 

@@ -8,7 +8,7 @@ import httpx
 import memql
 from tests.harness.files import find_in_files
 from tests.harness.servers.server_process import ServerProcess
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 ROWS = 200
 WRITE = (
@@ -20,7 +20,7 @@ ERASE = "mutation ($id: ID!) { erase(input: {selection: {ids: [$id]}}) { __typen
 
 def load(url, acknowledged):
     """Send batches until the connection fails. The client would repeat the last one."""
-    with httpx.Client(timeout=60) as client:
+    with httpx.Client(timeout=MAX_SECONDS) as client:
         for batch in count():
             rows = [{"name": f"zq{batch}name{row}x", "note": f"zq{batch}note{row}x"} for row in range(ROWS)]
             variables = {"text": LOAD, "params": {"batch": batch, "rows": rows}}

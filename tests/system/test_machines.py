@@ -8,6 +8,7 @@ import sys
 import pytest
 
 from tests.harness.repository import ROOT
+from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.skipif((sys.platform, platform.machine()) != ("linux", "x86_64"), reason="needs Linux on x86")
 
@@ -19,7 +20,9 @@ NO_AVX2 = {"NPY_DISABLE_CPU_FEATURES": "X86_V3 X86_V4 AVX512_ICL AVX512_SPR"}
 def run(folder, program, *arguments, **variables):
     environ = os.environ | {"MEMQL_DATA": str(folder), "MEMQL_EMBEDDER": "none", "MEMQL_PORT": "0"} | variables
     command = [sys.executable, "-c", program, *arguments]
-    process = subprocess.run(command, cwd=ROOT, env=environ, capture_output=True, text=True, timeout=60, check=False)
+    process = subprocess.run(
+        command, cwd=ROOT, env=environ, capture_output=True, text=True, timeout=MAX_SECONDS, check=False
+    )
     return process.returncode, " ".join((process.stdout + process.stderr).split())
 
 

@@ -183,7 +183,10 @@ def test_revoked_key_stays_revoked(site: Site) -> None:
     server.start()
     for key, status in ((valid, 200), (revoked, 401)):
         headers = {"authorization": f"Bearer {key['secret']}"}
-        assert httpx.post(server.url, json={"query": "{ position }"}, headers=headers).status_code == status
+        assert (
+            httpx.post(server.url, json={"query": "{ position }"}, headers=headers, timeout=MAX_SECONDS).status_code
+            == status
+        )
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])
@@ -218,7 +221,9 @@ def test_backup_and_restore_are_complete(site: Site, tmp_path: Path) -> None:
     run_memql("restore", place, "--data", data)
     site.lose_power()
     server = site.start_server(data)
-    assert httpx.post(server.url, json={"query": "{ position }"}, headers={"authorization": f"Bearer {key}"}).is_success
+    assert httpx.post(
+        server.url, json={"query": "{ position }"}, headers={"authorization": f"Bearer {key}"}, timeout=MAX_SECONDS
+    ).is_success
     remember_secret(server)
     run_memql("restore", place, "--replace", "--data", data)
     site.lose_power()

@@ -13,6 +13,7 @@ from zipfile import ZipFile
 import pytest
 
 from tests.harness.repository import ROOT
+from tests.harness.waiting import MAX_SECONDS
 
 # Tools of every Unix that the script uses. Python is not among them.
 TOOLS = "awk cat chmod cksum cmp cp cut date dirname du find grep head mkdir mv rm sed sh sort tail tee touch".split()
@@ -63,7 +64,12 @@ def run(clone: Path, tools: Path, *arguments: str, **environ: str) -> subprocess
     """Run the script without this machine's configuration and without a package index."""
     command = [str(clone / "run"), *arguments]
     return subprocess.run(
-        command, env=create_environment(tools, **environ), check=False, capture_output=True, text=True, timeout=60
+        command,
+        env=create_environment(tools, **environ),
+        check=False,
+        capture_output=True,
+        text=True,
+        timeout=MAX_SECONDS,
     )
 
 
@@ -391,7 +397,7 @@ def test_concurrent_set_ups_run_one_after_another(installed_clone: Path, tools: 
         assert second.stderr
         assert "waiting for it" in second.stderr.readline()
         shutil.copy(installed_clone / "requirements.lock", stamp)
-    assert second.communicate(timeout=60) == ("started settings\n", "")
+    assert second.communicate(timeout=MAX_SECONDS) == ("started settings\n", "")
 
 
 @pytest.fixture

@@ -6,6 +6,7 @@ import subprocess
 
 from tests.harness.repository import ROOT
 from tests.harness.servers.opened_directory import forked_program
+from tests.harness.waiting import MAX_SECONDS
 
 ENVIRONMENT = {"PYTHONPATH": str(ROOT), "MEMQL_EMBEDDER": "none"}
 
@@ -13,7 +14,7 @@ ENVIRONMENT = {"PYTHONPATH": str(ROOT), "MEMQL_EMBEDDER": "none"}
 class Agent:
     """Sends the events of one session in one folder."""
 
-    def __init__(self, name, folder, *options, timeout=60):
+    def __init__(self, name, folder, *options, timeout=MAX_SECONDS):
         command = [*forked_program(), "hook", "--print-settings", name, f"--timeout={timeout}", *options]
         self.hooks = json.loads(subprocess.run(command, capture_output=True, check=True).stdout)["hooks"]
         self.fields = {"session_id": "s1", "cwd": str(folder)}

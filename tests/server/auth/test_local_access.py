@@ -12,6 +12,7 @@ from server.config.auth_settings import Auth
 from server.config.listener import trusted_proxy_networks
 from server.config.settings import Settings, load_settings
 from tests.harness.servers.forked_process import shared_fork_server
+from tests.harness.waiting import MAX_SECONDS
 
 NETWORK_SETTINGS = {
     "hosts": "memql.example.org",
@@ -104,5 +105,5 @@ def test_start_says_whether_a_key_is_needed(tmp_path, setting, line) -> None:
         assert [server.stdout.readline() for _ in range(3)][-1].startswith(line)
     finally:
         server.kill()
-        server.wait(30)
+        server.wait(MAX_SECONDS)
         server.stdout.close()

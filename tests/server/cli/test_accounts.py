@@ -10,6 +10,7 @@ from typer.testing import CliRunner, Result
 
 from server.cli.main import app
 from tests.harness.servers.server_process import ServerProcess
+from tests.harness.waiting import MAX_SECONDS
 
 PASSWORD = " correct horse battery "
 
@@ -36,7 +37,7 @@ def test_administrator_manages_accounts(server: ServerProcess, tmp_path: Path) -
         return result.stdout.strip()
 
     def post(action: str, **fields: str) -> int:
-        return httpx.post(server.url.replace("graphql", f"auth/{action}"), json=fields, timeout=30).status_code
+        return httpx.post(server.url.replace("graphql", f"auth/{action}"), json=fields, timeout=MAX_SECONDS).status_code
 
     (file := tmp_path / "password.txt").write_bytes(f"{PASSWORD}\r\n".encode("utf-16"))
     links = [run("invite", "ada", "--owner", "team").split("#invitation="), run("reset", "ada").split("#invitation=")]

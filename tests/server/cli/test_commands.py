@@ -28,6 +28,7 @@ from engine.tenant.tenant import Tenant
 from server.cli.main import app
 from server.cli.options import ExitCode
 from tests.harness.repository import ROOT
+from tests.harness.waiting import MAX_SECONDS
 
 
 @pytest.fixture
@@ -207,11 +208,11 @@ def start_server(tmp_path: Path) -> Iterator[Callable[[], tuple[subprocess.Popen
     yield start
     for process in processes:
         process.kill()
-        process.communicate(timeout=30)
+        process.communicate(timeout=MAX_SECONDS)
 
 
 def run_operation(url: str, query: str, **variables: Any) -> dict[str, Any]:
-    body = httpx.post(url, json={"query": query, "variables": variables}, timeout=30).json()
+    body = httpx.post(url, json={"query": query, "variables": variables}, timeout=MAX_SECONDS).json()
     assert "errors" not in body, body
     data: dict[str, Any] = body["data"]
     return data
@@ -243,13 +244,13 @@ def test_acknowledged_event_survives_a_crash(start_server: Callable[[], tuple[An
     result = run_operation(url, SEARCH_QUERY, text="who paints?", atLeast=payload["position"])["search"]
     assert result["edges"] == expected
     process.send_signal(signal.SIGKILL)
-    process.wait(timeout=30)
+    process.wait(timeout=MAX_SECONDS)
 
     process, url = start_server()
     result = run_operation(url, SEARCH_QUERY, text="lighthouse keepers", atLeast=payload["position"])["search"]
     assert result["edges"] == expected
     process.send_signal(signal.SIGINT)
-    assert process.wait(timeout=30) == 0
+    assert process.wait(timeout=MAX_SECONDS) == 0
     _, url = start_server()
     # The position may have advanced since, because the event was consolidated into a memory.
     assert run_operation(url, "{ position }")["position"] >= result["position"] >= payload["position"]

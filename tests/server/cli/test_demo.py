@@ -30,6 +30,7 @@ from tests.harness.film_shop import create_holder, open_http
 from tests.harness.repository import ROOT
 from tests.harness.servers.forked_process import shared_fork_server
 from tests.harness.servers.serve_command import run_server
+from tests.harness.waiting import MAX_SECONDS
 
 
 @pytest.fixture
@@ -56,7 +57,7 @@ def run_demo(data: Path, environ: dict[str, str]) -> Iterator[list[str]]:
         yield lines
     finally:
         process.send_signal(signal.SIGINT)
-        process.communicate(timeout=30)
+        process.communicate(timeout=MAX_SECONDS)
 
 
 def run_command(environ: dict[str, str], *words: str) -> str:
@@ -68,7 +69,7 @@ def run_command(environ: dict[str, str], *words: str) -> str:
 
 def run_query(url: str, query: str, tenant: str, key: str = "") -> Any:
     headers = {"x-memql-tenant": tenant} | ({"authorization": f"Bearer {key}"} if key else {})
-    return httpx.post(f"{url}/graphql", json={"query": query}, headers=headers, timeout=30).json()
+    return httpx.post(f"{url}/graphql", json={"query": query}, headers=headers, timeout=MAX_SECONDS).json()
 
 
 @pytest.mark.slow
@@ -130,7 +131,7 @@ def test_printed_commands_return_the_printed_output(
         assert message.endswith("are in the tenant `demo-chats`")
         assert [line for line in second_lines if "/run " in line] == [line for line in lines if "/run " in line]
         (request,) = (line for line in second_lines if "/graphql/app" in line)
-        process = subprocess.run(["sh", "-c", request], capture_output=True, text=True, timeout=30, check=True)
+        process = subprocess.run(["sh", "-c", request], capture_output=True, text=True, timeout=MAX_SECONDS, check=True)
         products = json.loads(process.stdout)["data"]["products"]["nodes"]
         assert {product["supplier"]["node"]["name"] for product in products} == {"Eiderholm", "Luzerna"}
         url = second_lines[0].rpartition(" ")[2].removesuffix("/graphql")

@@ -22,7 +22,7 @@ from server.importers.lines import EventLine, ItemLine, Line, RefusedLine, check
 from server.importers.readers.chatgpt import read_chatgpt
 from server.importers.recorder import BATCH_EVENTS
 from tests.harness.clients.command_line import CommandLine, conversation, counts, memql, message, start_command
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 __all__ = ["memql"]
 
@@ -349,7 +349,7 @@ def test_killed_import_is_completed_by_a_second_run(memql: CommandLine) -> None:
     journal = memql.data / "tenants" / "default" / "journal.db-wal"
     wait_until(lambda: journal.exists() and journal.stat().st_size > 200_000)
     process.send_signal(signal.SIGKILL)
-    process.communicate(timeout=30)
+    process.communicate(timeout=MAX_SECONDS)
     process.stdin.close()
     assert process.returncode == -signal.SIGKILL
 
@@ -388,7 +388,7 @@ def test_import_uses_the_running_server(memql: CommandLine) -> None:
         assert "I only drink green tea." in result.stdout
     finally:
         server.send_signal(signal.SIGINT)
-        server.communicate(timeout=30)
+        server.communicate(timeout=MAX_SECONDS)
     assert len(memql.events("tea")) == 2
 
 

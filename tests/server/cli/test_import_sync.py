@@ -12,6 +12,7 @@ from server.cli.options import ExitCode
 from tests.harness.clients.command_line import counts, start_command
 from tests.harness.clients.command_line import memql as memql_fixture
 from tests.harness.document_files import create_pdf, draw
+from tests.harness.waiting import MAX_SECONDS
 
 memql = memql_fixture
 
@@ -148,7 +149,7 @@ def test_killed_sync_leaves_whole_versions_and_the_next_completes_it(memql):
     process = start_command(memql, "import", "--sync", str(folder), "--no-wait")
     assert any(line.endswith(": changed\n") for line in process.stderr)
     process.send_signal(signal.SIGKILL)
-    process.communicate(timeout=30)
+    process.communicate(timeout=MAX_SECONDS)
     assert process.returncode == -signal.SIGKILL
 
     sections = [text.split() for text in list_texts(memql) if text != "gone"]

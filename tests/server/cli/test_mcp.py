@@ -19,6 +19,7 @@ from engine.database.journal.directory_lock import DirectoryInUse, DirectoryLock
 from server.mcp.tools import create_mcp_server
 from tests.harness.repository import ROOT
 from tests.harness.servers.opened_directory import forked_program
+from tests.harness.waiting import MAX_SECONDS
 
 
 class Application:
@@ -191,7 +192,7 @@ def test_signal_ends_the_command_and_its_server_while_the_input_is_open(tmp_path
         process.stdin.flush()
         assert orjson.loads(process.stdout.readline())["id"] == 1
         process.terminate()
-        assert process.wait(30) == 0
+        assert process.wait(MAX_SECONDS) == 0
     lock = DirectoryLock.acquire(tmp_path, "test")
     assert not isinstance(lock, DirectoryInUse), "the server has ended"
     lock.close()

@@ -28,7 +28,7 @@ def test_scheduled_backup_restores_on_an_empty_directory(tmp_path: Path) -> None
         while not any(entry.created_at > written_at * 1e6 for entry in read_backup_log(data)):
             assert time.monotonic() < deadline
             time.sleep(0.05)
-        lines = httpx.get(server.url.replace("graphql", "metrics")).text.splitlines()
+        lines = httpx.get(server.url.replace("graphql", "metrics"), timeout=MAX_SECONDS).text.splitlines()
         metrics = dict(line.split() for line in lines if line.startswith("memql_backup"))
         assert 0 < float(metrics["memql_backup_age_seconds"]) < time.time() - written_at
         assert float(metrics["memql_backup_interval_seconds"]) == 0.6

@@ -235,7 +235,7 @@ class Terminal:
     def close(self) -> None:
         if self.process.poll() is None:
             self.process.send_signal(signal.SIGKILL)
-        self.process.wait(10)
+        self.process.wait(MAX_SECONDS)
         os.close(self.master)
 
 
@@ -264,7 +264,7 @@ def test_enter_runs_a_complete_query(terminal: Callable[..., Terminal]) -> None:
     shell.enter("MATCH (m:Memory) RETURN m.txet")
     assert "^^^^" in shell.read_until("help: did you mean `text`?")
     shell.enter("\\q")
-    assert shell.process.wait(20) == 0
+    assert shell.process.wait(MAX_SECONDS) == 0
     file = shell.state / "memql" / "history.jsonl"
     assert stat.S_IMODE(file.stat().st_mode) == 0o600
     assert json.loads(file.read_text().splitlines()[0]).startswith("MATCH (m:Memory)\nRETURN")
@@ -283,7 +283,7 @@ def test_completions_are_shown_while_typing(terminal: Callable[..., Terminal]) -
     shell.type("\t AS x\r")
     shell.read_until("no rows")
     shell.enter("\\q")
-    assert shell.process.wait(20) == 0
+    assert shell.process.wait(MAX_SECONDS) == 0
 
 
 def test_errors_are_shown_while_typing(terminal: Callable[..., Terminal]) -> None:
@@ -316,7 +316,7 @@ def test_ctrl_c_cancels_the_query_but_not_the_shell(terminal: Callable[..., Term
     os.kill(shell.process.pid, signal.SIGINT)
     shell.read_until("cancelled")
     shell.enter("\\q")
-    assert shell.process.wait(30) == 0
+    assert shell.process.wait(MAX_SECONDS) == 0
 
 
 def test_shell_uses_the_editor_and_the_pager(terminal: Callable[..., Terminal], tmp_path: Path) -> None:
@@ -335,7 +335,7 @@ def test_shell_uses_the_editor_and_the_pager(terminal: Callable[..., Terminal], 
     shell.enter("UNWIND range(1, 100) AS n RETURN n")
     assert "99" not in shell.read_until("PAGED")
     shell.enter("\\q")
-    assert shell.process.wait(20) == 0
+    assert shell.process.wait(MAX_SECONDS) == 0
 
 
 # History

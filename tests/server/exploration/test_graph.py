@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from engine.model.commands import Principal
+from tests.harness.example_counts import list_seeds
 
 GRAPH = """
     query ($around: [ID!], $query: String, $hops: Int! = 1, $kinds: [String!], $relationKinds: [String!],
@@ -105,7 +106,7 @@ async def test_shortest_paths_connect_two_items(caller: Any) -> None:
     assert error["extensions"]["problems"][0]["place"] == "to"
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", list_seeds(3))
 @pytest.mark.slow
 async def test_paths_equal_those_of_memql(caller: Any, seed: int) -> None:
     """On a random graph, with several relations between the same items."""

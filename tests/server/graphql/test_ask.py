@@ -19,6 +19,7 @@ from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_http import Endpoint
 from tests.harness.chat_api import INPUT_TOKENS, OPTIONS, chat_response, read_data
 from tests.harness.embedding_api import Api, serve_api, status_response
+from tests.harness.waiting import MAX_SECONDS
 from tests.server.conftest import Caller, fixed_identity
 
 ASK = """mutation ($input: AskInput!) { ask(input: $input) { ... on Error { problems { code } } ... on AskPayload {
@@ -96,6 +97,6 @@ async def test_subscription_reports_a_changed_count(server: tuple[Caller, Api]) 
         answer { outdated unknownCitations executedQuery { rows } } } } }"""
     endpoint = Endpoint(TenantAccess(caller.tenants), fixed_identity(LOCAL), "default", RequestLimits())
     stream = endpoint.streams.run(StreamOperation(subscription, {}), StreamCaller(LOCAL, "default", "1"))
-    message = orjson.loads((await asyncio.wait_for(anext(stream), 60)).text)["data"]["answerOutdated"]
+    message = orjson.loads((await asyncio.wait_for(anext(stream), MAX_SECONDS)).text)["data"]["answerOutdated"]
     await stream.aclose()
     assert message == {"answer": {"outdated": True, "unknownCitations": [], "executedQuery": {"rows": [[0]]}}}

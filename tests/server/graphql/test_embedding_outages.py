@@ -22,7 +22,7 @@ CONTEXT = """query ($text: String!) {
 
 @pytest.fixture
 def embedder(api):
-    settings = Settings(embedder="openai", embedding={"base_url": api.url, "dimensions": WIDTH})
+    settings = Settings(embedder="openai", embedding={"base_url": api.url, "dimensions": WIDTH, "read_seconds": 2})
     embedder = create_embedder(settings, SystemClock(), {})
     yield embedder
     end_requests(embedder)
@@ -58,7 +58,7 @@ async def test_rate_limit_is_reported_and_leaves_the_server_ready(open_server, a
 
 @needs_owner
 async def test_silent_api_leaves_a_chat_its_pinned_lines_and_matching_words(open_server, embedder, may_respond):
-    async with open_server(embedder, consolidate=True) as caller:
+    async with open_server(embedder, consolidate=True, limits={"recent_memory_wait_ms": 1_000}) as caller:
         await caller.do("remember", text="Allergic to peanuts", pinned=True)
         await caller.do("remember", text="The oven is broken")
         may_respond.clear()

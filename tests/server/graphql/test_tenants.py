@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from engine.database.journal.recovery import verify_journal
+from tests.harness.waiting import MAX_SECONDS
 from tests.server.conftest import needs_owner, needs_single_journal
 
 REMEMBER = 'mutation { answer: remember(input: {text: "tea"}) { __typename ... on Error { problems { hint } } } }'
@@ -82,7 +83,7 @@ async def test_tenant_in_use_can_be_deleted(caller: Any) -> None:
 async def test_operation_can_delete_the_tenant_that_it_uses(caller: Any) -> None:
     document = """mutation { remember(input: {text: "tea"}) { __typename }
         deleteTenant(input: {name: "default"}) { __typename } }"""
-    data = await asyncio.wait_for(caller.ask(document), 20)
+    data = await asyncio.wait_for(caller.ask(document), MAX_SECONDS)
     assert data["deleteTenant"] == {"__typename": "DeleteTenantPayload"}
 
 

@@ -6,6 +6,7 @@ from datetime import UTC, date, datetime
 
 import pytest
 
+from tests.harness.example_counts import list_seeds
 from tests.harness.servers.default_server import memql_db, memql_server, open_with_defaults
 
 __all__ = ["memql_db", "memql_server"]
@@ -104,7 +105,7 @@ def test_task_leads_to_its_sentences(ann):
     assert [row["content"] for row in rows] == [MONTH[1][1], MONTH[4][1]]
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", list_seeds(3))
 @pytest.mark.slow
 def test_order_of_arrival_changes_nothing(memql_db, seed):
     month = random.Random(seed).sample(MONTH, len(MONTH)) if seed else MONTH[::-1]

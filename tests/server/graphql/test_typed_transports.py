@@ -52,7 +52,7 @@ async def test_subscriber_sees_nodes_enter_change_and_leave_and_can_resume(api, 
     ]  # fmt: skip
     request = {"json": {"query": CHANGES, "variables": {"where": where, "after": start}}, "timeout": MAX_SECONDS}
     async with (
-        httpx.AsyncClient() as http,
+        httpx.AsyncClient(timeout=MAX_SECONDS) as http,
         http.stream("POST", url, headers={"accept": "text/event-stream"}, **request) as response,
     ):
         lines = (line[6:] async for line in response.aiter_lines() if line.startswith("data: "))

@@ -16,6 +16,7 @@ from server.mcp.tools import SYNONYMS
 from server.typedefs.field_reader import BUILT_IN_TOOLS
 from tests.harness.clients.typed_api import BAKERY_TYPES, LOAVES
 from tests.harness.servers.serve_command import run_server
+from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.slow
 
@@ -59,7 +60,7 @@ class Model:
 async def connect(admin, key, mode="auto", **headers):
     headers = {f"x-memql-{name}": value for name, value in headers.items()} | {"authorization": f"Bearer {key}"}
     async with (
-        httpx2.AsyncClient(headers=headers, trust_env=False, timeout=60) as http,
+        httpx2.AsyncClient(headers=headers, trust_env=False, timeout=MAX_SECONDS) as http,
         Client(streamable_http_client(f"{admin.url}/mcp", http_client=http), mode=mode) as client,
     ):
         yield Model(client)
@@ -108,7 +109,7 @@ async def test_results_are_structured(admin, mode, tenant):
 )
 async def test_model_gets_the_text_once(admin, query, name, agent, mode, is_text):
     headers = {"authorization": f"Bearer {create_key(admin, 'model', 'USER')}", "user-agent": agent}
-    async with httpx2.AsyncClient(headers=headers, trust_env=False, timeout=60) as http:
+    async with httpx2.AsyncClient(headers=headers, trust_env=False, timeout=MAX_SECONDS) as http:
         transport = streamable_http_client(f"{admin.url}/mcp{query}", http_client=http)
         async with Client(transport, mode=mode, client_info=Implementation(name=name, version="1")) as client:
             assert {tool.output_schema is None for tool in (await client.list_tools()).tools} == {is_text}
@@ -167,7 +168,9 @@ async def test_concurrent_callers_have_their_own_rights(admin):
 def test_strangers_are_refused_before_the_protocol(admin):
     key = {"authorization": f"Bearer {create_key(admin, 'eve', 'USER', 'other')}"}
     call = {"jsonrpc": "2.0", "id": 1, "method": "tools/list"}
-    with httpx.Client(base_url=admin.url, headers={"accept": "application/json, text/event-stream"}) as http:
+    with httpx.Client(
+        base_url=admin.url, headers={"accept": "application/json, text/event-stream"}, timeout=MAX_SECONDS
+    ) as http:
         for headers, status in [
             (key, 200),
             ({}, 401),

@@ -25,6 +25,7 @@ from server.http.app import make_app
 from tests.harness.chat_api import OPTIONS, chat_response
 from tests.harness.embedding_api import WIDTH, serve_api
 from tests.harness.servers.trace_collector import Collector, run_collector
+from tests.harness.waiting import MAX_SECONDS
 from tests.server.conftest import ForeignTenants, listen, needs_owner
 
 pytestmark = needs_owner
@@ -150,7 +151,7 @@ def test_missing_propagator_is_left_out_with_a_warning(collector: Collector, mon
     monkeypatch.setenv("OTEL_PROPAGATORS", "tracecontext, baggage,b3,")
     with memql.open(tmp_path, settings={"embedder": "none"}) as db:
         headers = {"authorization": f"Bearer {(tmp_path / 'admin.key').read_text().strip()}", **TRACEPARENT}
-        with httpx.Client(base_url=db.url, headers=headers, timeout=60, trust_env=False) as http:
+        with httpx.Client(base_url=db.url, headers=headers, timeout=MAX_SECONDS, trust_env=False) as http:
             assert http.post("/graphql", json={"query": "{ position }"}).status_code == 200
             assert "result" in http.post("/mcp", json={"jsonrpc": "2.0", "id": 1, "method": "tools/list"}).json()
     assert "headers of b3 are ignored" in (tmp_path / "server.log").read_text()

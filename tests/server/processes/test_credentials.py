@@ -8,6 +8,7 @@ from pathlib import Path
 from engine.runtime.clock import SystemClock
 from server.auth.credential_database import KEYS_FILE, CredentialDatabase
 from server.processes.credentials import ProcessCredentials
+from tests.harness.waiting import MAX_SECONDS
 
 COUNT = """import sqlite3, sys
 db = sqlite3.connect(sys.argv[1])
@@ -19,7 +20,9 @@ def test_writes_are_visible_after_another_process_has_closed_the_file(tmp_path: 
     """A process that has lost its lock looks absent, so SQLite deletes the write-ahead log that it still uses."""
 
     def count_in_other_process() -> int:
-        return int(subprocess.check_output([sys.executable, "-S", "-c", COUNT, tmp_path / KEYS_FILE], timeout=60))
+        return int(
+            subprocess.check_output([sys.executable, "-S", "-c", COUNT, tmp_path / KEYS_FILE], timeout=MAX_SECONDS)
+        )
 
     with closing(CredentialDatabase(tmp_path, SystemClock())) as supervisor:
         supervisor.run(lambda _: None)

@@ -35,7 +35,7 @@ class Connection(http.client.HTTPConnection):
     """A connection to one process of a server."""
 
     def __init__(self, server: ServerProcess) -> None:
-        super().__init__("127.0.0.1", server.port, timeout=30)
+        super().__init__("127.0.0.1", server.port, timeout=MAX_SECONDS)
 
     def fetch(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, bytes]:
         self.request(method, path, body, {name.replace("_", "-"): value for name, value in headers.items()})

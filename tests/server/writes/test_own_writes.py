@@ -15,7 +15,7 @@ SEARCH = '{ search(input: {text: "parrot"}) { notices nodes { ... on Memory { te
 
 async def test_search_finds_what_the_caller_has_just_written(open_server: Callable[..., Any]) -> None:
     """A memory, and an event that has to be consolidated first."""
-    async with open_server(consolidate=True, limits=Limits(recent_memory_wait_ms=60_000)) as caller:
+    async with open_server(consolidate=True) as caller:
         await caller.do("remember", text="Ada has a parrot.")
         assert (await caller.ask(SEARCH))["search"]["nodes"] == [{"text": "Ada has a parrot."}]
         await caller.do("recordEvents", stream={"key": "talk"}, events=[{"content": "The parrot of Ben is green."}])

@@ -19,6 +19,7 @@ from engine.embedding.minilm_models import ENGLISH, MULTILINGUAL, VOCABULARY, WE
 from memql.errors import Refusal
 from tests.harness.minilm_model import MODEL, MULTILINGUAL_MODEL, needs_model, needs_multilingual_model
 from tests.harness.repository import ROOT
+from tests.harness.waiting import MAX_SECONDS
 
 
 def ignore_progress(step: str, bytes_done: int, total: int) -> None:
@@ -88,7 +89,9 @@ def run_installation(target: Path, hub: str, **variables: str) -> subprocess.Com
         f"embedding.minilm_directory={target}",
     ]
     environment = {**os.environ, "HF_ENDPOINT": hub, "HF_HUB_CACHE": str(target.parent / "cache"), **variables}
-    return subprocess.run(command, check=False, env=environment, cwd=ROOT, capture_output=True, text=True, timeout=60)
+    return subprocess.run(
+        command, check=False, env=environment, cwd=ROOT, capture_output=True, text=True, timeout=MAX_SECONDS
+    )
 
 
 @needs_model
@@ -243,7 +246,7 @@ def test_second_installation_waits_for_the_first(target: Path) -> None:
 
     def block(step: str, bytes_done: int, total: int) -> None:
         has_started.set()
-        second_waits.wait(30)
+        second_waits.wait(MAX_SECONDS)
 
     def report(step: str, bytes_done: int, total: int) -> None:
         steps.append(step)
@@ -252,7 +255,7 @@ def test_second_installation_waits_for_the_first(target: Path) -> None:
     results: list[Refusal | None] = []
     thread = threading.Thread(target=lambda: results.append(install(target, block, MODEL)))
     thread.start()
-    assert has_started.wait(30)
+    assert has_started.wait(MAX_SECONDS)
     results.append(install(target, report, MODEL))
     thread.join()
     assert results == [None, None]

@@ -34,6 +34,7 @@ from tests.harness.embedding_api import (
 )
 from tests.harness.fake_clock import FakeClock
 from tests.harness.remote_embedder import KEY, OPTIONS, EmbedderFactory, api, clock, create_embedder
+from tests.harness.waiting import MAX_SECONDS
 
 __all__ = ["api", "clock", "create_embedder"]
 
@@ -322,14 +323,14 @@ def test_one_request_tests_the_api_after_a_pause(create_embedder: EmbedderFactor
 
     def respond_later(handler: Any) -> None:
         request_started.set()
-        may_respond.wait(20)
+        may_respond.wait(MAX_SECONDS)
         valid_response(handler)
 
     api.script.append(respond_later)
     results: list[object] = []
     thread = threading.Thread(target=lambda: results.append(remote.embed(["a"])))
     thread.start()
-    assert request_started.wait(20)
+    assert request_started.wait(MAX_SECONDS)
     assert expect_refusal(remote.embed(["b"])) == "EMBEDDER_RESTS"
     may_respond.set()
     thread.join()
@@ -418,7 +419,7 @@ def test_key_and_texts_are_not_printed_or_logged(
 def test_reads_leave_a_limited_number_of_calls_to_a_silent_api(create_embedder: EmbedderFactory, api: Api) -> None:
     """They share one measurement of the calibration, which goes on without them."""
     may_respond = threading.Event()
-    api.default = lambda handler: may_respond.wait(20) and valid_response(handler)
+    api.default = lambda handler: may_respond.wait(MAX_SECONDS) and valid_response(handler)
     remote = create_embedder(read_seconds=0.001, batch_texts=256, batch_characters=100_000)
     earlier_threads = set(threading.enumerate())
     for _ in range(2 * MAX_ABANDONED_CALLS):

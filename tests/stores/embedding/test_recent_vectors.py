@@ -7,6 +7,7 @@ import pytest
 from engine.database.search.query_vectors import QueryVectors
 from engine.model.commands import EraseItem
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.consolidation import ADA, BO, World
 
 TEXT = "Where can I sail near Porto?"
@@ -32,7 +33,7 @@ def ask(world, principal=ADA):
 def say(world, principal=ADA):
     world.record(TEXT, principal=principal)
     (memory,) = world.items_of_kind("Memory", principal)
-    assert world.tenant.wait_for_stores(60)
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     stored = world.read(lambda view: QueryVectors(view).vector_of_version(memory.dense))
     assert stored @ HashEmbedder().embed([TEXT])[0] == pytest.approx(1)
 

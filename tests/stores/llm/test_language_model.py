@@ -340,7 +340,7 @@ def test_close_ends_a_call_at_once(api: Api) -> None:
     results: list[object] = []
     thread = threading.Thread(target=lambda: results.append(complete(model)))
     thread.start()
-    assert is_waiting.wait(20)
+    assert is_waiting.wait(MAX_SECONDS)
     model.close()
     thread.join(MAX_SECONDS / 2)
     assert not thread.is_alive()

@@ -19,7 +19,7 @@ from engine.text.rule_extractor import RuleFactExtractor
 from tests.harness.chat_api import fact
 from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import HashEmbedder
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO
 from tests.harness.worlds.scripted_model import open_scripted_world
 
@@ -275,7 +275,7 @@ def test_known_facts_are_chosen_by_similarity_too(world):
     world.say(text, facts=[fact(text, predicate="rows", object="", text=wording)])
     texts = [f"I own coin {number}." for number in range(MAX_KNOWN_FACTS + 5)]
     world.say(*texts, facts=[fact(each, predicate="has", object=each[6:-1], object_type=None) for each in texts])
-    assert world.tenant.wait_for_stores(20)
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     world.say("No more river every morning.")
     known = [each["text"] for each in world.documents[-1]["known"]]
     assert (len(known), wording in known) == (MAX_KNOWN_FACTS, True)
@@ -299,7 +299,9 @@ def move_until_killed(directory, command):
 def test_kill_neither_loses_nor_repeats_a_verdict(world, command):
     world.tenant.close()
     program = "import sys, tests.stores.llm.test_verdicts as test; test.move_until_killed(*sys.argv[1:])"
-    process = subprocess.run([sys.executable, "-c", program, world.directory, command], check=False, timeout=60)
+    process = subprocess.run(
+        [sys.executable, "-c", program, world.directory, command], check=False, timeout=MAX_SECONDS
+    )
     assert process.returncode == -signal.SIGKILL
     world.reply = REPLIES[MOVE]
     world.tenant = world.open_tenant()

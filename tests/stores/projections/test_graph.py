@@ -35,6 +35,8 @@ from engine.model.events import ItemRecorded, VersionsErased
 from engine.model.record_format import Record
 from memql.catalog.catalog import PROPERTY_NAME
 from memql.types.values import SCALARS
+from tests.harness.example_counts import list_seeds
+from tests.harness.machine_speed import scale_to_machine
 from tests.harness.other_engine import run_tests_with_ladybug
 from tests.harness.servers.forked_process import shared_fork_server
 from tests.harness.waiting import MAX_SECONDS
@@ -113,14 +115,14 @@ def file_digest(path: Path) -> str:
 # Content
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", list_seeds(4))
 @pytest.mark.slow
 def test_live_and_rebuilt_graphs_equal_the_journal(open_graph: GraphFactory, seed: int) -> None:
     """For any division of the records into batches."""
     world = World(seed)
     world.add_random_records(250)
     live_graph, rebuilt_graph = open_graph(world, "live"), open_graph(world, "rebuilt")
-    apply_in_batches(live_graph, world.records, random.Random(seed), is_often_idle=seed == 0)
+    apply_in_batches(live_graph, world.records, random.Random(seed), is_often_idle=seed % 4 == 0)
     rebuilt_graph.apply(world.records)
     assert rebuilt_graph.position < len(world.records), "the last records are buffered until `settle`"
     rebuilt_graph.settle()
@@ -553,7 +555,7 @@ def test_sealed_graph_can_be_reopened(open_graph: GraphFactory, tmp_path: Path) 
     assert file_digest(file) == sealed_digest
     assert [path.name for path in sorted(file.parent.iterdir())] == ["graph.kuzu", "graph.seal"]
     command = [sys.executable, "-c", f"import {ENGINE} as e; e.Database({str(file)!r}, max_db_size=1 << 30)"]
-    subprocess.run(command, check=True, timeout=60)
+    subprocess.run(command, check=True, timeout=MAX_SECONDS)
     # If that process changed the file when it closed it, the store starts empty.
     reopened_graph = open_graph(world)
     if reopened_graph.position == 0:
@@ -757,7 +759,7 @@ def test_read_is_aborted_at_its_deadline(large_graph: GraphStore) -> None:
     started_at = time.monotonic()
     with pytest.raises(GraphError, match="200 ms") as error:
         run_statement(large_graph, SLOW_STATEMENT, deadline_ms=200)
-    assert time.monotonic() - started_at < 3
+    assert time.monotonic() - started_at < scale_to_machine(3, time.monotonic)
     assert error.value.code == "GRAPH_DEADLINE"
     assert run_statement(large_graph, "RETURN 1") == [(1,)]
 

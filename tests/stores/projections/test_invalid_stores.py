@@ -27,6 +27,7 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.fake_clock import SkippingClock
 from tests.harness.store_searches import search_text
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import ADMIN, CommandGenerator
 
 LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0, small_tenant_items=0)
@@ -60,7 +61,7 @@ def write_random_commands(tenant: Tenant, seed: int, count: int) -> None:
 
 def read_stores(tenant: Tenant) -> dict[str, object]:
     """Return the contents of all stores, and the hits of a search."""
-    assert tenant.wait_for_stores(60), tenant.statuses()
+    assert tenant.wait_for_stores(MAX_SECONDS), tenant.statuses()
     hits = tenant.read_sync(lambda view: search_text(view, "tea river", limit=50), ADMIN, ReadOptions(stores=["texts"]))
     assert isinstance(hits, list)
     return {
@@ -81,7 +82,7 @@ def tenant_copies(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Path,
         tenant = open_undamaged(base / name)
         write_random_commands(tenant, seed, 60)
         # A tenant closed earlier may not have created its vectors yet.
-        assert tenant.wait_for_stores(60), tenant.statuses()
+        assert tenant.wait_for_stores(MAX_SECONDS), tenant.statuses()
         tenant.close()
     shutil.copytree(base / "now", base / "earlier")
     tenant = open_undamaged(base / "now")
@@ -249,7 +250,7 @@ def test_full_disk_loses_no_acknowledged_write(small_disk: Path) -> None:
     refusal_codes: set[str] = set()
     for number in range(60):
         if number == 20:
-            assert tenant.wait_for_stores(60)  # Otherwise they take space while the ballast is written.
+            assert tenant.wait_for_stores(MAX_SECONDS)  # Otherwise they take space while the ballast is written.
             ballast.write_bytes(bytes(shutil.disk_usage(small_disk).free - 600_000))
         text = f"tea {number} " + "x" * 30_000
         result = tenant.write_sync(Remember(text=text), ADMIN, f"k{number}")
@@ -302,18 +303,18 @@ def test_failed_store_recovers_by_itself_once_it_can_be_written(tmp_path, monkey
 def test_requested_rebuild_survives_failure_of_an_earlier_write(tmp_path, monkeypatch) -> None:
     """An operator frees space and asks for a rebuild while the store is still busy with a write that will fail."""
     tenant = open_undamaged(tmp_path / "t")
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     is_writing, is_requested = threading.Event(), threading.Event()
 
     def fail_once(_records) -> None:
         monkeypatch.undo()
         is_writing.set()
-        is_requested.wait(60)
+        is_requested.wait(MAX_SECONDS)
         raise ProjectionError("the disk is full")
 
     monkeypatch.setattr(tenant.stores.texts, "apply", fail_once)
     tenant.write_sync(Remember(text="tea by the river"), ADMIN)
-    assert is_writing.wait(60)
+    assert is_writing.wait(MAX_SECONDS)
     tenant.rebuild(["texts"])
     is_requested.set()
     assert len(read_stores(tenant)["texts"]) == 1

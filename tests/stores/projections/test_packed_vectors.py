@@ -13,6 +13,7 @@ from engine.model.commands import EraseItem
 from engine.model.rounded_vectors import pack_vectors, round_vectors
 from tests.harness.files import read_files
 from tests.harness.minilm_model import MODEL, needs_model
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.consolidation import ADA, World
 from tests.harness.worlds.vector_records import (
     dense_ids_of,
@@ -120,7 +121,7 @@ def test_vectors_of_the_local_model_are_packed_until_they_are_erased(tmp_path):
         world.record("The roof leaks. My cello needs strings.")
         world.memory_texts()
         world.reopen()
-        assert world.tenant.wait_for_stores(20)
+        assert world.tenant.wait_for_stores(MAX_SECONDS)
         vectors = [np.frombuffer(vector, "<f4") for _, _, vector in world.tenant.stores.vectors.dump()]
         assert [find_files_with(tmp_path, vector) for vector in vectors] == [["db", "packed.vectors"]] * 3
         assert not any(vectors[0].tobytes() in data for _, data in read_files(tmp_path))

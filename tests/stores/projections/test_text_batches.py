@@ -11,7 +11,7 @@ from engine.limits import Limits
 from engine.model.commands import Principal, Remember
 from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.commands import ADMIN
 
 ANN, BOB = Principal("ann"), Principal("bob")
@@ -23,7 +23,7 @@ def open_tenant(tmp_path, request):
     def open_with_delay(text_commit_ms):
         tenant = Tenant.open("t", tmp_path, Environment(SystemClock(), Limits(text_commit_ms=text_commit_ms)))
         request.addfinalizer(tenant.close)
-        assert tenant.wait_for_stores(20)
+        assert tenant.wait_for_stores(MAX_SECONDS)
         return tenant
 
     return open_with_delay

@@ -24,6 +24,7 @@ from memql.errors import Refusal
 from tests.harness.example_counts import scale_examples
 from tests.harness.files import read_files
 from tests.harness.repository import ROOT
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.vector_records import (
     Array,
     dense_ids_of,
@@ -587,7 +588,7 @@ def test_file_shrinks_when_most_rows_are_erased(tmp_path: Path) -> None:
 
 def test_purge_waits_for_a_part_that_is_being_built(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Records are applied meanwhile."""
-    vectors, barrier, create_table = random_vectors(3_000, 24), threading.Barrier(2, timeout=60), Table.create
+    vectors, barrier, create_table = random_vectors(3_000, 24), threading.Barrier(2, timeout=MAX_SECONDS), Table.create
     records = records_of(
         *items(1, vectors[:1_500]), erasure(5), *items(1_501, vectors[1_500:]), *map(erasure, (6, 2_000))
     )

@@ -10,7 +10,7 @@ from engine.model.commands import EraseItem, RetireItem
 from engine.runtime.refusals import unwrap
 from server.typedefs.parser import parse_typedefs
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADMIN, World
 from tests.harness.worlds.memory_vectors import use_embedder
 
@@ -169,7 +169,7 @@ def test_a_type_without_vectors_is_not_embedded_and_others_show_their_progress(w
     embedder.failure = None
     wait_until(lambda: not is_embedding())
     assert {text.split()[0] for texts in embedder.calls for text in texts} == {"buoy"}
-    assert world.tenant.wait_for_stores(60)
+    assert world.tenant.wait_for_stores(MAX_SECONDS)
     result = unwrap(run(world.tenant, "SEARCH p:Port MATCHES '7', SIMILAR TO '7' RETURN p.id", {}, ADMIN))
     assert result.rows == [(7,)]
     assert [notice.partition(":")[0] for notice in result.notices] == ["none of the searched items has a vector"]

@@ -22,6 +22,7 @@ from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql import compile as compile_text
 from memql.errors import Refusal
+from tests.harness.waiting import MAX_SECONDS
 
 ME = Principal("usr_me")
 SLOW_QUERY = "MATCH (a), (b), (c), (d), (e), (f), (g) RETURN count(*) AS n"
@@ -95,7 +96,7 @@ async def test_cancelling_a_request_stops_its_query(tenant: Tenant, query_starte
 
 async def test_cancellation_interrupts_the_graph_engine(tenant: Tenant, monkeypatch: pytest.MonkeyPatch) -> None:
     """A statement that would run for hours stops, and its connection is closed."""
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     statement_started, original = threading.Event(), Cancellation.on_cancel
 
     def report_start(cancellation: Cancellation, callback: Any) -> Any:

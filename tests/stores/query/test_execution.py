@@ -41,6 +41,7 @@ from memql.errors import Refusal
 from memql.explain.plan_tree import walk_nodes
 from memql.syntax.parser import parse_expression
 from memql.types.values import iso
+from tests.harness.waiting import MAX_SECONDS
 
 ME, OTHER, ADMIN = Principal("usr_me"), Principal("usr_other"), Principal("usr_root", admin=True)
 
@@ -186,7 +187,7 @@ def test_rows_do_not_depend_on_the_state_of_the_graph_store(tmp_path: Path) -> N
     min_items, scan.MIN_GRAPH_SCAN_ITEMS = scan.MIN_GRAPH_SCAN_ITEMS, 0
     try:
         ids = [harness.write(AddTask(title=f"t{n}", priority=n % 3, status=("done", "open")[n % 2])) for n in range(12)]
-        assert harness.tenant.wait_for_stores(30)
+        assert harness.tenant.wait_for_stores(MAX_SECONDS)
         query = "MATCH (t:Task {status: 'open', priority: 1}) RETURN t.title AS title ORDER BY title"
         unoptimized = compile_query(query, harness.tenant.catalog, ())
         assert isinstance(unoptimized, CompiledQuery)
@@ -199,7 +200,7 @@ def test_rows_do_not_depend_on_the_state_of_the_graph_store(tmp_path: Path) -> N
         harness.write(ReviseItem(id=ids[1], set={"priority": 2}))
         harness.write(AddTask(title="new", priority=1))
         assert harness.rows(query) == [("new",), ("t7",)]
-        assert harness.tenant.wait_for_stores(30)
+        assert harness.tenant.wait_for_stores(MAX_SECONDS)
         assert harness.rows(query) == [("new",), ("t7",)]
         expected = harness.tenant.read_sync(run_unoptimized, ME, ReadOptions(as_of=position))
         compiled = compile_query(query, harness.tenant.catalog)

@@ -5,6 +5,7 @@ from collections import Counter
 
 import pytest
 
+from tests.harness.example_counts import list_seeds
 from tests.harness.worlds.consolidation import ADA, BO
 from tests.harness.worlds.harbour import harbour, with_settings
 
@@ -25,7 +26,7 @@ def create_random_graph(harbour, seed):
     harbour.run(LINK, links=links)
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", list_seeds(6))
 def test_shortest_path_is_the_shortest_that_meets_the_conditions(harbour, seed):
     create_random_graph(harbour, seed)
     conditions = [
@@ -98,7 +99,7 @@ def test_detour_passes_no_hidden_or_deleted_node(harbour):
     assert harbour.rows(query, ADA) == []
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", list_seeds(10))
 def test_distinct_ends_are_those_of_all_paths(harbour, seed):
     create_random_graph(harbour, seed)
     chains = [f"-[{kind}*{bounds}]{head}" for kind in ("", ":LANE") for head in ("-", "->") for bounds in

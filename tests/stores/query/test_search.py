@@ -34,6 +34,7 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, unavailable
 from memql.types.values import instant
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.waiting import MAX_SECONDS
 
 ADA, BEN = Principal("usr_ada"), Principal("usr_ben")
 MODEL = "directions@1"
@@ -117,7 +118,7 @@ class World:
             ranking = SearchSession(view).search(signals, mask & item_filter(view) if item_filter else mask)
             return [str(item.properties["text"]) for item in view.items(ranking.dense_ids.tolist())], ranking
 
-        assert self.tenant.wait_for_stores(20)
+        assert self.tenant.wait_for_stores(MAX_SECONDS)
         result = self.tenant.read_sync(run_search, principal, ReadOptions(stores=("vectors", "texts"), as_of=as_of))
         assert not isinstance(result, Refusal), result
         return result

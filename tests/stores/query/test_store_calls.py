@@ -25,7 +25,7 @@ from engine.tenant.tenant import Tenant
 from memql.explain.plan_tree import walk_nodes
 from memql.explain.store_calls import StoreCall
 from tests.harness.store_calls import graph_statements, with_limits
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.commands import ADMIN
 
 ANN, BOB = Principal("usr_ann"), Principal("usr_bob")
@@ -47,7 +47,7 @@ def open_tenant(directory: Path, **limits: Any) -> Tenant:
     for number in range(4):
         id_ = write(tenant, Remember(text=f"tea {number}", category="tea", external_key=f"{number}", links=links))
         links = (Link(kind="SIMILAR_TO", target=id_),)
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     return tenant
 
 
@@ -146,13 +146,13 @@ def test_plans_name_lance_only_if_it_is_called(
     with closing(open_tenant(tmp_path, **limits)) as tenant:
         memories = [Remember(text="tea", embedding=Embedding(model="m", vector=row.tobytes())) for row in vectors]
         tenant.write_batch([(memory, None) for memory in memories], ANN)
-        assert tenant.wait_for_stores(60)
+        assert tenant.wait_for_stores(MAX_SECONDS)
     called: set[str] = set()
     search = Table.search
     monkeypatch.setattr(Table, "search", lambda *values: called.add("search") or search(*values))
     text = f"SEARCH m:Memory SIMILAR TO {vectors[0].tolist()}, MATCHES 'Teas and cups' RETURN m.id"
     with closing(Tenant.open("t", tmp_path, Environment(SystemClock(), tenant.limits))) as tenant:
-        assert tenant.wait_for_stores(60)
+        assert tenant.wait_for_stores(MAX_SECONDS)
         planned_calls = list_calls(run_query(tenant, f"EXPLAIN {text}"))
         assert called == set()
         assert list_calls(run_query(tenant, f"PROFILE {text}")) == planned_calls
@@ -208,7 +208,7 @@ def test_store_answers_until_something_changes_that_the_pattern_reads(tenant: Te
     write(tenant, ReviseItem(id=other_id, set={"category": "tea"}))
     assert "lacks the latest changes" in first_call(tenant).reason
     assert first_call(tenant, "MATCH (a)-[:SIMILAR_TO]->(b) RETURN a.text").store == "graph"
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     assert first_call(tenant).store == "graph"
 
 
@@ -221,7 +221,7 @@ def test_no_read_waits_for_the_store_or_fails_because_of_it(tenant: Tenant) -> N
         reader = threading.Thread(target=lambda: results.append(run_query(tenant, f"PROFILE {ONE_STEP}")))
         results: list[QueryResult] = []
         reader.start()
-        reader.join(60)
+        reader.join(MAX_SECONDS)
     assert (len(results[0].rows), list_calls(results[0])[1].reason) == (
         3,
         "fallback: the graph is closed or being written",
@@ -238,13 +238,13 @@ def test_caller_does_not_pay_for_what_others_have(tenant: Tenant) -> None:
     matches count towards no limit."""
     assert "category" in first_call(tenant, principal=ANN).query
     hub = write(tenant, Remember(text="tea of Bob", category="tea"), BOB)
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     call = first_call(tenant, principal=ANN)
     assert (call.store, "category" in call.query) == ("graph", False)
     links = tuple(Link(kind="SIMILAR_TO", target=hub) for _ in range(1_000))
     for _ in range(5):
         write(tenant, Remember(text="more of Bob", category="tea", links=links), BOB)
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     assert first_call(tenant, principal=ANN).reason.startswith("the cache is expected to save")
     for max_steps in (100, 5_100):
         assert first_call(tenant, principal=ANN, pattern_store="graph", query_steps=max_steps).store == "graph"
@@ -271,7 +271,7 @@ def test_small_tenant_gets_its_file_a_moment_after_a_pattern(tmp_path: Path) -> 
 @pytest.mark.slow
 def test_erasure_purges_the_file_without_a_rebuild(tenant: Tenant, monkeypatch: pytest.MonkeyPatch) -> None:
     id_ = write(tenant, Remember(text="the code of the safe is 7Q4X"))
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     tenant.stores.graph.seal()
     assert b"safe is 7Q4X" in (tenant.directory / "graph.kuzu").read_bytes()
     clears: list[bool] = []

@@ -8,7 +8,7 @@ from engine.database.query.queries import json_rows, run
 from engine.model.catalog_commands import DeclareKind, PropertyInput
 from engine.model.commands import EraseItem, NameEntity, Principal, Undo
 from tests.harness.hash_embedder import HashEmbedder
-from tests.harness.waiting import wait_until
+from tests.harness.waiting import MAX_SECONDS, wait_until
 from tests.harness.worlds.consolidation import ADA, ADMIN, BO
 from tests.harness.worlds.harbour import harbour, interrupt_commit, with_settings
 
@@ -231,7 +231,7 @@ def test_search_finds_plain_nodes_by_their_texts(harbour):
     """Loaded and changed nodes get their vectors in the background."""
     harbour.run("UNWIND range(1, 40) AS id CREATE (:Boat {id: id, name: 'Dinghy', notes: ['number ' + toString(id)]})")
     harbour.run("MATCH (b:Boat {id: 7}) SET b.cargo = 'salted herring'")
-    assert harbour.tenant.wait_for_stores(20)
+    assert harbour.tenant.wait_for_stores(MAX_SECONDS)
     assert harbour.rows("SEARCH b:Boat MATCHES 'herring' RETURN b.id") == [(7,)]
     assert harbour.rows("SEARCH b:Boat MATCHES 'herring' ON cargo RETURN b.id") == [(7,)]
     assert harbour.rows("SEARCH b:Boat MATCHES 'herring' ON name RETURN b.id") == []

@@ -21,6 +21,7 @@ from engine.runtime.clock import SystemClock
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.waiting import MAX_SECONDS
 
 ME, OTHER, ADMIN = Principal("usr_me"), Principal("usr_other"), Principal("usr_root", admin=True)
 LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0)
@@ -380,7 +381,7 @@ def test_results_are_the_same_after_a_restart_and_a_rebuild(tmp_path: Path) -> N
     tenant = open_tenant(tmp_path)
     assert (query_rows(tenant, query), query_rows(tenant, search), read_changes(tenant, "Memory")) == expected
     tenant.rebuild()
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     assert (query_rows(tenant, query), query_rows(tenant, search), read_changes(tenant, "Memory")) == expected
     tenant.close()
     assert verify_journal(tmp_path).is_intact

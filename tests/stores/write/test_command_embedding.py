@@ -28,6 +28,7 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder
 from tests.harness.ledger import ME
+from tests.harness.waiting import MAX_SECONDS
 
 LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0)
 
@@ -58,7 +59,7 @@ def write(tenant: Tenant) -> Callable[..., str]:
 
 
 def read_vectors(tenant: Tenant) -> list[tuple[int, str, bytes]]:
-    assert tenant.wait_for_stores(20)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     return tenant.stores.vectors.dump()
 
 

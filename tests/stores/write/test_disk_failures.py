@@ -17,6 +17,7 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.disk_faults import break_open_file, broken_file, repair_open_file
 from tests.harness.ledger import ME, Ledger
+from tests.harness.waiting import MAX_SECONDS
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the faults need /proc and /dev/full")
 
@@ -65,7 +66,7 @@ async def test_tenant_continues_when_the_disk_works_again(tmp_path: Path) -> Non
     assert (receipt.position, receipt.repeated) == (2, True)
     assert tenant.read_sync(lambda view: view.count(), ME) == 2
     assert [record.position for record in tenant.record_feed.read_records(0)] == [1, 2]
-    assert tenant.wait_for_stores(10)
+    assert tenant.wait_for_stores(MAX_SECONDS)
     tenant.close()
     assert verify_journal(tmp_path).is_intact
 

@@ -14,6 +14,7 @@ import pytest
 from memql.catalog.catalog import Catalog
 from server.codegen.generator import generate_functions
 from tests.harness.servers.server_process import ServerProcess, execute
+from tests.harness.waiting import MAX_SECONDS
 
 LINE_SEPARATORS = " \u2028\u2029\x85"
 """Characters that some parsers treat as line ends, although a JSON string may contain them."""
@@ -53,7 +54,7 @@ async def test_live_query_resumes_after_a_server_crash(import_client: Any, tmp_p
             snapshot_received.set()
 
     try:
-        async with httpx.AsyncClient(timeout=20) as http:
+        async with httpx.AsyncClient(timeout=MAX_SECONDS) as http:
             await execute(http, server.url, add_task, t=f"0{LINE_SEPARATORS}")
             listener = asyncio.create_task(listen())
             await snapshot_received.wait()
@@ -62,7 +63,7 @@ async def test_live_query_resumes_after_a_server_crash(import_client: Any, tmp_p
                     await asyncio.to_thread(server.kill)
                     await asyncio.to_thread(server.start)
                 await execute(http, server.url, add_task, t=f"{n}{LINE_SEPARATORS}")
-            async with asyncio.timeout(30):
+            async with asyncio.timeout(MAX_SECONDS):
                 while len(rows) < 13 and not listener.done():  # noqa: ASYNC110 - another task adds the rows
                     await asyncio.sleep(0.05)
         assert sorted(rows.values()) == sorted(f"{n}{LINE_SEPARATORS}" for n in range(13))

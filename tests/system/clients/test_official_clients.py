@@ -43,7 +43,7 @@ def run_operations(node: str, protocol: str, url: str, folder: Path, *operations
     operations_file = folder / "operations.json"
     operations_file.write_text(json.dumps(operations), "utf-8")
     command = [node, "operations.mjs", protocol, url, str(operations_file)]
-    process = subprocess.run(command, cwd=PACKAGES, capture_output=True, text=True, timeout=60, check=False)
+    process = subprocess.run(command, cwd=PACKAGES, capture_output=True, text=True, timeout=MAX_SECONDS, check=False)
     assert process.returncode == 0, process.stderr
     return json.loads(process.stdout)
 
@@ -80,13 +80,13 @@ async def test_client_resumes_after_the_server_was_killed(node: str, server: Ser
     client = await asyncio.create_subprocess_exec(*command, cwd=PACKAGES, stdout=asyncio.subprocess.PIPE)
     assert client.stdout is not None
     assert await client.stdout.readline() == b"listening\n"
-    async with httpx.AsyncClient(timeout=20) as http:
+    async with httpx.AsyncClient(timeout=MAX_SECONDS) as http:
         for n in range(count):
             if n in kill_points:
                 await asyncio.to_thread(server.kill)
                 await asyncio.to_thread(server.start)
             await execute(http, server.url, REMEMBER, text=str(n))
-    async with asyncio.timeout(60):
+    async with asyncio.timeout(MAX_SECONDS):
         *_, last = (await client.stdout.read()).splitlines()
     await client.wait()
     report = json.loads(last)

@@ -12,6 +12,7 @@ from server.cli.main import app
 from tests.harness.repository import ROOT
 from tests.harness.scripted_claims import serve_claims, wait_for_nodes
 from tests.harness.servers.default_server import open_with_defaults
+from tests.harness.waiting import MAX_SECONDS
 
 PAGE = ROOT / "docs" / "guides/extraction.md"
 
@@ -41,7 +42,7 @@ def test_guide_leads_from_a_folder_to_a_typed_query(tmp_path, monkeypatch):
             elif block.info == "graphql":
                 wait_for_nodes(db)
                 url = f"{db.url.removesuffix('/graphql')}/graphql/app"
-                response = httpx.post(url, json={"query": block.content}, headers=headers).json()
+                response = httpx.post(url, json={"query": block.content}, headers=headers, timeout=MAX_SECONDS).json()
             elif block.info == "json":
                 assert response == {"data": json.loads(block.content)}
 

@@ -33,6 +33,7 @@ from server.cli.statement_results import print_result, run_statement
 from tests.harness.manual.demo_data import demonstration, serve_in_process
 from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT
+from tests.harness.waiting import MAX_SECONDS
 
 __all__ = ["demonstration"]
 
@@ -142,7 +143,9 @@ def _truncate(output: str, expected: str) -> str:
 def test_kuzu_shows_the_memories_of_the_demo(demonstration: Path) -> None:
     """The manual's program runs in a process of its own, and prints the texts that MemQL returns."""
     (program,) = re.findall(r"^```python\n(import kuzu\n.*?)^```", MANUAL.read_text("utf-8"), re.MULTILINE | re.DOTALL)
-    output = subprocess.check_output([sys.executable, "-c", program], cwd=demonstration.parent, text=True, timeout=60)
+    output = subprocess.check_output(
+        [sys.executable, "-c", program], cwd=demonstration.parent, text=True, timeout=MAX_SECONDS
+    )
 
     async def read_texts() -> list[str]:
         async with serve_in_process(demonstration) as client:

@@ -5,6 +5,7 @@ import threading
 import pytest
 
 from engine.runtime.worker import Worker
+from tests.harness.waiting import MAX_SECONDS
 
 
 class OneStep(Worker):
@@ -29,5 +30,5 @@ def test_thread_that_can_not_start_is_tried_again(monkeypatch: pytest.MonkeyPatc
         patch.setattr(threading.Thread, "start", fail)
         worker.wake()
     worker.wake()
-    assert worker.has_run.wait(10)
+    assert worker.has_run.wait(MAX_SECONDS)
     worker.close()

@@ -20,7 +20,9 @@ class Server:
     def __init__(self, **limits):
         self.clock = FakeClock()
         self.priorities = Priorities(self.clock)
-        self.queue = ContextQueue(self.priorities, self.clock, RequestLimits(**limits), 2)
+        self.queue = ContextQueue(
+            self.priorities, self.clock, RequestLimits(**{"context_queue_ms": 1_000, **limits}), 2
+        )
         self.running, self.tasks, self.answered, self.refused, self.waits = deque(), [], [], [], []
 
     async def ask(self, count=1, key=None):

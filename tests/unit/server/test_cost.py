@@ -16,6 +16,7 @@ from server.graphql.execution import documents
 from server.graphql.execution.documents import DocumentRegistry
 from server.graphql.policy.cost import MAX_COST, cost_of, operation_cost
 from server.graphql.schema import make_schema, schema_text
+from tests.harness.machine_speed import scale_to_machine
 
 
 @pytest.fixture(scope="module")
@@ -96,9 +97,9 @@ def test_cost_of_nested_fragments_takes_linear_time(schema: Schema, levels: int,
         f"fragment F{n} on Item {{ ...F{n + 1} ... on Item {{ ...F{n + 1} }} }} " for n in range(levels)
     )
     text = f"{{ memories {{ nodes {{ ...F0 }} }} }} {fragments} fragment F{levels} on Item {{ history {{ id }} }}"
-    started_at = time.process_time()
+    started_at = time.thread_time()
     assert compute_cost(schema, text, RequestLimits(selections=10**60)) == expected
-    assert time.process_time() - started_at < 2
+    assert time.thread_time() - started_at < scale_to_machine(2)
 
 
 def test_repeated_document_is_neither_parsed_nor_validated_again(

@@ -21,7 +21,9 @@ from server.importers.lines import EventLine, ItemLine
 from server.importers.previews import Preview
 from server.importers.sources import ReadOptions
 from tests.harness.document_files import create_samples, create_scan, draw, save_picture
+from tests.harness.example_counts import list_seeds
 from tests.harness.import_samples import LISBON, SAMPLES, build, pack, read, summarize, to_bytes
+from tests.harness.machine_speed import scale_to_machine
 
 VAULT = {"Shed.md": "Tin.", "2026/Shed.md": "Nails.", "roof.png": b"\x89PNG\0\0\0", ".obsidian/app.json": "{}"}
 
@@ -183,7 +185,6 @@ def test_bomb_is_refused_in_little_memory(method):
 
 # Damage
 
-ROUNDS = int(os.environ.get("TEST_DAMAGE_ROUNDS", "100"))
 MAX_SECONDS = 5
 """Processor time for one file, which takes milliseconds unless some work grows faster than its length."""
 FRAGMENTS = [
@@ -231,7 +232,8 @@ ALL_SAMPLES = SAMPLES | create_samples()
 @pytest.mark.slow
 def test_damaged_sample_gives_lines_or_errors(name):
     """No reader raises or hangs, also one that is given the wrong format, and what it yields can be sent."""
-    for seed in range(ROUNDS):
+    max_seconds = scale_to_machine(MAX_SECONDS)
+    for seed in list_seeds(100):
         chance = random.Random(f"{name} {seed}")
         data, started_at = damage(name, ALL_SAMPLES[name], chance), time.process_time()
         options = {"format": chance.choice([None] * 45 + list(FORMATS)), "zone": chance.choice([LISBON, LISBON, None])}
@@ -242,7 +244,7 @@ def test_damaged_sample_gives_lines_or_errors(name):
                     line.event if isinstance(line, EventLine) else line.item if isinstance(line, ItemLine) else line
                 )
                 orjson.dumps([values, str(line.location), getattr(line, "stream_name", "")])
-            assert time.process_time() - started_at < MAX_SECONDS
+            assert time.process_time() - started_at < max_seconds
         except Exception as error:
             error.add_note(f"seed {seed}, {options}: {data[:1_000]!r}")
             raise
