@@ -1,5 +1,7 @@
 """The REST API among the server's routes. The first request imports its handlers, which would delay every start."""
 
+import re
+
 from starlette.routing import Route
 from starlette.types import Receive, Scope, Send
 
@@ -20,4 +22,9 @@ class _LazyEndpoint:
 def create_rest_routes(graphql: Endpoint) -> list[Route]:
     endpoint = _LazyEndpoint(graphql)
     paths = (DESCRIPTION, MEM0_DESCRIPTION, *PREFIXES, *(f"{prefix}/{{rest:path}}" for prefix in PREFIXES))
-    return [Route(path, endpoint) for path in paths]
+    routes = [Route(path, endpoint) for path in paths]
+
+    # Starlette's patterns end at a line break. An ID with one would get an error that isn't in the API's format.
+    for route in routes:
+        route.path_regex = re.compile(route.path_regex.pattern, re.DOTALL)
+    return routes
