@@ -108,10 +108,9 @@ class TypedShop:
     def apply(self, text, journal=None):
         return self.send(ADMIN, _APPLY, journal, text=text)
 
-    def undo(self, caller, write):
-        query = (
-            f"mutation {{ undo(input: {{position: {write.position}}}) {{ ... on Receipt {{ position repeated }} }} }}"
-        )
+    def undo(self, caller, write, through=None):
+        selection = f"position: {write.position}" + (f", through: {through.position}" if through else "")
+        query = f"mutation {{ undo(input: {{{selection}}}) {{ ... on Receipt {{ position repeated }} }} }}"
         return self.send(caller, query, write.journal)
 
     def observe(self):

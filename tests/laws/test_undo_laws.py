@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 
 from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
@@ -89,6 +89,8 @@ def test_every_read_is_as_before_after_a_command_and_its_undo(steps: list[Step])
 
 @laws
 @given(STEPS, STEPS)
+# Random steps seldom change one item twice. These remember a memory, and then correct its text two times.
+@example([(10, 0, 0, 0), (30, 0, 1, 2)], [(55, 0, 5, 1), (55, 0, 5, 3)])
 @pytest.mark.slow
 def test_every_read_is_as_before_after_several_commands_and_their_undo(
     former_steps: list[Step], undone_steps: list[Step]

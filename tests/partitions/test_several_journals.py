@@ -154,6 +154,16 @@ def test_creation_of_an_ordered_product_is_not_undone(shop, caller):
     assert shop.undo(caller, product).code is None
 
 
+@pytest.mark.parametrize("ordered_sku", [3, 4])
+def test_range_with_the_creation_of_an_ordered_product_is_not_undone(shop, ordered_sku):
+    first, last = (shop.mutate(ADMIN, f"createProduct(input: {{sku: {sku}}})") for sku in (3, 4))
+    order = shop.order(ANN, 1, ordered_sku)
+    assert shop.undo(ADMIN, first, through=last).code == "IN_USE"
+
+    assert shop.undo(ANN, order).code is None
+    assert shop.undo(ADMIN, first, through=last).code is None
+
+
 def test_read_of_the_past_counts_deleted_orders(shop):
     shop.order(ANN, 1, 1)
     now = shop.db.user(ANN).query("RETURN toString(datetime()) AS now")[0]["now"]

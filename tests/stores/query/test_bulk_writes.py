@@ -70,6 +70,14 @@ def test_merge_finds_what_another_writer_has_created_meanwhile(world, monkeypatc
     assert ask(world, "MATCH (:Port)-[r]->() RETURN count(r)") == [(120,)]
 
 
+@pytest.mark.parametrize("pattern", ["(a)-[:ROUTE]-(b)", "(b)-[:ROUTE]-(a)"])
+def test_merge_without_a_direction_finds_stored_relations_of_either(world, pattern):
+    ask(world, PORTS)
+    ask(world, ROUTES)
+    ask(world, ROUTES.replace("(a)-[:ROUTE]->(b)", pattern))
+    assert ask(world, "MATCH (:Port)-[r]->() RETURN count(r)") == [(120,)]
+
+
 def test_a_kind_that_was_declared_meanwhile_holds(world, monkeypatch):
     ask(world, PORTS)
     declaration = (DeclareRelationKind(name="ROUTE", acyclic=True), None)
