@@ -1,5 +1,6 @@
 """Count what the turns of a chat do, so that their cost can't grow unnoticed. The sentences are model-written."""
 
+import asyncio
 from collections import defaultdict
 
 import pytest
@@ -15,6 +16,7 @@ from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.parsing.parser import Parser
 from tests.harness.minilm_model import MODEL, needs_model
 from tests.harness.parser_model import load_parser, needs_parser
+from tests.harness.waiting import MAX_SECONDS
 from tests.server.conftest import needs_owner
 
 pytestmark = [needs_model, needs_parser, needs_owner, pytest.mark.slow]
@@ -72,6 +74,9 @@ async def db(open_server):
         for name in USERS:
             await db.user(name).add(HISTORY, conversation="old")
             await db.user(name).memories()
+        # A store that is closed while it is behind would write the rest during the test.
+        with caller.tenants.use("default") as tenant:
+            assert await asyncio.to_thread(tenant.wait_for_stores, MAX_SECONDS)
     async with open_server(MiniLM(MODEL), consolidate=True, **options) as caller:
         db = memql.connect_async("http://localhost", http=caller.http)
         await db.user("other").context("This loads the stores.")
