@@ -17,6 +17,7 @@ from server.cluster.status import (
     NodeStatus,
 )
 from server.cluster.versions import CLUSTER_VERSIONS
+from server.config.request_limits import RequestLimits
 from server.config.settings import Settings
 
 REPORT = NodeReport(
@@ -87,7 +88,9 @@ def test_cluster_is_unavailable_if_tenants_wait(changes: dict[str, Any]) -> None
 
 def test_nodes_compare_the_settings_that_responses_depend_on() -> None:
     """Addresses and sizes of caches may differ."""
-    settings = Settings(port=1, create_tenants=True, limits=Limits(read_rows=50, item_memory=1_000_000))
+    # Unlike the constructors, `model_construct` has the declared deadlines, and not the long ones of tests.
+    limits = Limits.model_construct(read_rows=50, item_memory=1_000_000)
+    settings = Settings(port=1, create_tenants=True, limits=limits, requests=RequestLimits.model_construct())
     assert describe_shared_settings(settings, ()) == {"create_tenants": "True", "limits.read_rows": "50"}
     first, reordered, other = (describe_shared_settings(Settings(), ids) for ids in ("ab", "ba", "ac"))
     assert first == reordered != other
