@@ -2,8 +2,9 @@
 
 import shutil
 import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Generator, Iterator
+from contextlib import ExitStack, contextmanager
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -68,11 +69,29 @@ def _run_memql(*words: object) -> None:
     assert shared_fork_server().start("server.cli", *map(str, words), stdout=subprocess.DEVNULL).wait() == 0
 
 
+_browser_stack = ExitStack()
+
+
+@cache
+def _open_browser() -> Browser:
+    return _browser_stack.enter_context(launch_chromium())
+
+
 @pytest.fixture(scope="module")
-def browser() -> Iterator[Browser]:
-    """Chromium. It is closed after each module: while Playwright runs, no asynchronous test can."""
-    with launch_chromium() as browser:
-        yield browser
+def browser() -> Browser:
+    """Chromium, which takes a second to start, and therefore serves the next modules of this folder too."""
+    return _open_browser()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_teardown(nextitem: pytest.Item | None) -> Generator[None, None, None]:
+    """Close Chromium before a test of another folder: while Playwright runs, no asynchronous test can."""
+    try:
+        return (yield)
+    finally:
+        if nextitem is None or nextitem.path.parent != Path(__file__).parent:
+            _open_browser.cache_clear()
+            _browser_stack.close()
 
 
 @contextmanager
