@@ -8,7 +8,7 @@ import os
 
 import pytest
 
-from tests.harness.example_counts import list_seeds
+from tests.harness.example_counts import is_full_run, list_seeds
 from tests.harness.servers.clocked_server import NEEDS_MODELS, ClockedServer
 from tests.harness.worlds.chat_story import ChatStory
 from tests.harness.worlds.override_story import OverrideStory
@@ -19,7 +19,9 @@ pytestmark = [*NEEDS_MODELS, pytest.mark.slow]
 
 STEPS_PER_CHAPTER = 20
 """Each chapter is a test with a timeout of its own. It continues the story of the chapters that ran before."""
-CHAPTER_COUNT = math.ceil(int(os.environ.get("MEMQL_STEPS", "60")) / STEPS_PER_CHAPTER)
+STEP_COUNT = int(os.environ.get("MEMQL_STEPS", "60" if is_full_run() else "40"))
+"""Two thirds of the steps, with one of two seeds, are a third of the full run."""
+CHAPTER_COUNT = math.ceil(STEP_COUNT / STEPS_PER_CHAPTER)
 
 # Even and odd seeds have different limits. With one seed for each story, the offsets give the run both.
 STORIES = [

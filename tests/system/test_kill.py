@@ -5,6 +5,7 @@ import sys
 
 import pytest
 
+from tests.harness.example_counts import count_examples, read_first_seed
 from tests.harness.repository import ROOT
 from tests.soak import kill_consolidation
 from tests.soak.kill import run_trials
@@ -12,7 +13,9 @@ from tests.soak.kill import run_trials
 
 @pytest.mark.timeout(300)
 def test_killed_process_loses_no_acknowledged_write() -> None:
-    total, problems = run_trials(trials=5, seed=20, trials_per_directory=5, max_seconds=1.5)
+    total, problems = run_trials(
+        trials=count_examples(5), seed=read_first_seed() + 20, trials_per_directory=5, max_seconds=1.5
+    )
     assert not problems
     assert total > 0
 
@@ -21,7 +24,7 @@ def test_killed_process_loses_no_acknowledged_write() -> None:
 def test_killed_consolidation_continues() -> None:
     """In the end there are the same memories, once each."""
     kills, expected, problems = kill_consolidation.run_trials(
-        trials=5, seed=3, event_count=60, max_seconds=1.5, max_kills=2
+        trials=count_examples(5), seed=read_first_seed() + 3, event_count=60, max_seconds=1.5, max_kills=2
     )
     assert not problems
     assert kills > 0

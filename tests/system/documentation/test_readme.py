@@ -9,7 +9,8 @@ How a page is read:
   the output of the commands before it, or of the server.
 - Every line of such a block must be printed, in this order. There may be other lines between them. Numbers, ids, times
   and spaces may differ, and … matches any text.
-- Each command of MemQL runs twice: as `./run search …` and as `memql search …`, whichever the page shows.
+- Each command of MemQL runs twice: as `./run search …` and as `memql search …`, whichever the page shows. Only the
+  full run does that for other readers than the README's.
 - `./run` alone, `./run serve …` and `./run cluster` stay running; the former must first print its examples. They are
   stopped by Ctrl-C before the next one and at the end.
 - `kill -9 N` ends the second node of that cluster.
@@ -149,7 +150,8 @@ def _has_closed_quotes(text: str) -> bool:
 class PageRunner:
     """Runs the commands of a page in a clone, with a home directory of its own and a free port."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, *, tries_both_ways: bool) -> None:
+        self._tries_both_ways = tries_both_ways
         self.clone = folder / "memql"
         self.home = folder / "home"
         self.home.mkdir()
@@ -210,7 +212,7 @@ class PageRunner:
         self.command_outputs = []
         # The exit code 1 says that something is wrong with the cluster, such as a node that was killed.
         success_codes = (0, 1) if words[1:3] == ["cluster", "status"] else (0,)
-        for variant in command_variants(statement):
+        for variant in command_variants(statement) if self._tries_both_ways else [statement]:
             process = self.run_in_shell(variant)
             deadline = time.monotonic() + TAKEOVER_SECONDS
             while 1 in success_codes and process.returncode == 2 and time.monotonic() < deadline:
@@ -320,10 +322,10 @@ def _link_installation(folder: Path, home: Path) -> None:
 
 
 @pytest.fixture
-def runner() -> Iterator[PageRunner]:
+def runner(reader: str) -> Iterator[PageRunner]:
     # On the disk, since the clone may have to install its packages.
     with tempfile.TemporaryDirectory(prefix="memql-", dir="/var/tmp") as folder:
-        runner = PageRunner(Path(folder))
+        runner = PageRunner(Path(folder), tries_both_ways=reader == "README" or is_full_run())
         runner.clone.mkdir()
         copy_sources(runner.clone)
         _link_installation(runner.clone, runner.home)
