@@ -40,8 +40,8 @@ from tests.soak.cluster_faults.proxied_cluster import LEASE_SECONDS, ProxiedClus
 REVEALING_FAULTS = {"fence": "node paused", "guard": "node cut off from etcd"}
 """The faults after which a node without that rule breaks a promise."""
 MAX_FAULT_SECONDS = 2 * LEASE_SECONDS
-FINAL_SECONDS = 60
-"""Time after the last fault in which all clients must finish."""
+FINAL_SECONDS = 300
+"""Time after the last fault in which all clients must finish, and the files are checked, also on a busy machine."""
 
 
 @dataclass

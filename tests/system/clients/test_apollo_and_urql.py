@@ -14,6 +14,8 @@ from tests.harness.repository import ROOT
 from tests.harness.servers.serve_command import run_server
 from tests.harness.waiting import MAX_SECONDS
 
+pytestmark = pytest.mark.installation
+
 PACKAGES = ROOT / "tests" / "harness" / "npm" / "graphql_clients"
 TRUSTED_DOCUMENTS = (
     "query Count {\n  memories {\n    totalCount\n  }\n}",

@@ -4,10 +4,14 @@ import json
 import os
 import subprocess
 
+import pytest
+
 from tests.harness.clients.node import find_node
 from tests.harness.repository import ROOT
 from tests.harness.servers.default_server import memql_db, memql_server
 from tests.harness.servers.rest_clients import create_key
+
+pytestmark = pytest.mark.installation
 
 __all__ = ["memql_db", "memql_server"]
 

@@ -12,6 +12,8 @@ from tests.harness.clients.node import find_node
 from tests.harness.clients.workspace import run_command
 from tests.harness.repository import ROOT
 
+pytestmark = pytest.mark.installation
+
 GENERATORS = ROOT / "tests" / "harness" / "npm" / "schema_generators"
 
 OPERATIONS = """

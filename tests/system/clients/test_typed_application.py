@@ -90,6 +90,7 @@ def server(tmp_path):
         yield url.removesuffix("/graphql")
 
 
+@pytest.mark.installation
 def test_example_keeps_its_list_current_and_has_exact_types(server, tmp_path):
     node = find_node(LIBRARY, "the example application is not tested")
     folder = shutil.copytree(LIBRARY, tmp_path / "app", ignore=shutil.ignore_patterns("node_modules"))
@@ -122,6 +123,7 @@ def test_example_keeps_its_list_current_and_has_exact_types(server, tmp_path):
     assert numbers == list(range(1, len(INVALID_LINES) + 1)), errors
 
 
+@pytest.mark.installation
 def test_cache_of_the_example_keeps_past_and_present_apart(server, tmp_path):
     node = find_node(LIBRARY, "Apollo's cache is not tested")
     (tmp_path / "node_modules").symlink_to(LIBRARY / "node_modules")
