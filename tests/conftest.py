@@ -81,12 +81,12 @@ def pytest_report_header() -> str:
 
 
 def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
-    """Return the number of processes for `--numprocesses auto`: more than processors, since tests often wait, and
-    the slow ones most. The tests of a single file would all run in one of them."""
+    """Return the number of processes for `--numprocesses auto`: one more than processors, since tests often wait.
+    Further ones make a run slower. The tests of a single file would all run in one of them."""
     files = {argument.partition("::")[0] for argument in config.args}
     if len(files) == 1 and files.pop().endswith(".py"):
         return 0
-    return (os.cpu_count() or 1) + (2 if _is_long_run(config) else 1)
+    return (os.cpu_count() or 1) + 1
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
