@@ -8,12 +8,9 @@ import math
 import os
 import secrets
 from collections.abc import Sequence
-from typing import TypeVar
 
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
-
-T = TypeVar("T")
 
 QUICK_PERCENT = 20
 ORDINARY_PERCENT = 33
@@ -74,12 +71,6 @@ def list_seeds(full_count: int, failed: Sequence[int] = ()) -> list[int]:
     count = int(os.environ.get("MEMQL_EXAMPLES", share))
     first_seed = read_first_seed()
     return list(dict.fromkeys([*range(first_seed, first_seed + count), *failed]))
-
-
-def sample_cases(cases: Sequence[T]) -> list[T]:
-    """Return this run's share of similar cases, evenly spaced. The last one is always among them."""
-    step = FULL_PERCENT // _read_percent()
-    return list(cases[::-step])[::-1]
 
 
 def count_examples(full_count: int) -> int:

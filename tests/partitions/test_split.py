@@ -18,7 +18,6 @@ from memql.client import ForbiddenError
 from server.cli.options import ExitCode
 from server.webhooks.webhook import decode_webhooks
 from tests.harness.clients.backup_commands import run
-from tests.harness.example_counts import sample_cases
 from tests.harness.files import find_in_files
 from tests.harness.partitions import USERS, Shop, list_differing_copies, name_users
 from tests.harness.repository import ROOT
@@ -30,7 +29,7 @@ from tests.releases.sample_chats import derive_again, mutate, read_state, say
 pytestmark = pytest.mark.slow
 
 LATEST = FOLDER / "0.5.0"
-ARCHIVES = [path for release in sample_cases(RELEASES) for path in sorted(release.glob("*.tar.xz"))]
+ARCHIVES = [path for release in RELEASES for path in sorted(release.glob("*.tar.xz"))]
 ARCHIVES = [path for path in ARCHIVES if path.name.partition(".")[0] in ("data", "chats", "decisions")]
 ITEMS = "MATCH (n) RETURN n.id, n.version, n.recorded_at, properties(n) ORDER BY n.id"
 RELATIONS = "MATCH (a)-[r]->(b) RETURN r.id, a.id, b.id ORDER BY r.id"
@@ -290,11 +289,9 @@ def test_split_can_be_killed_at_any_point(shop, tmp_path, is_partitioned):
         shutil.rmtree(directory) if directory.is_dir() else None
     versions = list_versions(shop)
     subprocess.run([sys.executable, "-c", KILLED_SPLIT, shop.data], check=True, cwd=ROOT, capture_output=True)
-    directories = sorted(tmp_path.glob("data-*"), key=lambda path: int(path.name.removeprefix("data-")))
-    assert len(directories) > 20
-
-    outcomes = set()
-    for copy in map(Shop, sample_cases(directories)):
+    copies, outcomes = list(map(Shop, tmp_path.glob("data-*"))), set()
+    assert len(copies) > 20
+    for copy in copies:
         result = split(copy, 3)
         outcomes.add("already" in result.stdout)
         assert (result.exit_code, list_versions(copy)) == (0, versions), copy.data

@@ -1,7 +1,4 @@
-"""The programs of a release that act for users run unchanged on a partitioned tenant, with that release's clients.
-
-`test_interfaces.py` runs those of each release without partitions. Only the full run repeats all of them here.
-"""
+"""The programs of a release that act for users run unchanged on a partitioned tenant, with that release's clients."""
 
 import re
 import sys
@@ -9,7 +6,6 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from tests.harness.example_counts import sample_cases
 from tests.harness.partitions import CREATE
 from tests.releases.release_files import RELEASES_WITH_CHATS, RELEASES_WITH_CLIENTS, run_program, unpack
 
@@ -39,7 +35,7 @@ def remove_administrators_queries(program, pattern):
     return text
 
 
-@pytest.mark.parametrize("release", sample_cases(RELEASES_WITH_CLIENTS), **_NAMED)
+@pytest.mark.parametrize("release", RELEASES_WITH_CLIENTS, **_NAMED)
 async def test_python_application(release, tmp_path, server):
     program = unpack(release / "clients.tar.xz", tmp_path) / "application.py"
     pattern = r"    with closing\(db\.live\(query\)\).*?(?=    assert db\.analytics\(\))"
@@ -48,7 +44,7 @@ async def test_python_application(release, tmp_path, server):
 
 
 @pytest.mark.needs_program("node", "apt-get install nodejs")
-@pytest.mark.parametrize("release", sample_cases(RELEASES_WITH_CLIENTS), **_NAMED)
+@pytest.mark.parametrize("release", RELEASES_WITH_CLIENTS, **_NAMED)
 async def test_typescript_application(release, tmp_path, server):
     program = unpack(release / "clients.tar.xz", tmp_path) / "application.mjs"
     pattern = r"for await \(const \{ rows \} of db\.live\(query\)\).*?(?=equal\(\(await db\.analytics\(\)\))"
@@ -56,6 +52,6 @@ async def test_typescript_application(release, tmp_path, server):
     await run_program(server, "node", program)
 
 
-@pytest.mark.parametrize("release", sample_cases(RELEASES_WITH_CHATS), **_NAMED)
+@pytest.mark.parametrize("release", RELEASES_WITH_CHATS, **_NAMED)
 async def test_rest_program(release, server):
     await run_program(server, sys.executable, "-B", release / "rest_program.py")
