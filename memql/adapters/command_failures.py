@@ -14,9 +14,10 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
+from memql.text.shell_commands import is_inspection, is_retry
+
 from .codex_transcripts import find_exit_code, is_from_codex
 from .failure_cache import Failure, find_file, load_failures, save_failures
-from .shell_commands import is_inspection, is_retry
 
 MAX_FAILURES, MAX_STEPS = 5, 3
 """Open failures of a session, and the last commands before a success that its account names."""

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Mapping
 
 from memql.binder.scope import BindingContext
 from memql.binder.type_checker import describe_type
-from memql.catalog.catalog import ADDED_STATE, ANSWER_KIND, STATE, Catalog, Property
+from memql.catalog.catalog import ADDED_STATE, ANSWER_KIND, CALL_KIND, STATE, Catalog, Property
 from memql.errors import Span, suggest_name
 from memql.syntax import ast
 from memql.syntax.traversal import walk_syntax
@@ -223,9 +223,9 @@ def property_type(context: BindingContext, value_type: Type, name: str, span: Sp
 
 
 def can_have_stream(context: BindingContext, value_type: Type) -> bool:
-    """Return whether `x.stream` is the stream of an event, memory, summary or answer, and no declared property."""
+    """Return whether `x.stream` is the stream of an event, memory, summary, call or answer, and no property."""
     # In an open catalog, programs of earlier releases may have given their insights a property of this name.
-    kinds = {"Event", "Memory", ANSWER_KIND, *(() if context.catalog.open else ("Insight",))}
+    kinds = {"Event", "Memory", ANSWER_KIND, CALL_KIND, *(() if context.catalog.open else ("Insight",))}
     is_in_stream = value_type.name == "node" and (value_type.kinds is None or kinds & value_type.kinds)
     is_property = _declarations(context, value_type, "stream") or is_plain_property(context, value_type, "stream")
     return bool(is_in_stream) and not is_property

@@ -15,7 +15,7 @@ A node of a tenant's own graph gets the first of these that it has:
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from memql.catalog.catalog import ANSWER_KIND, Catalog
+from memql.catalog.catalog import ANSWER_KIND, CALL_KIND, Catalog
 from memql.types.plain_nodes import list_labels
 from memql.types.values import Value, to_plain_json
 
@@ -60,6 +60,8 @@ def _list_built_in_candidates(catalog: Catalog, kind: str, properties: Mapping[s
     # An amount or a statement is one sentence, which says more than its title.
     if kind == "Insight" and properties.get("category") not in ("amount", "statement"):
         yield "title"
+    if kind == CALL_KIND:
+        yield "tool"
     # An answer has no text in the catalog, since it isn't searched.
     yield "content" if kind == ANSWER_KIND else catalog.kinds[kind].text_property
     yield "name"

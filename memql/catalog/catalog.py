@@ -86,17 +86,18 @@ LINKS_TO = "LINKS_TO"
 GRANT_KIND, RESPONSE_KIND = "AccessGrant", "GrantResponse"
 READING_KIND = "ModelReading"
 CLAIM_KIND = "ModelClaim"
+CALL_KIND, CALL_WROTE = "AgentCall", "CALL_WROTE"
 SHAREABLE_KINDS = ("Fact", "Memory")
 """The kinds that a grant can select."""
 
 ADDED_KINDS = frozenset(
     {ANSWER_KIND, ANSWERED_FROM, CITED_WITH, POSSIBLY_OUTDATED_BY, RETRIEVED_WITH, GRANT_KIND, RESPONSE_KIND}
-    | {READING_KIND, CLAIM_KIND, LINKS_TO}
+    | {READING_KIND, CLAIM_KIND, LINKS_TO, CALL_KIND, CALL_WROTE}
 )
 """The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
 it could then, and does without the built-in ones."""
 
-STREAM_KINDS = ("Event", ANSWER_KIND)
+STREAM_KINDS = ("Event", ANSWER_KIND, CALL_KIND)
 """The kinds whose items are forgotten and erased with their stream."""
 
 EPISODE_CATEGORIES = ("conversation", "procedure")
@@ -394,6 +395,23 @@ KINDS = (
         "what an agent has answered, with relations to the items that it was given",
     ),
     Kind(
+        CALL_KIND,
+        "call",
+        None,
+        "",
+        _create_properties(
+            tool="string",
+            arguments="string",
+            result="string",
+            failed="boolean",
+            error="string",
+            read_only="boolean",
+            call_id="string",
+            **_SOURCE_PROPERTIES,
+        ),
+        "an agent's call of a tool, with what it returned then",
+    ),
+    Kind(
         GRANT_KIND,
         "grant",
         None,
@@ -507,11 +525,17 @@ RELATIONS = (
     RelationKind(
         LINKS_TO, "links to this document or section", properties=_create_properties(start="integer", end="integer")
     ),
+    RelationKind(
+        CALL_WROTE,
+        "created, changed or deleted this typed node",
+        lasting=True,
+        properties=_create_properties(written_version="integer"),
+    ),
 )
 LASTING = frozenset(relation.name for relation in RELATIONS if relation.lasting)
 """Relation kinds whose other end stays visible after it was retired or became invalid."""
 UNRELATED_TO_MEANING = frozenset(
-    {"DERIVED_FROM", "FOLLOWS", "SUBJECT", "OBJECT", ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH}
+    {"DERIVED_FROM", "FOLLOWS", "SUBJECT", "OBJECT", ANSWERED_FROM, CITED_WITH, RETRIEVED_WITH, CALL_WROTE}
 )
 """Relation kinds that record origin, order or use. The second hop of a search follows all others."""
 
@@ -524,10 +548,12 @@ USUAL_ENDS: Mapping[str, tuple[tuple[Set[str], Set[str]], ...]] = {
     "DERIVED_FROM": (
         (_STATEMENTS | {"Entity"}, _EVIDENCE),
         ({"Insight", "Goal", "Task", "Proposal"}, _STATEMENTS),
+        ({CALL_KIND}, {"Event"}),
+        ({"Insight"}, {CALL_KIND}),
     ),
     **dict.fromkeys(("SUPPORTS", "CONTRADICTS"), ((_EVIDENCE, _STATEMENTS), ({"Insight"}, {"Insight"}))),
     "PART_OF": (({"Goal", "Task"}, {"Goal"}), ({"Task"}, {"Task"})),
-    ANSWERED_FROM: (({ANSWER_KIND}, _STATEMENTS | {"Event", "Entity"}),),
+    ANSWERED_FROM: (({ANSWER_KIND}, _STATEMENTS | {"Event", "Entity", CALL_KIND}),),
     POSSIBLY_OUTDATED_BY: (({"Fact"}, {"Event"}), ({"Goal", "Task"}, {"Memory"})),
 }
 """Between which built-in kinds these relations usually lead: sets of sources, each with its targets. Others can be
@@ -710,7 +736,9 @@ class Catalog:
         return name not in self.kinds or self.kinds[name].is_declared
 
     def gets_vectors(self, kind: str, labels: Sequence[str]) -> bool:
-        """Return False if an item has a type that does without vectors."""
+        """Return False for a call, and for an item of a type that does without vectors."""
+        if kind == CALL_KIND and not self.is_declared(kind):
+            return False
         return self.types.labels_without_vectors.isdisjoint((kind, *labels)) or not self.is_own_kind(kind)
 
     def is_built_in(self, kind: str, id_: str) -> bool:
@@ -759,6 +787,10 @@ class Catalog:
         """Return the text by which search finds an item of that kind; empty if it has none."""
         if kind == PLAIN_KIND:
             return join_texts(properties)
+        # In an open catalog, a program may have had its own items of this kind, with a text.
+        if kind == CALL_KIND and "text" not in properties and not self.is_declared(kind):
+            parts = (properties.get(name) for name in ("tool", "arguments", "result"))
+            return "\n".join(part for part in parts if isinstance(part, str))
         definition = self.kinds.get(kind)
         text = properties.get(definition.text_property if definition else "text")
         return text if isinstance(text, str) else ""

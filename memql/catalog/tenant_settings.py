@@ -32,6 +32,14 @@ class TenantSettings:
     """When the ignored or pinned labels last changed. What was derived before then is revised."""
 
     @property
+    def reads_calls(self) -> bool:
+        return True
+
+    def reads_tool(self, name: str) -> bool:
+        """Return whether the calls of a tool become items, and may reach prompts."""
+        return self.reads_calls
+
+    @property
     def changed_labels(self) -> dict[str, tuple[str, ...]]:
         """The lists of labels that differ from their defaults, by the names of their settings."""
         return {name: labels for name, default in DEFAULT_LABELS.items() if (labels := getattr(self, name)) != default}

@@ -3,7 +3,7 @@
 import pytest
 
 from memql.adapters.command_failures import follow_command
-from memql.adapters.shell_commands import is_retry
+from memql.text.shell_commands import is_retry
 
 
 @pytest.mark.parametrize(

@@ -23,6 +23,7 @@ HIDDEN_KINDS = (
     "RetentionRule",
     "ConsolidationRun",
     "AgentAnswer",
+    "AgentCall",
     "AccessGrant",
     "GrantResponse",
     "ModelReading",

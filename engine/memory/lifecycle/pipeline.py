@@ -26,6 +26,7 @@ from engine.memory.lifecycle.batch import (
     is_temporary,
     write_state,
 )
+from engine.memory.lifecycle.calls.step import record_calls
 from engine.memory.lifecycle.documents.subjects import name_subjects
 from engine.memory.lifecycle.documents.update import link_documents
 from engine.memory.lifecycle.edits import carry_over_edits
@@ -106,6 +107,7 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
             yield
         current_turn().give_way()
         step(context, batch)
+    yield from record_calls(context, batch.events)
     yield from link_documents(context, batch)
     yield from honour_pleas(context, reader.model, batch)
     yield from store_analyses(context, batch)

@@ -14,6 +14,7 @@ from functools import partial
 from engine.database.write.decide.decision import Decision, DecisionView, create_version, neighbours
 from engine.database.write.decide.fact_validity import read_sources, reopen_facts, shorten_fact
 from engine.database.write.decide.staged_view import StagedView
+from engine.model.calls import is_call
 from engine.model.claims import is_claim
 from engine.model.commands import (
     Command,
@@ -308,7 +309,8 @@ def restates_event(item: ItemState) -> bool:
     """Return whether the item restates a sentence of its event, as the event's memory does."""
     is_open_proposal = item.kind == "Proposal" and not item.properties.get("decision")
     is_verdict = item.kind == "Proposal" and item.properties.get("category") == VERDICT_CATEGORY
-    return item.kind == "Fact" or is_claim(item) or is_open_proposal or is_verdict or is_quotation(item)
+    is_derived = item.kind == "Fact" or is_claim(item) or is_call(item)
+    return is_derived or is_open_proposal or is_verdict or is_quotation(item)
 
 
 def find_memory(view: DecisionView, event: ItemState) -> ItemState | None:

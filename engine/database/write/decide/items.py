@@ -48,6 +48,7 @@ from engine.runtime.refusals import RefusedError
 from memql.catalog.adoption import find_adopted_properties
 from memql.catalog.catalog import (
     ANSWER_KIND,
+    CALL_KIND,
     COMMON_PROPERTIES,
     EPISODE_CATEGORIES,
     NAME,
@@ -213,7 +214,7 @@ def _belongs_to_stream(kind: str, properties: Mapping[str, Value]) -> bool:
     """Return whether an item of consolidation gets the stream of its first source. That tells it from others without
     reading it."""
     categories = (*EPISODE_CATEGORIES, *TRACKED_CATEGORIES)
-    return kind in WORK_KINDS or (kind == "Insight" and properties.get("category") in categories)
+    return kind in (*WORK_KINDS, CALL_KIND) or (kind == "Insight" and properties.get("category") in categories)
 
 
 def _find_replaced_item(

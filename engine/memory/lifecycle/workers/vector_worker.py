@@ -34,7 +34,7 @@ from engine.text.annotation import read_annotation
 from engine.text.model_inputs import find_embedded_sentences
 from engine.text.outline import is_outlined
 from engine.text.speakers import is_from_person
-from memql.catalog.catalog import RUN_KIND
+from memql.catalog.catalog import CALL_KIND, RUN_KIND
 from memql.errors import Refusal
 from memql.types.plain_nodes import PLAIN_KIND
 
@@ -120,6 +120,7 @@ class VectorWorker(Worker):
         options = ReadOptions(at_least=self._tenant.position, valid_at=None, stores=("vectors",))
         with self._tenant.read_view(WORKER, options) as view:
             kinds = [kind.name for kind in view.catalog.kinds.values() if kind.name not in _WITHOUT_VECTORS]
+            kinds = [kind for kind in kinds if kind != CALL_KIND or view.catalog.is_declared(kind)]
             dense_ids = view.scope.columns.remove_copies(
                 np.flatnonzero(view.scope.visible_of_kinds(*kinds, PLAIN_KIND))
             )

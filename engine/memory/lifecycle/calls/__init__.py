@@ -1,0 +1,1 @@
+"""Derive items from the calls of tools that the payloads of events have."""
