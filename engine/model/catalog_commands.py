@@ -104,3 +104,5 @@ class ConfigureTenant(Command):
     ignored_labels: tuple[str, ...] | None = None
     pinned_labels: tuple[str, ...] | None = None
     withheld_labels: tuple[str, ...] | None = None
+    read_calls: bool | None = None
+    unread_tools: tuple[str, ...] | None = None

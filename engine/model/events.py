@@ -5,7 +5,7 @@ instead of 0.5 µs), and an import or a rebuild creates one for every item.
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from types import MappingProxyType
 from typing import ClassVar, TypeAlias, get_args
 
@@ -283,6 +283,12 @@ class TenantConfigured:
     pinned_labels: tuple[str, ...] = DEFAULT_LABELS["pinned_labels"]
     withheld_labels: tuple[str, ...] = ()
     labels_since: int = 0
+    read_calls: bool | None = None
+    unread_tools: tuple[str, ...] = ()
+
+    @classmethod
+    def from_settings(cls, settings: TenantSettings) -> "TenantConfigured":
+        return cls(*(getattr(settings, name) for name in cls.__slots__))
 
     @property
     def settings(self) -> TenantSettings:
@@ -420,7 +426,7 @@ def apply_declaration(catalog: Catalog, event: Event) -> Catalog:
         case IndexDropped(name):
             return catalog.with_indexes(*(each for each in catalog.indexes if each.name != name))
         case TenantConfigured():
-            return catalog.with_settings(event.settings)
+            return catalog.with_settings(replace(catalog.settings, **asdict(event)))
         case TypesDeclared(text, constraints):
             return catalog.with_types(text, constraints)
         case TenantPartitioned():

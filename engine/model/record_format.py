@@ -54,9 +54,10 @@ RECORD_VERSION = 10
 passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped`, `TenantConfigured` and
 plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `TypesDeclared`; version 8 added
 `TenantPartitioned`, `RecordCopied` and `DependentsFollowed`; version 9 added runs of relations, access rules,
-`MembersChanged` and the items of teams; version 10 added the time and the seed of `StatementExecuted`, and the rules
-that tie a record to its caller."""
+`MembersChanged` and the items of teams; version 10 added the time and the seed of `StatementExecuted`, the rules
+that tie a record to its caller, and the settings and the mark by which calls of tools are read."""
 SEED_VERSION = 10
+CALLS_VERSION = 10
 _RUNS_VERSION = 9
 PREFIX_BYTES = 7
 RUNS_PREFIXES = tuple((b'{"v":%d,' % each)[:PREFIX_BYTES] for each in range(_RUNS_VERSION, RECORD_VERSION + 1))
@@ -158,9 +159,10 @@ _CONTENT_FIELDS = {each: tuple(name for name in _USER_FIELDS if name in each.__s
 """Those of each type of event."""
 _FRAME_FIELDS = frozenset({*_USER_FIELDS, "vector", "erased"})
 """Event fields that are not part of the header."""
-_TUPLE_FIELDS = ("added", "keys", "labels", "positions", "removed", "roots", "spoiled", "versions", *DEFAULT_LABELS)
-_ADDED_SETTINGS = {**DEFAULT_LABELS, "labels_since": 0}
-"""The fields that version 6 added, with the values that are left out."""
+_TUPLE_FIELDS: tuple[str, ...] = ("added", "keys", "labels", "positions", "removed", "roots", "spoiled", "versions")
+_TUPLE_FIELDS += ("unread_tools", *DEFAULT_LABELS)
+_ADDED_SETTINGS = {**DEFAULT_LABELS, "labels_since": 0, "read_calls": None, "unread_tools": ()}
+"""The fields that versions 6 and 10 added, with the values that are left out."""
 
 
 def _encode_structure(event: Event | RelationRun) -> dict[str, Any]:
@@ -363,6 +365,8 @@ def _required_version(events: Sequence[Event]) -> int:
         return SEED_VERSION
     if TypesDeclared in types and any(type(event) is TypesDeclared and event.has_caller_rules for event in events):
         return 10
+    if TenantConfigured in types and any(map(_configures_calls, events)):
+        return CALLS_VERSION
     owners = {event.owner for event in events if type(event) is ItemRecorded}
     has_rules = TypesDeclared in types and any(map(_declares_rules, events))
     if has_rules or MembersChanged in types or any(map(is_team_owner, owners)):
@@ -386,6 +390,10 @@ def _required_version(events: Sequence[Event]) -> int:
     ):
         return 3
     return 2 if types & {VersionsErased, RelationsErased} else 1
+
+
+def _configures_calls(event: Event) -> bool:
+    return isinstance(event, TenantConfigured) and (event.read_calls is not None or bool(event.unread_tools))
 
 
 def _declares_rules(event: Event) -> bool:

@@ -6,6 +6,8 @@ from dataclasses import dataclass
 
 MAX_DAYS = 36_500
 """The longest period that a setting or a retention rule can name."""
+MAX_UNREAD_TOOLS = 500
+MAX_TOOL_CHARACTERS = 200
 DEFAULT_LABELS: Mapping[str, tuple[str, ...]] = {
     "ignored_labels": (),
     "pinned_labels": ("health", "instruction"),
@@ -30,14 +32,21 @@ class TenantSettings:
     """Nothing with one of these labels reaches a prompt, even if it is pinned."""
     labels_since: int = 0
     """When the ignored or pinned labels last changed. What was derived before then is revised."""
+    read_calls: bool | None = None
+    """Whether calls of tools become items, and may reach prompts. None until an administrator decides."""
+    unread_tools: tuple[str, ...] = ()
+    """The tools whose calls are left out, by their exact names."""
+    reads_calls_by_default: bool = True
+    """False in a tenant that a release before 0.8.0 has begun, whose manual promised that calls aren't read. No command
+    changes it: it is a mark of the journal's first record."""
 
     @property
     def reads_calls(self) -> bool:
-        return True
+        return self.reads_calls_by_default if self.read_calls is None else self.read_calls
 
     def reads_tool(self, name: str) -> bool:
         """Return whether the calls of a tool become items, and may reach prompts."""
-        return self.reads_calls
+        return self.reads_calls and name not in self.unread_tools
 
     @property
     def changed_labels(self) -> dict[str, tuple[str, ...]]:
@@ -53,4 +62,8 @@ class TenantSettings:
         periods = {"half-life of activation": self.activation_half_life_days, "time to live": self.default_ttl_days}
         values = [f"{name} {days} days" if days else f"{name} not set" for name, days in periods.items()]
         values += (f"{name.replace('_', ' ')} [{', '.join(labels)}]" for name, labels in self.changed_labels.items())
+        if self.read_calls is not None:
+            values.append("calls of tools are read" if self.read_calls else "calls of tools are not read")
+        if self.unread_tools:
+            values.append(f"unread tools [{', '.join(self.unread_tools)}]")
         return "settings: " + ", ".join(values)

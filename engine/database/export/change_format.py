@@ -284,6 +284,7 @@ CHANGES = (
         Field("activation_half_life_days", INTEGER, 0), Field("default_ttl_days", INTEGER, 0),
         Field("ttl_since", TIME, 0), Field("labels_since", TIME, 0),
         *(Field(name, _LABELS, default) for name, default in DEFAULT_LABELS.items()),
+        Field("read_calls", FLAG, None), Field("unread_tools", TEXTS, ()),
     )),
     ChangeFormat("partitioned", TenantPartitioned, (
         Field("partition", _PARTITION), Field("map_id", TEXT, name="map"), Field("count", INTEGER),

@@ -94,6 +94,12 @@ class TenantSettings:
     )
     pinned_labels: list[str] = field("Labels of the facts and statements that are in every prompt.")
     withheld_labels: list[str] = field("Labels of what never reaches a prompt, such as `health` or `@money`.")
+    read_calls: bool = field(
+        "Whether calls of tools become items, and may reach prompts. Until an administrator decides, it is true, except "
+        "in a tenant from a release before 0.8.0."
+    )
+    is_read_calls_set: bool = field("Whether an administrator has decided on `readCalls`.")
+    unread_tools: list[str] = field("Names of the tools whose calls are left out.")
 
 
 @strawberry.type(description="The names that the queries of a tenant can use, built in and declared.")
@@ -133,6 +139,9 @@ def _to_graphql(catalog: TenantCatalog) -> Catalog:
             ignored_labels=list(catalog.settings.ignored_labels),
             pinned_labels=list(catalog.settings.pinned_labels),
             withheld_labels=list(catalog.settings.withheld_labels),
+            read_calls=catalog.settings.reads_calls,
+            is_read_calls_set=catalog.settings.read_calls is not None,
+            unread_tools=list(catalog.settings.unread_tools),
         ),
         kinds=[
             CatalogKind(

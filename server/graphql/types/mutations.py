@@ -367,6 +367,8 @@ MUTATIONS: Sequence[MutationEntry] = (
             "ignored_labels": "Labels of sentences from which no fact, statement, task, goal or amount is derived.",
             "pinned_labels": "Labels of the facts and statements that are in every prompt.",
             "withheld_labels": "Labels of what never reaches a prompt, such as `health` or `@money`.",
+            "read_calls": "Whether the calls of tools in new events become items, and calls may reach prompts.",
+            "unread_tools": "Exact names of the tools whose calls are left out. It replaces the list.",
         },
         scope=Scope.ADMIN,
     ),

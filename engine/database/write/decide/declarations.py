@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from itertools import count
 
 from engine.database.write.decide.decision import Decision, DecisionView
@@ -53,7 +53,7 @@ from memql.catalog.catalog import (
 )
 from memql.catalog.indexes import IndexDefinition
 from memql.catalog.predicates import FACT_CATEGORIES, PREDICATES
-from memql.catalog.tenant_settings import MAX_DAYS, TenantSettings
+from memql.catalog.tenant_settings import MAX_DAYS, MAX_TOOL_CHARACTERS, MAX_UNREAD_TOOLS, TenantSettings
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
 from memql.types.plain_nodes import rename_hint
 from memql.types.values import PROPERTY_TYPES
@@ -225,7 +225,24 @@ def configure_tenant(view: DecisionView, command: ConfigureTenant, principal: Pr
     )
     if (new.ignored_labels, new.pinned_labels) != (old.ignored_labels, old.pinned_labels):
         new = replace(new, labels_since=view.recorded_at)
-    return Decision(() if new == old else (TenantConfigured(**asdict(new)),))
+    if command.read_calls is not None:
+        new = replace(new, read_calls=command.read_calls)
+    if command.unread_tools is not None:
+        new = replace(new, unread_tools=_check_tools(command.unread_tools))
+    return Decision(() if new == old else (TenantConfigured.from_settings(new),))
+
+
+def _check_tools(names: Sequence[str]) -> tuple[str, ...]:
+    """Return the names of tools, sorted. Raise `RefusedError` if they are too many, or if one can't be a name."""
+    if len(names) > MAX_UNREAD_TOOLS:
+        message = f"at most {MAX_UNREAD_TOOLS} tools can be left out"
+        raise RefusedError(invalid("INVALID_VALUE", message, "unread_tools", "turn `readCalls` off instead"))
+
+    for index, name in enumerate(names):
+        if not 0 < len(name) <= MAX_TOOL_CHARACTERS or not name.isprintable() or name != name.strip():
+            message = f"the name of a tool has 1 to {MAX_TOOL_CHARACTERS} printable characters, without spaces around"
+            raise RefusedError(invalid("INVALID_VALUE", message, f"unread_tools[{index}]", "write it as its calls do"))
+    return tuple(sorted(set(names)))
 
 
 def choose_labels(old: TenantSettings, command: ConfigureTenant) -> TenantSettings:
