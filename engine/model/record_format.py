@@ -43,6 +43,7 @@ from engine.model.relation_runs import MIN_RUN_ROWS, RUN_TAG, RelationRun, decod
 from engine.model.retained_items import Retention
 from engine.model.state import ItemState, create_item_state
 from memql.catalog.access_rules import is_team_owner
+from memql.catalog.catalog import CALL_KIND, is_lookalike
 from memql.catalog.tenant_settings import DEFAULT_LABELS
 from memql.catalog.type_constraints import TypeConstraints
 from memql.errors import Problem
@@ -55,7 +56,7 @@ passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `In
 plain nodes; version 6 added the labels of `TenantConfigured`; version 7 added `TypesDeclared`; version 8 added
 `TenantPartitioned`, `RecordCopied` and `DependentsFollowed`; version 9 added runs of relations, access rules,
 `MembersChanged` and the items of teams; version 10 added the time and the seed of `StatementExecuted`, the rules
-that tie a record to its caller, and the settings and the mark by which calls of tools are read."""
+that tie a record to its caller, and the calls of tools, with the settings and the mark by which they are read."""
 SEED_VERSION = 10
 CALLS_VERSION = 10
 _RUNS_VERSION = 9
@@ -79,7 +80,11 @@ _ERASURES = frozenset({ItemErased, VersionsErased, RelationsErased})
 @dataclass(frozen=True, slots=True)
 class Record:
     """The result of one command. `ids` are returned to the caller, in the order of the command. `key` and `request` are
-    digests of the idempotency key and of the request (empty: none)."""
+    digests of the idempotency key and of the request (empty: none).
+
+    `reads_calls` marks the first record of a journal that reads the calls of tools until an administrator decides. It
+    is no event, so that the first write of a tenant is like any other to undo, subscriptions and the audit log.
+    """
 
     position: int
     recorded_at: int
@@ -89,6 +94,7 @@ class Record:
     ids: tuple[str, ...] = ()
     key: bytes = b""
     request: bytes = b""
+    reads_calls: bool = False
     item_events: tuple[ItemRecorded, ...] = field(init=False, compare=False, repr=False)
     relation_events: tuple[RelationRecorded, ...] = field(init=False, compare=False, repr=False)
     other_events: tuple[Event, ...] = field(init=False, compare=False, repr=False)
@@ -367,6 +373,8 @@ def _required_version(events: Sequence[Event]) -> int:
         return 10
     if TenantConfigured in types and any(map(_configures_calls, events)):
         return CALLS_VERSION
+    if any(type(event) is ItemRecorded and event.kind == CALL_KIND and _is_built_in(event) for event in events):
+        return CALLS_VERSION
     owners = {event.owner for event in events if type(event) is ItemRecorded}
     has_rules = TypesDeclared in types and any(map(_declares_rules, events))
     if has_rules or MembersChanged in types or any(map(is_team_owner, owners)):
@@ -394,6 +402,10 @@ def _required_version(events: Sequence[Event]) -> int:
 
 def _configures_calls(event: Event) -> bool:
     return isinstance(event, TenantConfigured) and (event.read_calls is not None or bool(event.unread_tools))
+
+
+def _is_built_in(event: ItemRecorded) -> bool:
+    return not is_lookalike(event.kind, event.id)
 
 
 def _declares_rules(event: Event) -> bool:
@@ -425,6 +437,8 @@ def encode_record(record: Record, previous: bytes, entropy: Callable[[int], byte
     salts."""
     frames, digests = _encode_frames(_list_framed_events(record), entropy)
     version = _required_version(record.item_events + record.other_events)
+    if record.reads_calls:
+        version = max(version, CALLS_VERSION)
     fields = {
         "v": max(version, _RUNS_VERSION) if record.relation_runs else version,
         "position": record.position,
@@ -438,6 +452,8 @@ def encode_record(record: Record, previous: bytes, entropy: Callable[[int], byte
     }
     if record.relation_runs and record.ids == _list_version_ids(record.events):
         fields |= {"ids": (), "has_version_ids": True}
+    if record.reads_calls:
+        fields["reads_calls"] = True
 
     header = orjson.dumps(fields | {"digests": digests.hex()})
     return StoredRecord(record.position, record.recorded_at, header, frames, chain_hash(previous, header))
@@ -569,6 +585,7 @@ def decode_record(
             _list_version_ids(events) if header.get("has_version_ids") else tuple(header["ids"]),
             bytes.fromhex(header["key"]),
             bytes.fromhex(header["request"]),
+            header.get("reads_calls") is True,
         )
     except (ValueError, LookupError, TypeError, struct.error, AttributeError) as error:
         return RecordDamage(stored_record.position, f"it cannot be read ({type(error).__name__})")

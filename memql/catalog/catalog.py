@@ -774,6 +774,10 @@ class Catalog:
     def with_settings(self, settings: TenantSettings) -> "Catalog":
         return replace(self, settings=settings, version=self.version + 1)
 
+    def with_calls_by_default(self, reads_calls: bool) -> "Catalog":
+        """Return the catalog of a journal whose first record has this mark. The version stays: nothing is declared."""
+        return replace(self, settings=replace(self.settings, reads_calls_by_default=reads_calls))
+
     def with_types(self, typedefs: str, types: TypeConstraints) -> "Catalog":
         return replace(self, typedefs=typedefs, types=types, version=self.version + 1)
 

@@ -61,6 +61,8 @@ from memql.types.values import (
 FORMAT, VERSION = "memql-export", 1
 END: Mapping[str, Any] = {"end": True}
 """The last line."""
+READS_CALLS = "readsCallsByDefault"
+"""The key in the first line that stands for the mark `reads_calls` of the first record."""
 IDEMPOTENCY = "idempotency"
 """The key of the line with the digests by which a repeated request is recognized."""
 

@@ -17,6 +17,7 @@ from engine.database.export.change_format import (
     FORMAT,
     IDEMPOTENCY,
     INTEGER,
+    READS_CALLS,
     TEXT,
     TIME,
     VERSION,
@@ -80,7 +81,8 @@ def import_journal(
         message, hint = "it has only one journal of a partitioned tenant", "`memql export` writes the whole tenant"
         raise InvalidLineError(line, Problem("PARTIAL_EXPORT", message, "partition", hint))
     with closing(create_journal(directory / JOURNAL_FILE, uid := clock.entropy(16))) as db:
-        writer = _JournalWriter(db, clock, lambda position: progress(position, header["position"]))
+        reads_calls = header.get(READS_CALLS) is True
+        writer = _JournalWriter(db, clock, lambda position: progress(position, header["position"]), reads_calls)
         for record_lines in _group_records(remaining_lines):
             writer.add_record(record_lines)
         writer.commit()
@@ -140,8 +142,11 @@ class _JournalWriter:
     """Adds records to an empty journal. Versions get their numbers in the order of their lines, as they did when they
     were first recorded."""
 
-    def __init__(self, db: sqlite3.Connection, clock: Clock, on_commit: Callable[[int], None]) -> None:
+    def __init__(
+        self, db: sqlite3.Connection, clock: Clock, on_commit: Callable[[int], None], reads_calls: bool
+    ) -> None:
         self.position = 0
+        self._reads_calls = reads_calls
         self.missing_content = MissingContent()
         self._db = db
         self._clock = clock
@@ -172,8 +177,9 @@ class _JournalWriter:
                     ids, key, request = _read_request(data[change])
                 elif change:
                     events.append(self._read_event(CHANGES_BY_NAME[change], data[change]))
+        is_marked = self._reads_calls and not self.position
         with _locate_problems(first_line):
-            self._append(Record(position, recorded_at, actor, command, tuple(events), ids, key, request))
+            self._append(Record(position, recorded_at, actor, command, tuple(events), ids, key, request, is_marked))
 
     def _append(self, record: Record) -> None:
         """Write the record, and check that it can be read again."""

@@ -3,6 +3,8 @@
 from collections.abc import Iterator
 from functools import reduce
 
+import orjson
+
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JournalError
 from engine.database.journal.record_rows import RECORD_COLUMNS, unpack_record
@@ -14,7 +16,20 @@ from memql.catalog.catalog import Catalog
 def load_catalog(index: ItemIndex) -> Catalog:
     """Return the catalog that results from the declarations in the journal."""
     events = (event for record in read_declarations(index) for event in record.events)
-    return reduce(apply_declaration, events, Catalog())
+    return reduce(apply_declaration, events, Catalog().with_calls_by_default(reads_calls_by_default(index)))
+
+
+def reads_calls_by_default(index: ItemIndex) -> bool:
+    """Return whether the first record has the mark `reads_calls`. A journal without records counts as new."""
+    row = index.db.execute(f"SELECT {RECORD_COLUMNS} FROM records ORDER BY position LIMIT 1").fetchone()
+    if row is None:
+        return True
+
+    # Only the header is read: the first record may be large, and damage to its content must not refuse the tenant.
+    try:
+        return orjson.loads(unpack_record(row).header).get("reads_calls") is True
+    except (ValueError, AttributeError):
+        return False  # `memql verify` reports the damage.
 
 
 def read_declarations(index: ItemIndex) -> Iterator[Record]:

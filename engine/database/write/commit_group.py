@@ -46,6 +46,7 @@ from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.home_records import CopyRecord
 from engine.model.item_names import NameQuery
 from engine.model.record_format import (
+    CALLS_VERSION,
     SEED_VERSION,
     Receipt,
     Record,
@@ -365,6 +366,12 @@ class CommitGroup:
             if original.key and not self.index.find_request(original.key):  # A user's retry comes here first.
                 key, digest = original.key, original.request
         record = Record(self.position + 1, recorded_at, actor, name, decision.events, decision.ids, key, digest)
+        if record.position == 1:
+            # While a cluster has nodes of 0.7.0, a new tenant is like those that they begin.
+            refusal = self.log.check_version(CALLS_VERSION)
+            if refusal and refusal.problems[0].code != "CLUSTER_VERSION":
+                return refusal
+            record = replace(record, reads_calls=refusal is None)
         stored_record = encode_record(
             record, self.batch[-1].hash if self.batch else self.journal.last_hash, self._take_entropy
         )
@@ -416,6 +423,8 @@ class CommitGroup:
             self.next_dense = record.item_events[-1].dense + 1
         if record.relation_events:
             self.next_row = record.relation_events[-1].row + 1
+        if record.position == 1:
+            self.catalog = self.catalog.with_calls_by_default(record.reads_calls)
         for event in record.other_events:
             self.catalog = apply_declaration(self.catalog, event)
         self.recorded_at = record.recorded_at + 1

@@ -56,7 +56,7 @@ class PlainNameCollector:
         self._relations = ShapeTable()
         self._by_audience: dict[_Audience, PlainNames] = {}
         self._by_viewer: LRUCache[frozenset[str] | None, PlainNames] = LRUCache(_MAX_PRINCIPALS)
-        self._catalogs: LRUCache[tuple[int, PlainNames], Catalog] = LRUCache(_MAX_PRINCIPALS)
+        self._catalogs: LRUCache[tuple[int, bool, PlainNames], Catalog] = LRUCache(_MAX_PRINCIPALS)
         self._erasure_count = -1  # Restored shapes may be from before an erasure.
         self._removal_count = 0
         self._lock = threading.Lock()
@@ -69,7 +69,7 @@ class PlainNameCollector:
                 names = names.union(catalog.types.names)
             if not names.has_nodes and not self._limits.allows_plain_nodes(is_admin=principal.admin):
                 return catalog
-            if (key := (catalog.version, names)) not in self._catalogs:
+            if (key := (catalog.version, catalog.settings.reads_calls, names)) not in self._catalogs:
                 self._catalogs[key] = replace(catalog, plain_names=names)
             return self._catalogs[key]
 

@@ -1,4 +1,5 @@
-"""Find facts, tracked items and links in events that were consolidated before, by another method or an earlier release.
+"""Find facts, tracked items, links and calls of tools in events that were consolidated before: by another method, by
+an earlier release, or while calls weren't read.
 
 Each call reads as many events as one batch of consolidation. What exists is not written again, so a backfill can be
 interrupted and repeated. A language model reads them as its worker does: each owner's in order, and owners at once.
@@ -15,6 +16,7 @@ import numpy as np
 from engine.database.read.read_options import ANY_TIME
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.batch import WORKER, Batch
+from engine.memory.lifecycle.calls.step import record_calls
 from engine.memory.lifecycle.claims.step import read_claims
 from engine.memory.lifecycle.documents.update import link_again
 from engine.memory.lifecycle.reading_progress import find_lock_keys, split_segments
@@ -24,6 +26,7 @@ from engine.memory.lifecycle.tracking.steps import track_again
 from engine.model.commands import RememberFact
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError
+from engine.runtime.turns import finish
 from memql.errors import not_found
 
 _CALLS_PER_SEGMENT = 2
@@ -43,6 +46,7 @@ class Backfill:
     rejections: Mapping[str, int] = field(default_factory=dict)
     """The number of facts that were left out, by their reason in `REJECTION_REASONS`."""
     claim_count: int = 0
+    tool_call_count: int = 0
 
 
 def backfill_facts(
@@ -73,8 +77,10 @@ def backfill_facts(
         events, min_calls = list(takewhile(lambda event: event.dense in reading.finished, events)), max_model_calls
         if not events or error.refusal.problems[0].place != "maxModelCalls":
             raise
+    tool_call_count = 0
     if not (dry_run or only_types):
         with reading.contexts.borrow() as context:
+            tool_call_count = finish(record_calls(context, events))
             link_again(context, reading.batches)
             track_again(context, events)
     plans = sorted((plan for batch in reading.batches for plan in batch.plans), key=lambda plan: plan.event.dense)
@@ -86,6 +92,7 @@ def backfill_facts(
         max(sum(batch.usage.calls for batch in reading.batches), min_calls),
         sum((batch.rejections for batch in reading.batches), Counter[str]()),
         sum(batch.claim_count for batch in reading.batches),
+        tool_call_count,
     )
 
 

@@ -80,7 +80,9 @@ class _Target(NewJournal):
     """One of the new journals. It remembers the old numbers of what it has: the index of each is its new number."""
 
     def __init__(self, plan: SplitPlan, partition: Partition, draft: Path, clock: Clock) -> None:
-        super().__init__(place_journal(draft, partition), create_uid(plan.partitions, partition, clock), clock)
+        uid = create_uid(plan.partitions, partition, clock)
+        reads_calls = plan.catalog.settings.reads_calls_by_default
+        super().__init__(place_journal(draft, partition), uid, clock, reads_calls=reads_calls)
         self._plan, self._partition = plan, partition
         self._places = {SHARED, RUNS} | (set() if partition == HOME else {partition})
         self._versions, self._rows = array("q"), array("q")

@@ -13,6 +13,7 @@ from dataclasses import replace
 from itertools import groupby, islice, repeat
 from pathlib import Path
 
+from engine.database.journal.catalog_loader import reads_calls_by_default
 from engine.database.journal.item_index import ItemIndex
 from engine.memory.lifecycle.runs import ANNOTATED_STATE
 from engine.model import events as ev
@@ -73,8 +74,9 @@ def join_journals(directories: Sequence[Path], target: Path, clock: Clock) -> li
     """Write the joined journal to `target`. The home is the first of the directories. Raises `JOURNAL_READ_ERRORS`."""
     sources = [JoinedSource() for _ in directories]
     with ExitStack() as stack:
-        journal = stack.enter_context(closing(NewJournal(target, clock.entropy(16), clock)))
         indexes = [stack.enter_context(read_index(directory)) for directory in directories]
+        reads_calls = reads_calls_by_default(indexes[0])
+        journal = stack.enter_context(closing(NewJournal(target, clock.entropy(16), clock, reads_calls=reads_calls)))
         streams = (zip(repeat(source), read_records(index)) for source, index in zip(sources, indexes, strict=True))
         # No copy is older than its original, and of equal times the home's comes first.
         parts = heapq.merge(*streams, key=lambda part: part[1].recorded_at)
