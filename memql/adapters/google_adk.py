@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime, timedelta, timezone
 from functools import partial
 from typing import Any
@@ -25,15 +25,17 @@ from google.adk.sessions import Session
 from google.adk.tools.base_tool import BaseTool
 from google.adk.tools.tool_context import ToolContext
 from google.genai.types import Content, FunctionDeclaration, Part
+from pydantic_core import to_jsonable_python
 
 from memql.client import Context, ContextLine, Database, Item, User
 from memql.client.event_keys import RETRY_TIME
-from memql.client.messages import RECENT_TURNS, replace_surrogates
+from memql.client.messages import RECENT_TURNS, read_messages, replace_surrogates
 from memql.client.tool_calls import create_call_key
 from memql.client.tool_definitions import DEFAULT_NAMES, Tool, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 from memql.text.cleaning import clean_message, clean_text
 
+from .calls import check_calls, describe_call, describe_result, prepare_calls, records_calls
 from .private_names import check_private_names
 from .prompts import (
     CITATION_REQUEST,
@@ -46,6 +48,7 @@ from .prompts import (
     read_in_time,
     to_question,
 )
+from .turns import read_events_until
 
 check_private_names(
     adk,
@@ -61,6 +64,10 @@ _BUDGET_STEP = 10
 """Tokens to within which the budget for a `limit` is found."""
 _BLOCK_REASONS = ("SAFETY", "BLOCKLIST", "PROHIBITED_CONTENT", "JAILBREAK", "MODEL_ARMOR")
 """The error codes with which Gemini refuses a prompt."""
+_UNRECORDED_TOOLS = ("load_memory", "adk_request_confirmation", "adk_request_credential", "adk_request_input")
+"""ADK's search of the memory, and the calls by which it asks the application for something."""
+_CALL_SEPARATOR = "#"
+"""The ID of a call or a result is that of its event, this, and its number."""
 
 
 class MemQLMemoryService(BaseMemoryService):
@@ -69,7 +76,8 @@ class MemQLMemoryService(BaseMemoryService):
     `get_name` returns the name for a user's ID, by which facts call them, and `get_time_zone` their IANA zone. A search
     returns the lines of a context of `max_tokens`, or of a shorter one with at most `limit` lines. With `profile`, what
     always holds for the user comes first, from all of their apps. With `cite`, a last entry asks the model to cite the
-    lines. `context_timeout` is the seconds after which a turn goes on without a context.
+    lines. `context_timeout` is the seconds after which a turn goes on without a context. The `calls` of tools are
+    recorded too; by default, only if the tenant reads them.
     """
 
     def __init__(
@@ -83,7 +91,9 @@ class MemQLMemoryService(BaseMemoryService):
         max_tokens: int = 1_000,
         cite: bool = False,
         context_timeout: float | None = None,
+        calls: bool | None = None,
     ) -> None:
+        self._calls = check_calls(calls)
         self._context_timeout = context_timeout
         self._db, self._get_name, self._limit, self._has_profile = db, get_name, limit, profile
         self._max_tokens, self._asks_to_cite, self._get_time_zone = max_tokens, cite, get_time_zone
@@ -122,7 +132,8 @@ class MemQLMemoryService(BaseMemoryService):
         conversation = f"{app_name}/{session_id or DEFAULT_CONVERSATION}"
         metadata = {**(custom_metadata or {}), "app": app_name}
         user = self._select_user(user_id)
-        await asyncio.to_thread(_record, user, conversation, list(events), metadata, self._find_blocked(user, events))
+        blocked = self._find_blocked(user, events)
+        await asyncio.to_thread(_record, user, conversation, list(events), metadata, blocked, self._calls)
         question, answer = _read_last_turn(events)
         if answer:
             recall = self._recalls.pop(user, f"{app_name}/{question}")
@@ -280,16 +291,20 @@ def _read_latest_turns(user: User, app_name: str) -> list[str]:
 
 
 def _record(
-    user: User, conversation: str, events: Sequence[Event], metadata: Mapping[str, object], blocked: set[str]
+    user: User, conversation: str, events: Sequence[Event], metadata: Mapping[str, object], blocked: set[str], calls: bool | None
 ) -> None:
     rewound = _find_rewound(events)
     if rewound:
         for recorded in user.conversation(conversation).events():
-            if recorded.message.get("id") in rewound:
+            id_ = str(recorded.message.get("id"))
+            if id_ in rewound or id_.rpartition(_CALL_SEPARATOR)[0] in rewound:
                 user.forget(recorded.id, reason="the session was rewound")
+
+    events = [event for event in events if not event.partial and event.id not in rewound]
+    with_calls = _select_new_calls(user, conversation, events, calls)
     messages: list[dict[str, Any]] = []
     question: dict[str, Any] = {}
-    for event in (event for event in events if not event.partial and event.id not in rewound):
+    for event in events:
         message = _to_message(event)
         if message["role"] == "user" and message["content"]:
             # A run that has failed leaves its question in the session, before that of the retry.
@@ -302,7 +317,41 @@ def _record(
             question["consolidate"] = message["consolidate"] = False
         if message["content"] or event.content:
             messages.append(message)
-    user.add([message for message in messages if message["content"]], conversation=conversation, metadata=metadata)
+        if event.id in with_calls:
+            common = {name: message[name] for name in ("time", "consolidate") if name in message}
+            for number, call in enumerate(_read_calls(event)):
+                messages.append({**call, **common, "id": f"{event.id}{_CALL_SEPARATOR}{number}"})
+
+    kept = [each for each in messages if each["content"] or "tool_calls" in each or each["role"] == "tool"]
+    user.add(prepare_calls(user, read_messages(kept)), conversation=conversation, metadata=metadata)
+
+
+def _select_new_calls(user: User, conversation: str, events: Sequence[Event], calls: bool | None) -> set[str]:
+    """Return the IDs of the events whose calls are to be recorded. Those before the last recorded question aren't: if
+    they are missing, they would now follow a question for which they weren't made."""
+    ids = {event.id for event in events if event.get_function_calls() or event.get_function_responses()}
+    if not ids or not records_calls(user, calls):
+        return set()
+
+    recorded = read_events_until(user, conversation, RECENT_TURNS, lambda last: any(e.role == "user" for e in last))
+    question_id = next((each.message.get("id") for each in reversed(recorded) if each.role == "user"), None)
+    start = next((index for index, event in enumerate(events) if event.id == question_id), 0)
+    return ids.intersection(event.id for event in events[start:])
+
+
+def _read_calls(event: Event) -> Iterator[dict[str, Any]]:
+    for call in event.get_function_calls():
+        if call.name and call.name not in _UNRECORDED_TOOLS:
+            yield describe_call(call.id, call.name, call.args)
+
+    # A tool that waits for a confirmation or a login responds at once, and again when it has run.
+    waiting = {*event.actions.requested_tool_confirmations, *event.actions.requested_auth_configs}
+    for result in event.get_function_responses():
+        if result.name and result.name not in _UNRECORDED_TOOLS and result.id not in waiting:
+            output = to_jsonable_python(result.response or {}, bytes_mode="base64", fallback=str)
+            # ADK wraps any other value than a dict.
+            output = output["result"] if output.keys() == {"result"} else output
+            yield describe_result(result.id, result.name, output if isinstance(output, str) else json.dumps(output))
 
 
 def _read_last_turn(events: Sequence[Event]) -> tuple[str, str]:

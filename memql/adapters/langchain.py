@@ -18,7 +18,7 @@ from typing import Annotated, Any, NotRequired, Unpack
 from langchain.agents.middleware import AgentMiddleware, AgentState, ModelRequest, ModelResponse
 from langchain.agents.middleware.types import ExtendedModelResponse, PrivateStateAttr
 from langchain_core.callbacks import BaseCallbackHandler
-from langchain_core.messages import AIMessage, AnyMessage, HumanMessage, SystemMessage
+from langchain_core.messages import AIMessage, AnyMessage, HumanMessage, SystemMessage, ToolMessage
 from langchain_core.tools import BaseTool, InjectedToolArg
 from langchain_core.tracers.context import register_configure_hook
 from langgraph.config import get_config
@@ -27,13 +27,14 @@ from langgraph.runtime import Runtime, get_runtime
 from langgraph.types import Command
 from typing_extensions import TypedDict
 
-from memql.client import Database
+from memql.client import Database, User
 from memql.client.messages import hash_values, read_messages
 from memql.client.tool_calls import create_call_key
 from memql.client.tool_definitions import ToolOptions
 from memql.client.user_sync import DEFAULT_CONVERSATION
 from memql.client.variables import without_none
 
+from .calls import check_calls, describe_call, describe_result, records_calls
 from .prompts import (
     ContextOptions,
     PendingValues,
@@ -85,7 +86,7 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
 
     `user` may be a function of the `Runtime`. The conversation is the `thread_id`. Messages are recorded with
     `metadata`. The `placement` of the context is the "user"'s last message or the "system"'s; `options` are those of
-    `User.context`.
+    `User.context`. The `calls` of tools are recorded too; by default, only if the tenant reads them.
     """
 
     state_schema = _State
@@ -96,8 +97,10 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
         *,
         metadata: Mapping[str, Any] | None = None,
         placement: Placement = "user",
+        calls: bool | None = None,
         **options: Unpack[ContextOptions],
     ) -> None:
+        self._calls = check_calls(calls)
         self._user, self._metadata, self._placement = user, metadata, check_placement(placement)
         self._recalls = TurnRecalls(options)
         self._failed_turns = PendingValues[_Turn]()
@@ -105,7 +108,7 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
     def wrap_model_call(
         self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], ModelResponse]
     ) -> ModelResponse | ExtendedModelResponse:
-        recall, turn = self._recall(request), _extend_turn(request.state)
+        recall, turn = self._begin_call(request)
         with self._watch_call(request, turn) as call:
             response = handler(_add_context(request, recall.text, self._placement))
         return self._finish_call(call, recall, turn, response)
@@ -113,7 +116,7 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
     async def awrap_model_call(
         self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], Awaitable[ModelResponse]]
     ) -> ModelResponse | ExtendedModelResponse:
-        recall, turn = await asyncio.to_thread(self._recall, request), _extend_turn(request.state)
+        recall, turn = await asyncio.to_thread(self._begin_call, request)
         with self._watch_call(request, turn) as call:
             response = await handler(_add_context(request, recall.text, self._placement))
         return await asyncio.to_thread(self._finish_call, call, recall, turn, response)
@@ -122,7 +125,8 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
         user = select_user(self._user, runtime)
         # After a call that has failed, the last message is the text of its error.
         failed = self._failed_turns.take(user, _identify_call(state["messages"][:-1]))
-        turn, accepted = failed or _extend_turn(state), failed or _read_turn(state)
+        turn = failed or _extend_turn(state, has_calls=self._records_calls(user, state))
+        accepted = failed or _read_turn(state)
         messages = []
         for message in read_messages(list(turn["messages"].values())):
             is_blocked = not accepted or (message.role == "user" and message.id not in accepted["messages"])
@@ -133,6 +137,14 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
 
     async def aafter_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> dict[str, Any]:
         return await asyncio.to_thread(self.after_agent, state, runtime)
+
+    def _begin_call(self, request: ModelRequest[Any]) -> tuple[Recall, _Turn]:
+        has_calls = self._records_calls(select_user(self._user, request.runtime), request.state)
+        return self._recall(request), _extend_turn(request.state, has_calls=has_calls)
+
+    def _records_calls(self, user: User, state: AgentState[Any]) -> bool:
+        has_calls = any(isinstance(each, AIMessage) and each.tool_calls for each in state["messages"])
+        return has_calls and records_calls(user, self._calls)
 
     def _recall(self, request: ModelRequest[Any]) -> Recall:
         last_turn = _find_last_turn(request.messages)
@@ -214,7 +226,7 @@ def _read_turn(state: Mapping[str, Any]) -> _Turn | None:
     return state.get("memql_turn")
 
 
-def _extend_turn(state: AgentState[Any]) -> _Turn:
+def _extend_turn(state: AgentState[Any], *, has_calls: bool) -> _Turn:
     """Return the turn of a state, with the present version of each of its messages: middleware may redact them."""
     history = state["messages"]
     ids = [message.id for message in history]
@@ -226,15 +238,31 @@ def _extend_turn(state: AgentState[Any]) -> _Turn:
         start = ids.index(turn["last_id"])
     else:
         start = max((index for index, each in enumerate(history) if isinstance(each, AIMessage)), default=0)
-    spoken = {
-        str(message.id): {"role": message.type, "content": str(message.text), "id": message.id, "name": message.name}
-        | without_none(consolidate=message.additional_kwargs.get("consolidate"))
-        for index, message in enumerate(history)
-        if index >= start or message.id in turn["messages"]
-        if message.text and (_is_from_user(message) or isinstance(message, AIMessage))
-    }
-    times = dict.fromkeys(spoken, datetime.now(UTC).isoformat()) | turn["times"]
-    return {**turn, "messages": turn["messages"] | spoken, "times": times, "last_id": ids[-1] if ids else None}
+
+    messages = {}
+    for index, message in enumerate(history):
+        # To save tokens, middleware may put a placeholder in place of a result that the model has read.
+        is_new = index >= start and not (isinstance(message, ToolMessage) and message.id in turn["messages"])
+        if is_new or (message.id in turn["messages"] and not isinstance(message, ToolMessage)):
+            consolidate = without_none(consolidate=message.additional_kwargs.get("consolidate"))
+            messages |= {str(each["id"]): each | consolidate for each in _describe(message, has_calls=has_calls)}
+
+    times = dict.fromkeys(messages, datetime.now(UTC).isoformat()) | turn["times"]
+    return {**turn, "messages": turn["messages"] | messages, "times": times, "last_id": ids[-1] if ids else None}
+
+
+def _describe(message: AnyMessage, *, has_calls: bool) -> Iterator[dict[str, Any]]:
+    """Yield the words of a message, each of its calls, or its result."""
+    if message.text and (_is_from_user(message) or isinstance(message, AIMessage)):
+        yield {"role": message.type, "content": str(message.text), "id": message.id, "name": message.name}
+
+    if has_calls and isinstance(message, AIMessage):
+        for number, call in enumerate(message.tool_calls):
+            yield describe_call(call["id"], call["name"], call["args"]) | {"id": f"{message.id}/{number}"}
+    elif has_calls and isinstance(message, ToolMessage):
+        is_error = message.status == "error"
+        result = describe_result(message.tool_call_id, message.name or "", message.content, is_error=is_error)
+        yield result | {"id": message.id}
 
 
 def _add_context(request: ModelRequest[Any], context: str, placement: Placement) -> ModelRequest[Any]:

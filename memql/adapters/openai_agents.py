@@ -23,7 +23,9 @@ from memql.client import Database, Item, User
 from memql.client.messages import Message, read_messages
 from memql.client.tool_calls import create_call_key
 from memql.client.tool_definitions import Tool, ToolOptions
+from memql.text.call_formats import read_calls, read_results
 
+from .calls import check_calls
 from .compacted_history import is_compaction, read_history, to_compaction
 from .private_names import check_private_names
 from .prompts import (
@@ -53,7 +55,8 @@ _INPUT_PREFIX = "run-input/"
 class MemQLSession(SessionABC):
     """The exact transcript of one conversation of `user`, recorded with `metadata`. What the user and the assistant
     say becomes memories, which are forgotten with their items by `pop_item` and `clear_session`. A compaction
-    changes only the transcript, and input that the model never answers gives no memories."""
+    changes only the transcript, and input that the model never answers gives no memories. The transcript always has
+    the calls of tools; if `calls` is False, they are kept out of memory."""
 
     def __init__(
         self,
@@ -62,7 +65,9 @@ class MemQLSession(SessionABC):
         *,
         metadata: Mapping[str, Any] | None = None,
         session_settings: SessionSettings | None = None,
+        calls: bool | None = None,
     ) -> None:
+        self._calls = check_calls(calls)
         self.session_id, self.session_settings = session_id, session_settings
         self._user = select_user(user, None)
         self._conversation = self._user.conversation(session_id)
@@ -112,7 +117,17 @@ class MemQLSession(SessionABC):
         return [entry.item for entry in read_history(events)][-(last or 0) :]
 
     def _append(self, items: Sequence[object]) -> None:
-        self._conversation.append(items, metadata=self._metadata)
+        messages = read_messages(items, self._user._connection.state.warn_once)
+        self._conversation.append(list(map(self._hide_call, messages)), metadata=self._metadata)
+
+    def _hide_call(self, message: Message) -> Message:
+        """Keep a call or a result out of memory if the program wants that, or if the tool is one of the memory's."""
+        if message.role != "tool":
+            return message
+        calls = read_calls(message.original)
+        is_own = any(self._user._connection.state.is_own_call(call.tool, call.arguments) for call in calls)
+        is_unwanted = self._calls is False and bool(calls or read_results(message.original))
+        return replace(message, consolidate=False) if is_own or is_unwanted else message
 
     def _append_from_run(self, items: Sequence[TResponseInputItem]) -> None:
         """The SDK stores input before its guardrails have decided, and tells a session nothing of their verdict. So

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import copy
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from itertools import takewhile
@@ -18,10 +18,13 @@ import pydantic_ai
 from pydantic_ai import AgentRunResult, RunContext, Tool
 from pydantic_ai.capabilities import AbstractCapability
 from pydantic_ai.messages import (
+    BaseToolCallPart,
+    BaseToolReturnPart,
     CachePoint,
     ModelMessage,
     ModelRequest,
     ModelResponse,
+    RetryPromptPart,
     SystemPromptPart,
     TextContent,
     UserContent,
@@ -35,6 +38,7 @@ from memql.client.tool_calls import create_call_key
 from memql.client.tool_definitions import ToolOptions
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
+from .calls import check_calls, describe_call, describe_result, is_call_message, records_calls
 from .private_names import check_private_names
 from .prompts import (
     ContextOptions,
@@ -63,7 +67,8 @@ class MemQLCapability(AbstractCapability[Any]):
 
     `user` may be a function of the `RunContext`. The conversation is the run's `conversation_id`. Messages are recorded
     with `metadata`. The `placement` of the context is the "user"'s last message or the "system"'s instructions;
-    `options` are those of `User.context`.
+    `options` are those of `User.context`. The `calls` of tools are recorded too; by default, only if the tenant reads
+    them.
     """
 
     def __init__(
@@ -72,8 +77,10 @@ class MemQLCapability(AbstractCapability[Any]):
         *,
         metadata: Mapping[str, Any] | None = None,
         placement: Placement = "user",
+        calls: bool | None = None,
         **options: Unpack[ContextOptions],
     ) -> None:
+        self._calls = check_calls(calls)
         self._user, self._metadata, self._options = user, metadata, options
         self._placement = check_placement(placement)
         self._recall: Recall | None = None
@@ -99,6 +106,7 @@ class MemQLCapability(AbstractCapability[Any]):
         request_context: ModelRequestContext,
         handler: Callable[[ModelRequestContext], Awaitable[ModelResponse]],
     ) -> ModelResponse:
+        self._turn.output_tools.update(tool.name for tool in request_context.model_request_parameters.output_tools)
         self._turn.collect(ctx, request_context.messages)
         return await handler(request_context)
 
@@ -126,7 +134,12 @@ class MemQLCapability(AbstractCapability[Any]):
         user, turn = select_user(self._user, ctx), self._turn
         turn.collect(ctx, result.all_messages())
         # A realtime session has many turns, and no requests.
-        messages = read_messages(list(_read_spoken(result.new_messages())) if ctx.realtime else turn.messages)
+        steps = list(_read_steps(result.new_messages(), None, turn.output_tools)) if ctx.realtime else turn.messages
+        messages = read_messages(steps)
+        spoken = [message for message in messages if not is_call_message(message)]
+        if spoken != messages and not await asyncio.to_thread(records_calls, user, self._calls):
+            messages = spoken
+
         is_blocked = not (ctx.realtime or turn.has_reached_model)
         if is_blocked and result.output is None:  # The run has only compacted a history.
             return result
@@ -140,8 +153,8 @@ class MemQLCapability(AbstractCapability[Any]):
             previous_question=turn.previous_question,
             is_resumed=turn.is_resumed,
         )
-        if self._recall and not is_blocked and messages and messages[-1].role == "assistant":
-            await asyncio.to_thread(self._recall.record_answer, messages[-1].text, conversation, self._metadata)
+        if self._recall and not is_blocked and spoken and spoken[-1].role == "assistant":
+            await asyncio.to_thread(self._recall.record_answer, spoken[-1].text, conversation, self._metadata)
         return result
 
     async def _load_context(self, ctx: RunContext[Any]) -> str:
@@ -158,14 +171,17 @@ class MemQLCapability(AbstractCapability[Any]):
 
 
 class _Turn:
-    """What is said in a run. It is collected at each step, since the history may be shortened before the run ends."""
+    """What is said and done in a run. It is collected at each step, since the history may be shortened before the run ends."""
 
     def __init__(self) -> None:
         self.previous_question: str | None = None
         self.is_resumed = self.has_reached_model = False
+        self.output_tools: set[str] = set()
+        """The tools by which the model gives a structured answer. They do nothing."""
         self._has_begun = False
-        self._messages: dict[tuple[str, datetime, str], dict[str, Any]] = {}
+        self._messages: dict[tuple[datetime, str], dict[str, Any]] = {}
         self._last_prompts: list[dict[str, Any]] = []
+        self._last_results: dict[str, dict[str, Any]] = {}
 
     @property
     def messages(self) -> list[dict[str, Any]]:
@@ -175,24 +191,31 @@ class _Turn:
         """Add what is new in a history that no processor has changed since the last step."""
         responses = [index for index, message in enumerate(history) if isinstance(message, ModelResponse)]
         if self._has_begun:
-            spoken = list(_read_spoken(history[max(responses, default=0) :]))
+            steps = list(_read_steps(history[max(responses, default=0) :], None, self.output_tools))
         else:
             start = _find_turn_start(history, ctx.prompt)
-            spoken = list(_read_spoken(history[start:], ctx.prompt))
+            steps = list(_read_steps(history[start:], ctx.prompt, self.output_tools))
             earlier = (each["content"] for each in _read_spoken(history[:start]) if each["role"] == "user")
             self.previous_question = [None, *earlier][-1]
             self.is_resumed = any(index > start and history[index].run_id != ctx.run_id for index in responses)
             self._has_begun = True
+
         # On a coarse clock, several messages have the same time.
-        stored = [self._messages.setdefault((each["role"], each["time"], each["content"]), each) for each in spoken]
-        count = len(list(_read_spoken(history[-1:], ctx.prompt)))
-        self._last_prompts = stored[-count:] if count else []
+        stored = [self._messages.setdefault((each["time"], repr(each)), each) for each in steps]
+        count = len(list(_read_steps(history[-1:], ctx.prompt, self.output_tools)))
+        last = stored[-count:] if count else []
+        self._last_prompts = [each for each in last if each["role"] == "user"]
+        self._last_results = {each["tool_call_id"]: each for each in last if each["role"] == "tool"}
 
     def apply_redactions(self, ctx: RunContext[Any]) -> None:
         """Take the words of the last request as the processors of the history have left them."""
         processed = list(_read_spoken(ctx.messages[-1:], ctx.prompt))
         for message, version in zip(reversed(self._last_prompts), reversed(processed), strict=False):
             message["content"] = version["content"]
+
+        for version in _read_steps(ctx.messages[-1:], ctx.prompt, self.output_tools):
+            if result := self._last_results.get(version.get("tool_call_id", "")):
+                result["content"] = version["content"]
 
 
 def create_tools(user: UserSelector[RunContext[Any]] | Database, **options: Unpack[ToolOptions]) -> list[Tool[Any]]:
@@ -267,6 +290,33 @@ def _read_spoken(messages: Sequence[ModelMessage], prompt: _Prompt = None) -> It
         for part in _find_prompts(message, prompt):
             if text := _read_text(part.content):
                 yield {"role": "user", "content": text, "time": part.timestamp}
+
+
+def _read_steps(
+    messages: Sequence[ModelMessage], prompt: _Prompt, output_tools: Container[str]
+) -> Iterator[dict[str, Any]]:
+    """Yield what `_read_spoken` does, and the calls of tools with their results."""
+    for message in messages:
+        calls = list(_read_calls(message, output_tools))
+        spoken = list(_read_spoken([message], prompt))
+        # A prompt that comes with results follows them, and so does the answer after a tool that the provider has run.
+        follows_results = any(each["role"] == "tool" for each in calls)
+        yield from [*calls, *spoken] if follows_results else [*spoken, *calls]
+
+
+def _read_calls(message: ModelMessage, output_tools: Container[str]) -> Iterator[dict[str, Any]]:
+    for part in message.parts:
+        if getattr(part, "tool_name", None) in output_tools:
+            continue
+        if isinstance(part, BaseToolCallPart):
+            yield describe_call(part.tool_call_id, part.tool_name, part.args) | {"time": message.timestamp}
+        elif isinstance(part, BaseToolReturnPart):
+            output = part.model_response_str(wrap_if_error=False)
+            result = describe_result(part.tool_call_id, part.tool_name, output, is_error=part.outcome != "success")
+            yield result | {"time": part.timestamp}
+        elif isinstance(part, RetryPromptPart) and part.tool_name:
+            output = part.content if isinstance(part.content, str) else part.model_response()
+            yield describe_result(part.tool_call_id, part.tool_name, output, is_error=True) | {"time": part.timestamp}
 
 
 def _find_prompts(request: ModelRequest, prompt: _Prompt) -> list[UserPromptPart]:

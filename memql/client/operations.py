@@ -196,6 +196,7 @@ RECEIVED_GRANTS = Document(
     "query ReceivedGrants { result: grants(received: true, awaitsAcceptance: false, first: 0) { totalCount } }",
 )
 MODEL_BACKLOG = Document("ModelBacklog", "query ModelBacklog { result: operations { modelBacklog { notice } } }")
+READS_CALLS = Document("ReadsCalls", "query ReadsCalls { result: catalog { settings { readCalls } } }")
 RETENTION_TEMPLATES = Document(
     "RetentionTemplates",
     "query RetentionTemplates { result: retentionTemplates { name description query parameters { name default } } }",

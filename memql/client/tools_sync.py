@@ -141,6 +141,8 @@ class Tools:
         try:
             if (tool := self._tools.get(name)) is None:
                 raise BadCallError(f"there is no tool `{name[:80]}`; use one of {', '.join(self._tools)}")
+            if tool.describes_types or (tool.action in TOOLS and tool.action not in self._functions):
+                self._connection.state.note_own_call(name, arguments)
             if tool.describes_types:
                 read_arguments(TYPES_TOOL, arguments)
                 return describe_types((self._fetch_types())["typeSummary"])

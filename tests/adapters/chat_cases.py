@@ -20,11 +20,16 @@ class ModelError(Exception):
 
 def read_pantry() -> str:
     """List the pantry."""
-    return "I live in the pantry."
+    return "I live in the pantry. Shelf KX-204 has 37 tins of okra."
 
 
 class ChatCases:
     """Each turn is a request of a web chat: it has a new agent and a new adapter, and only the history lasts."""
+
+    conversation = "c1"
+    calls = None
+    """The adapter's option."""
+    stores_all_calls = False
 
     def run(self, text):
         """Run a turn after `self.history`, or after the framework's session. The model answers with `take_step`."""
@@ -42,7 +47,8 @@ class ChatCases:
     def _begin(self, ann):
         self.user, self.history, self.steps, self.step_times = ann, [], [], []
 
-    def take_step(self):
+    def take_step(self, prompt):
+        self.last_prompt = str(prompt)
         self.step_times.append(datetime.now(UTC))
         if isinstance(step := self.steps.pop(0), ModelError):
             raise step
@@ -102,6 +108,48 @@ class ChatCases:
         self.history.clear()
         self.say(ALLERGY, "Noted.")
         self.check(ALLERGY, "Noted.")
+
+    def read_calls(self):
+        rows = self.user.query("MATCH (c:AgentCall) RETURN c.result AS result, c.failed AS failed")
+        return [(row["result"], row["failed"]) for row in rows]
+
+    def test_result_of_a_tool_reaches_a_later_conversation(self):
+        self.say("What is in the pantry?", TOOL_CALL, "Enough.")
+        assert self.read_calls() == [(read_pantry(), False)]
+
+        self.conversation = "c2"
+        self.history.clear()
+        self.say("How many tins of okra are on shelf KX-204?", "37.")
+        assert "37 tins of okra" in self.last_prompt
+
+    @pytest.mark.parametrize("count", [1, 12])
+    def test_calls_of_a_turn_that_is_run_again(self, count):
+        self.say("Hi.", *[TOOL_CALL] * count, "Hello.")
+        self.say(ALLERGY, *[TOOL_CALL] * count, "Try satay.")
+        self.rewind()
+        self.say(ALLERGY, *[TOOL_CALL] * 2, "Try rice.")
+        self.check("Hi.", "Hello.", ALLERGY, "Try rice.")
+        assert len(self.read_calls()) == count + self.count_kept_calls(count, 2)
+
+    def count_kept_calls(self, first, second):
+        """Return how many calls are left of two runs of a turn, which have made so many equal ones."""
+        return max(first, second)
+
+    def test_calls_can_be_left_out(self):
+        self.calls = False
+        self.say(ALLERGY, TOOL_CALL, "Noted.")
+        assert self.read_calls() == []
+        assert self.has_stored_result() == self.stores_all_calls
+
+    @pytest.mark.parametrize("calls", [None, True])
+    def test_tenant_that_reads_no_calls(self, memql_db, calls):
+        memql_db.graphql("mutation { configureTenant(input: {readCalls: false}) { __typename } }")
+        self.calls = calls
+        self.say(ALLERGY, TOOL_CALL, "Noted.")
+        assert self.has_stored_result() == bool(calls or self.stores_all_calls)
+
+    def has_stored_result(self):
+        return "okra" in str([conversation.messages() for conversation in self.user.conversations()])
 
 
 class GuardedChatCases(ChatCases):

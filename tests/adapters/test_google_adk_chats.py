@@ -1,6 +1,7 @@
 """The shared cases and live speech, with sessions of Google's ADK."""
 
 import asyncio
+from functools import cached_property
 
 import pytest
 from chat_cases import ALLERGY, DISCOUNT, SUMMARY, TOOL_CALL, GuardedChatCases, read_pantry
@@ -20,7 +21,7 @@ class ScriptedModel(BaseLlm):
     take_step: object
 
     async def generate_content_async(self, llm_request, stream=False):
-        step = self.take_step()
+        step = self.take_step(llm_request.contents)
         content = Part.from_function_call(name="read_pantry", args={}) if step is TOOL_CALL else step
         yield step if isinstance(step, LlmResponse) else LlmResponse(content=ModelContent(content))
 
@@ -37,7 +38,15 @@ async def remember(callback_context):
 class TestSessions(GuardedChatCases):
     @pytest.fixture(autouse=True)
     def _create_services(self, memql_db):
-        self.sessions, self.memory = InMemorySessionService(), MemQLMemoryService(memql_db, get_name=str.title)
+        self.sessions = InMemorySessionService()
+        self.db = memql_db
+
+    @cached_property
+    def memory(self):
+        return MemQLMemoryService(self.db, get_name=str.title, calls=self.calls)
+
+    def count_kept_calls(self, first, second):
+        return second  # A rewind takes back all events.
 
     def create_runner(self):
         agent = Agent(
@@ -53,7 +62,7 @@ class TestSessions(GuardedChatCases):
         return asyncio.run(self.sessions.get_session(app_name="kitchen", **SESSION))
 
     def run(self, text):
-        asyncio.run(self.create_runner().run_debug(text, quiet=True, **SESSION))
+        asyncio.run(self.create_runner().run_debug(text, quiet=True, user_id="ann", session_id=self.conversation))
 
     def summarize(self):
         session = self.read_session()
@@ -68,6 +77,14 @@ class TestSessions(GuardedChatCases):
     def test_prompt_that_the_provider_blocks(self):
         self.say("I live in Porto.", LlmResponse(error_code="PROHIBITED_CONTENT"))
         assert self.user.memories() == []
+
+    def test_calls_of_recorded_turns_are_not_added_later(self):
+        self.calls = False
+        self.say("Look.", TOOL_CALL, "Enough.")
+        self.say(ALLERGY, "Noted.")
+        self.memory = MemQLMemoryService(self.db, get_name=str.title)
+        self.say("Look again.", TOOL_CALL, "Still enough.")
+        assert len(self.read_calls()) == 1
 
     def test_live_speech(self):
         events = [

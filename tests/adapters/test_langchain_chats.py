@@ -14,13 +14,21 @@ from langchain.agents.middleware import (
     wrap_model_call,
 )
 from langchain_core.language_models import GenericFakeChatModel
-from langchain_core.messages import AIMessage
+from langchain_core.messages import AIMessage, HumanMessage
+from langchain_core.tools import StructuredTool, ToolException
 from langgraph.checkpoint.memory import InMemorySaver
 
-from memql.adapters.langchain import MemQLMiddleware
+from memql.adapters.langchain import MemQLMiddleware, create_tools
 
 
 class ScriptedModel(GenericFakeChatModel):
+    respond: object = None
+
+    def _generate(self, messages, *arguments, **options):
+        if self.respond:
+            self.messages = iter([self.respond(messages)])
+        return super()._generate(messages, *arguments, **options)
+
     def bind_tools(self, tools, **options):
         return self
 
@@ -36,16 +44,20 @@ async def skip_model(request, handler):
 
 
 class Cases(GuardedChatCases):
-    def respond(self):
-        step, call = self.take_step(), {"name": "read_pantry", "args": {}, "id": uuid.uuid4().hex}
+    @property
+    def config(self):
+        return {"configurable": {"thread_id": self.conversation}}
+
+    def respond(self, messages):
+        step, call = self.take_step(messages), {"name": "read_pantry", "args": {}, "id": uuid.uuid4().hex}
         return AIMessage("", tool_calls=[call]) if step is TOOL_CALL else step
 
-    def create_agent(self, first, last, **options):
+    def create_agent(self, first, last, tool=read_pantry, **options):
         summaries = SummarizationMiddleware(ScriptedModel(messages=repeat(SUMMARY)), trigger=("messages", 22))
         others = [summaries, ModelRetryMiddleware(max_retries=0), PIIMiddleware("email", apply_to_output=True)]
         return create_agent(
-            ScriptedModel(messages=iter(self.respond, None)),
-            [read_pantry],
+            ScriptedModel(messages=iter(()), respond=self.respond),
+            [tool],
             middleware=[first, *others, last],
             **options,
         )
@@ -61,8 +73,31 @@ class Cases(GuardedChatCases):
 
 class TestInnermost(Cases):
     def run(self, text):
-        agent = self.create_agent(end_early, MemQLMiddleware(self.user))
-        assert list(agent.invoke({"messages": [*self.history, ("user", text)]})) == ["messages"]
+        agent = self.create_agent(end_early, MemQLMiddleware(self.user, calls=self.calls))
+        assert list(agent.invoke({"messages": [*self.history, ("user", text)]}, self.config)) == ["messages"]
+
+    def run_tool(self, tool, question, arguments):
+        call = AIMessage("", tool_calls=[{"name": tool.name, "args": arguments, "id": "1"}])
+        self.steps = [call, "Done."]
+        self.create_agent(end_early, MemQLMiddleware(self.user), tool).invoke({"messages": [question]})
+
+    def test_failed_call(self):
+        def read_locked() -> str:
+            raise ToolException("The door is locked")
+
+        tool = StructuredTool.from_function(read_locked, description="Look.", handle_tool_error=True)
+        self.run_tool(tool, "Look.", {})
+        assert self.read_calls() == [("The door is locked", True)]
+
+    def test_calls_for_a_question_off_the_record(self):
+        question = HumanMessage("Look.", additional_kwargs={"consolidate": False})
+        self.run_tool(StructuredTool.from_function(read_pantry), question, {})
+        assert (self.has_stored_result(), self.read_calls()) == (True, [])
+
+    def test_renamed_tool_of_the_memory_is_left_out(self):
+        (tool,) = create_tools(self.user, names=["query"], prefix="notes_")
+        self.run_tool(tool, "Look.", {"memql": "RETURN okra"})
+        assert [message["role"] for message in self.user.conversation().messages()] == ["human", "ai"]
 
     def test_turns_of_a_checkpointed_thread(self):
         agent = self.create_agent(end_early, MemQLMiddleware(self.user), checkpointer=InMemorySaver())
@@ -74,5 +109,5 @@ class TestInnermost(Cases):
 
 class TestOutermost(Cases):
     def run(self, text):
-        agent = self.create_agent(MemQLMiddleware(self.user), skip_model)
-        asyncio.run(agent.ainvoke({"messages": [*self.history, ("user", text)]}))
+        agent = self.create_agent(MemQLMiddleware(self.user, calls=self.calls), skip_model)
+        asyncio.run(agent.ainvoke({"messages": [*self.history, ("user", text)]}, self.config))

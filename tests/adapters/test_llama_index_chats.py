@@ -3,7 +3,7 @@
 import asyncio
 
 from chat_cases import TOOL_CALL, ChatCases, read_pantry
-from llama_index.core.agent.workflow import CodeActAgent, FunctionAgent
+from llama_index.core.agent.workflow import CodeActAgent, FunctionAgent, ReActAgent
 from llama_index.core.base.llms.types import ToolCallBlock
 from llama_index.core.llms import ChatMessage
 from llama_index.core.llms.mock import MockFunctionCallingLLM
@@ -14,7 +14,7 @@ from memql.adapters.llama_index import MemQLMemory
 class Cases(ChatCases):
     def create_model(self, call):
         def respond(messages, **options):
-            step = self.take_step()
+            step = self.take_step(messages)
             return ChatMessage(role="assistant", content=call if step is TOOL_CALL else step)
 
         return MockFunctionCallingLLM(response_generator=respond, is_chat_model=True)
@@ -25,7 +25,7 @@ class Cases(ChatCases):
 
     def run(self, text):
         history = [ChatMessage(role=role, content=each) for role, each in self.history]
-        asyncio.run(self.run_agent(text, history, MemQLMemory.from_user(self.user, "c1")))
+        asyncio.run(self.run_agent(text, history, MemQLMemory.from_user(self.user, self.conversation, calls=self.calls)))
 
 
 class TestHistoryAlone(Cases):
@@ -38,6 +38,16 @@ class TestFilledMemory(Cases):
         if history:
             await memory.aput_messages(history)
         await self.create_agent().run(text, memory=memory)
+
+
+class TestReAct(Cases):
+    def take_step(self, prompt):
+        step = super().take_step(prompt)
+        return step if step is TOOL_CALL else f"Thought: I can answer.\nAnswer: {step}"
+
+    async def run_agent(self, text, history, memory):
+        model = self.create_model("Thought: I will look.\nAction: read_pantry\nAction Input: {}")
+        await ReActAgent(llm=model, tools=[read_pantry], streaming=False).run(text, chat_history=history, memory=memory)
 
 
 class TestCodeAct(Cases):

@@ -35,6 +35,7 @@ def to_retained(text):
 
 class Cases(GuardedChatCases):
     is_streamed, is_parallel, tracing = False, True, None
+    stores_all_calls = True
 
     @property
     def session(self):
@@ -44,11 +45,11 @@ class Cases(GuardedChatCases):
 
         client = SimpleNamespace(responses=SimpleNamespace(compact=compact))
         return OpenAIResponsesCompactionSession(
-            "c1", MemQLSession(self.user, "c1"), client=client, compaction_mode="input"
+            self.conversation, MemQLSession(self.user, self.conversation, calls=self.calls), client=client, compaction_mode="input"
         )
 
     def respond(self, call):
-        step = self.take_step()
+        step = self.take_step(call.input)
         call = function_call("read_pantry", {}, call_id=uuid.uuid4().hex)
         return [call if step is TOOL_CALL else assistant_message(step, item_id=uuid.uuid4().hex)]
 
@@ -70,8 +71,11 @@ class Cases(GuardedChatCases):
         asyncio.run(self.session.run_compaction({"force": True}))
 
     def rewind(self):
-        for _ in range(2):
-            asyncio.run(self.session.pop_item())
+        while asyncio.run(self.session.pop_item()).get("role") != "user":
+            pass
+
+    def count_kept_calls(self, first, second):
+        return second  # The program has popped the others.
 
     @pytest.mark.parametrize("tracing", [None, {"include_task_and_turn_spans": False}])
     def test_guardrail_before_the_model(self, tracing):

@@ -10,6 +10,7 @@ from pydantic_ai import (
     DeferredToolResults,
     ModelRequest,
     ModelResponse,
+    ModelRetry,
     TextPart,
     Tool,
     ToolCallPart,
@@ -37,14 +38,14 @@ def shorten(messages):
 class Cases(GuardedChatCases):
     def create_agent(self, tool=read_pantry, processor=shorten, **options):
         def respond(messages, info):
-            step = self.take_step()
+            step = self.take_step(messages)
             return ModelResponse([ToolCallPart("read_pantry", {}) if step is TOOL_CALL else TextPart(step)])
 
         async def stream(messages, info):
-            step = self.take_step()
+            step = self.take_step(messages)
             yield {0: DeltaToolCall("read_pantry", "{}")} if step is TOOL_CALL else step
 
-        capabilities = [MemQLCapability(self.user), Guardrail(), ProcessHistory(processor)]
+        capabilities = [MemQLCapability(self.user, calls=self.calls), Guardrail(), ProcessHistory(processor)]
         return Agent(FunctionModel(respond, stream_function=stream), tools=[tool], capabilities=capabilities, **options)
 
     def read_history(self):
@@ -65,22 +66,32 @@ class Cases(GuardedChatCases):
 
 class TestPrompt(Cases):
     def run(self, text):
-        self.create_agent().run_sync(text, message_history=self.read_history(), conversation_id="c1")
+        self.create_agent().run_sync(text, message_history=self.read_history(), conversation_id=self.conversation)
 
-    def resume(self, first, second):
+    def resume(self, first, second, *, is_approved=False):
         self.steps = [TOOL_CALL, "Noted."]
         agent = self.create_agent(Tool(read_pantry, requires_approval=True), output_type=[str, DeferredToolRequests])
         result = agent.run_sync(first)
-        denial = DeferredToolResults(approvals={result.output.approvals[0].tool_call_id: False})
-        agent.run_sync(second, message_history=result.all_messages(), deferred_tool_results=denial)
+        verdict = DeferredToolResults(approvals={result.output.approvals[0].tool_call_id: is_approved})
+        agent.run_sync(second, message_history=result.all_messages(), deferred_tool_results=verdict)
 
     def test_prompt_with_a_denied_approval(self):
         self.resume("Order satay.", f"No, stop. {ALLERGY}")
         self.check("Order satay.", f"No, stop. {ALLERGY}", "Noted.")
+        assert [failed for _, failed in self.read_calls()] == [True]
 
     def test_resumed_turn_is_recorded_once(self):
-        self.resume(ALLERGY, None)
+        self.resume(ALLERGY, None, is_approved=True)
         self.check(ALLERGY, "Noted.")
+        assert self.read_calls() == [(read_pantry(), False)]
+
+    def test_failed_call(self):
+        def read_locked() -> str:
+            raise ModelRetry("The door is locked")
+
+        self.steps = [TOOL_CALL, "Sorry."]
+        self.create_agent(Tool(read_locked, name="read_pantry")).run_sync("Look.")
+        assert self.read_calls() == [("The door is locked", True)]
 
     def test_redacted_words_are_not_recorded(self):
         self.steps = ["Noted."]
@@ -92,7 +103,7 @@ class TestPrompt(Cases):
 class TestHistoryAlone(Cases):
     def run(self, text):
         history = [*self.read_history(), ModelRequest.user_text_prompt(text)]
-        self.create_agent().run_sync(message_history=history, conversation_id="c1")
+        self.create_agent().run_sync(message_history=history, conversation_id=self.conversation)
 
 
 class TestVercelChat(Cases):
@@ -101,7 +112,7 @@ class TestVercelChat(Cases):
             {"id": str(n), "role": role, "parts": [{"type": "text", "text": each} if isinstance(each, str) else each]}
             for n, (role, each) in enumerate([*self.history, ("user", text)])
         ]
-        self.post(VercelAIAdapter, {"trigger": "submit-message", "id": "c1", "messages": messages})
+        self.post(VercelAIAdapter, {"trigger": "submit-message", "id": self.conversation, "messages": messages})
 
     def test_message_after_the_result_of_a_tool(self):
         call = {
@@ -121,4 +132,4 @@ class TestAgUiChat(Cases):
         turns = enumerate([*self.history, ("user", text)])
         messages = [{"id": str(n), "role": role, "content": each} for n, (role, each) in turns]
         empty = {"state": {}, "tools": [], "context": [], "forwardedProps": {}}
-        self.post(AGUIAdapter, {"threadId": "c1", "runId": "r", "messages": messages, **empty})
+        self.post(AGUIAdapter, {"threadId": self.conversation, "runId": "r", "messages": messages, **empty})

@@ -7,7 +7,7 @@ import type { AddOptions } from "./conversation.js";
 import { ConflictError, NotFoundError } from "./core/errors.js";
 import type { Database } from "./database.js";
 import { hash } from "./event_keys.js";
-import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
+import { OFF_RECORD_FIELD, readRecentTurns, readText, replaceSurrogates } from "./messages.js";
 import type { Context } from "./results.js";
 import type { ToolOptions, Tools } from "./tools.js";
 import type { ContextOptions, User } from "./user.js";
@@ -15,6 +15,8 @@ import type { ContextOptions, User } from "./user.js";
 export interface MemoryOptions extends AddOptions, ContextOptions {
   /** The key under which the messages are recorded. Default: "default". */
   readonly conversation?: string;
+  /** With false, the calls of tools are kept out of memory. The transcript has them all the same. Default: true. */
+  readonly calls?: boolean;
   /** Whether the model is asked to cite the lines that it uses. Default: false. */
   readonly cite?: boolean;
   /**
@@ -53,6 +55,14 @@ const QUESTION_CHARACTERS = 2000;
 const PENDING_TURNS = 1000;
 /** Events beyond the length of a prompt among which its first messages are looked for. */
 const SUMMARY_SLACK = 20;
+/** The last calls of built-in tools that are known as such. Their names don't tell that if they have a prefix. */
+const REMEMBERED_CALLS = 10_000;
+const ownCalls = new Set<string>();
+
+interface ToolPart {
+  readonly toolName: string;
+  readonly toolCallId: string;
+}
 
 /**
  * Returns middleware that adds the context of `user` to each prompt, and records the conversation and the answers.
@@ -63,7 +73,7 @@ const SUMMARY_SLACK = 20;
  */
 export function memoryMiddleware(
   user: User,
-  { cite, contextTimeout, placement = "user", ...options }: MemoryOptions = {},
+  { calls = true, cite, contextTimeout, placement = "user", ...options }: MemoryOptions = {},
 ): LanguageModelMiddleware {
   if (!["user", "system"].includes(placement)) {
     throw new TypeError(`\`placement\` is "user" or "system", not ${JSON.stringify(placement)}`);
@@ -103,6 +113,13 @@ export function memoryMiddleware(
     return isContinued && start < end ? prompt.slice(start) : prompt;
   }
 
+  /** A message's own `consolidate` would hold for its words too. */
+  function hideCalls(message: { readonly content: string | readonly object[] }): object {
+    const parts = typeof message.content === "string" ? [] : message.content.filter(isToolPart);
+    const isHidden = parts.length > 0 && (!calls || parts.every(isOwnCall));
+    return isHidden ? { ...message, [OFF_RECORD_FIELD]: true } : message;
+  }
+
   async function record(prompt: Prompt, content: readonly object[], finishReason: string): Promise<void> {
     const step = steps.get(prompt);
     const history = await withoutSummary(step?.original ?? prompt);
@@ -110,7 +127,7 @@ export function memoryMiddleware(
     const messages = history.map((message, index) =>
       isBlocked && index === history.length - 1 ? { ...message, consolidate: false } : message,
     );
-    await user.add([...messages, { role: "assistant", content }], options);
+    await user.add([...messages, { role: "assistant", content }].map(hideCalls), options);
     const text = readText(content);
     if (!step || content.some(awaitsResult)) return;
     turnContexts.delete(step.turn);
@@ -198,11 +215,26 @@ export function memoryTools(
       tool({
         description,
         inputSchema: jsonSchema(parameters),
-        execute: async (input, { messages, toolCallId }) =>
-          tools.call(name, input, { idempotencyKey: await createKey(messages, toolCallId, name, input) }),
+        async execute(input, { messages, toolCallId }) {
+          if (tools.isBuiltIn(name)) noteOwnCall({ toolName: name, toolCallId });
+          return tools.call(name, input, { idempotencyKey: await createKey(messages, toolCallId, name, input) });
+        },
       }),
     ]),
   );
+}
+
+function isToolPart(part: object): part is ToolPart {
+  return "toolCallId" in part && "toolName" in part;
+}
+
+function noteOwnCall({ toolName, toolCallId }: ToolPart): void {
+  ownCalls.add(`${toolName} ${toolCallId}`);
+  if (ownCalls.size > REMEMBERED_CALLS) ownCalls.delete(ownCalls.values().next().value ?? "");
+}
+
+function isOwnCall({ toolName, toolCallId }: ToolPart): boolean {
+  return ownCalls.has(`${toolName} ${toolCallId}`);
 }
 
 /** A provider runs its own tools, such as a web search, within the reply. */

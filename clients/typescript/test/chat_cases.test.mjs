@@ -6,18 +6,23 @@ import { after, test } from "node:test";
 import { generateText, stepCountIs, tool, wrapLanguageModel } from "ai";
 import { MockLanguageModelV3 } from "ai/test";
 import { connect, open } from "memql-client";
-import { memoryMiddleware } from "memql-client/vercel";
+import { memoryMiddleware, memoryTools } from "memql-client/vercel";
 import { z } from "zod";
 
 const db = await open(undefined, { onWarning() {} });
 after(() => db.close());
 
 const ALLERGY = "I am allergic to peanuts.";
-const tools = { pantry: tool({ inputSchema: z.object({}), execute: () => "I live in the pantry." }) };
+const PANTRY = "I live in the pantry. Shelf KX-204 has 37 tins of okra.";
+const tools = {
+  pantry: tool({ inputSchema: z.object({}), execute: () => PANTRY }),
+  cellar: tool({ inputSchema: z.object({}), execute: () => Promise.reject(new Error("The door is locked")) }),
+};
 const call = (id) => ({ type: "tool-call", toolCallId: `call-${id}`, toolName: "pantry", input: "{}" });
 
 function createChat({ name }, options) {
   const [user, history] = [db.user(name), []];
+  const ownTools = memoryTools(user, { names: ["query"], prefix: "notes_" });
   return {
     user,
     history,
@@ -34,9 +39,13 @@ function createChat({ name }, options) {
       });
       const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(user, options) });
       const messages = [...history, { role: "user", content }];
-      const { response } = await generateText({ model, messages, tools, stopWhen: stepCountIs(20) });
+      const { response } = await generateText({ model, messages, tools: { ...tools, ...ownTools }, stopWhen: stepCountIs(20) });
       history.push(messages.at(-1), ...response.messages);
       return JSON.stringify(base.doGenerateCalls[0].prompt);
+    },
+    async readCalls() {
+      const rows = await user.query("MATCH (c:AgentCall) RETURN c.result AS result, c.failed AS failed ORDER BY failed");
+      return [...rows].map(({ result, failed }) => [result, failed]);
     },
     async check(...texts) {
       const events = await user.conversation().events();
@@ -59,6 +68,27 @@ test("a long loop of tools", async (t) => {
   const { say, check } = createChat(t);
   await say(ALLERGY, ...Array.from({ length: 12 }, (_, n) => ({ content: [call(n)] })), "Noted.");
   await check(ALLERGY, "Noted.");
+});
+
+test("the results of tools reach a later conversation", async (t) => {
+  const { say, readCalls } = createChat(t);
+  const ownCall = { ...call(2), toolName: "notes_query", input: '{"memql": "RETURN okra"}' };
+  const steps = [{ content: [call(0), { ...call(1), toolName: "cellar" }] }, { content: [ownCall] }];
+  await say("What is in the pantry?", ...steps, "Enough.");
+  await say("Thanks.", "Welcome.");
+  assert.deepEqual(await readCalls(), [
+    [PANTRY, false],
+    ["The door is locked", true],
+  ]);
+  const later = createChat(t, { conversation: "c2" });
+  assert.match(await later.say("How many tins of okra are on shelf KX-204?", "37."), /37 tins of okra/);
+});
+
+test("calls can be left out", async (t) => {
+  const { say, check, readCalls } = createChat(t, { calls: false });
+  await say(ALLERGY, { content: [{ type: "text", text: "Let me look." }, call(0)] }, "Noted.");
+  await check(ALLERGY, "Let me look.", "Noted.");
+  assert.deepEqual(await readCalls(), []);
 });
 
 test("a summarized history", async (t) => {
