@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from memql.client import ForbiddenError, NotFoundError, OperationError, User, operations
+from memql.client.event_keys import to_own_key
 from memql.client.messages import Message, read_messages
 from memql.client.variables import check_boolean
 from memql.text.call_formats import ToolCall, ToolResult, read_calls, read_results
 from memql.text.call_outcomes import is_own_tool
 from memql.text.excerpts import create_excerpt
+
+from .call_spool import SpooledCall
 
 VALUE_CHARACTERS = 20_000
 """What is recorded of the arguments of a call, and of its result."""
@@ -88,6 +92,22 @@ def prepare_calls(user: User, messages: Sequence[Message]) -> list[Message]:
         elif not _is_own(user, entry):
             prepared += _shorten(entry)
     return prepared
+
+
+def record_calls(user: User, conversation: str, calls: Sequence[SpooledCall], metadata: Mapping[str, Any]) -> None:
+    """Record the calls of a coding agent, each once however often it is sent."""
+    entries = []
+    for call in calls:
+        identity = {"id": call.id, "created_at": call.time}
+        entries.append(describe_call(call.id, call.tool, json.dumps(call.arguments)) | identity)
+        if call.output is not None:
+            entries.append(describe_result(call.id, call.tool, call.output, is_error=call.is_error) | identity)
+
+    # `add` would take the calls for a history, and withdraw what another process has recorded between them.
+    events = {to_own_key(message): message.to_event(None) for message in read_messages(entries)}
+    user.conversation(conversation)._record(
+        [event | {"externalKey": key, "metadata": metadata} for key, event in events.items()]
+    )
 
 
 class EarlierCalls:

@@ -20,14 +20,18 @@ import tempfile
 import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 from functools import partial
+from itertools import groupby
+from operator import attrgetter
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 from zoneinfo import TZPATH
 
+from .call_spool import SpooledCall, discard_calls, list_calls, load_state, save_state, spool_call
 from .codex_transcripts import is_from_codex, is_from_subagent
+from .coding_calls import read_call
 from .command_failures import Account, follow_command
 from .failure_cache import discard_failures, find_file, load_failures, mark_recorded
 
@@ -45,8 +49,12 @@ COMMAND_HOOKS = {
     "codex": ("PostToolUse",),
     "cursor": ("postToolUse", "postToolUseFailure"),
 }
-"""The names of the events after a shell command."""
-_SHELL_TOOLS = {"claude-code": "Bash|PowerShell", "codex": "Bash", "cursor": "Shell"}
+"""The names of the events after a shell command or an edit."""
+_WATCHED_TOOLS = {
+    "claude-code": "Bash|PowerShell|Edit|MultiEdit|NotebookEdit|Write",
+    "codex": "Bash|apply_patch",
+    "cursor": "Shell|Write|Delete",
+}
 TIMEOUT_SECONDS, MAX_TOKENS = 2.0, 600
 LINGER_SECONDS = 900
 """How long a server that the hook has started waits for the next prompt."""
@@ -54,14 +62,17 @@ _ACCOUNTS = "memql_accounts"
 """The field of an event in which a retry gets its accounts, since a command can be followed only once."""
 _READ_ACCOUNTS = 100
 """The last accounts of a session, among which that of a mended failure is looked for."""
+_START_SHARE = 3
+"""After a compaction, the rules of the project get at most one in so many tokens, and the recap the others."""
+_TURN_OF_CALL = attrgetter("session", "agent", "question_id")
 _COMMAND = (sys.executable, "-P", "-m", "memql.adapters.coding_agents")
 
 
 @dataclass(frozen=True, slots=True)
 class HookEvent:
-    """An event of any agent. `role` is that of `text`; None at the start of a session, and "tool" for a command,
-    which has `accounts` instead. Neither has secrets, or what the agent's program has added. `generation` is Cursor's
-    ID of the turn."""
+    """An event of any agent. `role` is that of `text`; None at the start of a session, and "tool" for a command or
+    an edit, which has its `call` instead, or `accounts` if the tenant reads no calls. None of these has secrets, or
+    what the agent's program has added. `generation` is Cursor's ID of the turn."""
 
     agent: str
     name: str
@@ -71,6 +82,8 @@ class HookEvent:
     text: str
     generation: str = ""
     accounts: Sequence[Account] = ()
+    call: SpooledCall | None = None
+    follows_compaction: bool = False
 
     @classmethod
     def parse(cls, fields: Mapping[str, Any]) -> HookEvent | None:
@@ -86,9 +99,7 @@ class HookEvent:
         roots = fields.get("workspace_roots") or [folder or fields.get("cwd") or "."]
         session = fields.get("conversation_id") or fields.get("session_id") or "session"
         if name in COMMAND_HOOKS[agent]:
-            accounts = [Account(**each) for each in fields.get(_ACCOUNTS, ())] or follow_command(fields, str(session))
-            event = cls(agent, str(name), str(session), Path(str(roots[0])), "tool", "", accounts=accounts)
-            return event if accounts else None
+            return cls(agent, str(name), str(session), Path(str(roots[0])), "tool", "")._with_call(fields)
         if agent == "codex" and is_from_subagent(fields):
             return None
         from memql.text.cleaning import clean_message
@@ -96,7 +107,18 @@ class HookEvent:
         role = (None, "user", "assistant")[HOOKS[agent].index(str(name))]
         text = fields.get("prompt") if role == "user" else fields.get("last_assistant_message") or fields.get("text")
         text, generation = clean_message(str(text or "")).text, str(fields.get("generation_id") or "")
-        return cls(agent, str(name), str(session), Path(str(roots[0])), role, text, generation)
+        event = cls(agent, str(name), str(session), Path(str(roots[0])), role, text, generation)
+        return replace(event, follows_compaction=role is None and fields.get("source") == "compact")
+
+    def _with_call(self, fields: Mapping[str, Any]) -> HookEvent | None:
+        if _ACCOUNTS in fields:  # The first attempt has spooled the call.
+            return replace(self, accounts=[Account(**each) for each in fields[_ACCOUNTS]])
+
+        # Until the server has told which of the two it takes, there are both.
+        state = load_state(self.session)
+        accounts = [] if state.reads_calls else follow_command(fields, self.session)
+        call = None if state.reads_calls is False else read_call(fields, self.agent, self.session, state.question_id)
+        return replace(self, accounts=accounts, call=call) if accounts or call else None
 
 
 def name_project(folder: Path) -> str:
@@ -135,7 +157,7 @@ def format_settings(agent: str, arguments: Sequence[str]) -> str:
     hook = {"command": _join_for_windows(words, is_powershell=is_powershell) if is_windows else shlex.join(words)}
     entry: Mapping[str, object] = hook if is_cursor else {"hooks": [{"type": "command", **hook}]}
     hooks = {name: [entry] for name in HOOKS[agent]}
-    hooks |= {name: [{"matcher": _SHELL_TOOLS[agent], **entry}] for name in COMMAND_HOOKS[agent]}
+    hooks |= {name: [{"matcher": _WATCHED_TOOLS[agent], **entry}] for name in COMMAND_HOOKS[agent]}
     return json.dumps({"version": 1, "hooks": hooks} if is_cursor else {"hooks": hooks}, indent=2)
 
 
@@ -154,6 +176,12 @@ def _join_for_windows(words: Sequence[str], *, is_powershell: bool) -> str:
     return f"& {line}" if is_powershell and line[0] in "\"'" else line
 
 
+def _name_destination(event: HookEvent, options: argparse.Namespace) -> str:
+    """Return what the sessions have in common that can send each other's calls."""
+    server = options.url or os.path.realpath(options.data)
+    return json.dumps([server, options.tenant, options.user, options.project or name_project(event.folder)])
+
+
 class _Turn:
     """What has to be done for one event. `context` and `problem` are the results so far."""
 
@@ -162,33 +190,33 @@ class _Turn:
         self.time = options.background or datetime.now().astimezone().isoformat()
         """Identifies the message, so that a second attempt can't record it twice."""
         self.context = ""
+        self.notice = ""
         self.problem = f"no response within {options.timeout:g} seconds"
         self.needs_retry = True
+        self._reads_calls = False
 
     def run(self) -> None:
         from memql.client import ClientError, OperationError, UnavailableError
-        from memql.client.messages import hash_values
 
+        from .calls import records_calls
         from .prompts import quote
 
         event, options = self._event, self._options
         try:
             project = options.project or name_project(event.folder)
             with self._connect(project) as user:
+                self._reads_calls = records_calls(user, None)
+                self._update_state(reads_calls=self._reads_calls)
+                if event.follows_compaction:  # The recap must have the last calls.
+                    self._send_calls(user, project)
                 self.context = quote(self._recall(user, project))
-                for account in event.accounts:
+
+                self._send_calls(user, project)
+                for account in () if self._reads_calls else event.accounts:
                     self._record_account(user, project, account)
                 if event.role and event.text.strip():
-                    # Cursor also runs the hooks of Claude Code, so the same event may come twice.
-                    # A generation has several answers, of which none is an edit of another.
-                    id_ = (
-                        f"{event.generation}/{hash_values(event.text)}"
-                        if event.role == "assistant"
-                        else event.generation
-                    )
-                    identity = {"id": id_} if event.generation else {"time": self.time}
-                    message = {"role": event.role, "content": event.text, **identity}
-                    user.add(message, conversation=event.session, metadata={"project": project, "agent": event.agent})
+                    self._record_message(user, project)
+
                 recorded = filter(None, (each.event_id for each in load_failures(find_file(event.session))))
                 discard_failures([event_id for event_id in recorded if user.get(event_id) is None])
         except (ClientError, OSError, ValueError) as error:
@@ -223,21 +251,75 @@ class _Turn:
         from memql.client.messages import RECENT_TURNS
 
         from .prompts import to_question
+        from .turns import read_spoken_events
 
         event, where = self._event, self._filter(project)
         read = partial(user.context, max_tokens=self._options.max_tokens, now=datetime.fromisoformat(self.time))
         if self._options.background:  # This loads the models for the next prompt.
             return read(to_question(event.text) or project, where=where).text
         if event.role is None:  # What others have shared is no rule of this project.
-            return read("", where={**where, "owner": user.id}).text
+            read_start = partial(read, "", where={**where, "owner": user.id})
+            if not (event.follows_compaction and self._reads_calls):
+                return read_start().text
+            start = read_start(max_tokens=max(self._options.max_tokens // _START_SHARE, 1))
+            recap = user.conversation(event.session).recap(max_tokens=max(self._options.max_tokens - start.tokens, 1))
+            return f"{start.text}\n\n{recap.text}".strip()
         if event.role == "user" and event.text.strip():
-            turns = [each.text for each in user.conversation(event.session).events(last=RECENT_TURNS)]
+            turns = [each.text for each in read_spoken_events(user, event.session, RECENT_TURNS)]
             return read(to_question(event.text), where=where, recent_turns=turns).text
+        if self._reads_calls:
+            if not (event.call and event.call.is_error):
+                return ""
+            call = event.call
+            return user.lessons(call.tool, call.arguments, call.output, max_tokens=self._options.max_tokens, where=where).text
         if failure := next((each for each in event.accounts if not each.replaces), None):
             question = " ".join(failure.text.split("`")[1::2])  # Without the words that all accounts have.
             context = read(question, where={**where, "owner": user.id, "metadata.command": "mended"}, profile=False)
             return context.text if context.hits else ""
         return ""
+
+    def _update_state(self, **changes: Any) -> None:
+        state = load_state(self._event.session)
+        if (changed := replace(state, **changes)) != state:
+            save_state(self._event.session, changed)
+
+    def _record_message(self, user: User, project: str) -> None:
+        from memql.client.messages import hash_values
+
+        # Cursor also runs the hooks of Claude Code, so the same event may come twice.
+        # A generation has several answers, of which none is an edit of another.
+        event = self._event
+        id_ = f"{event.generation}/{hash_values(event.text)}" if event.role == "assistant" else event.generation
+        identity = {"id": id_} if event.generation else {"time": self.time}
+        message = {"role": event.role, "content": event.text, **identity}
+
+        added = user.add(message, conversation=event.session, metadata={"project": project, "agent": event.agent})
+        if event.role == "user" and added.ids:
+            self._update_state(question_id=added.ids[0])
+
+    def _send_calls(self, user: User, project: str) -> None:
+        """Record the calls that precede the event, also those of sessions that have ended without an answer."""
+        from memql.client import OperationError, UnavailableError
+
+        from .calls import record_calls
+
+        now = datetime.fromisoformat(self.time)
+        spooled = list_calls(_name_destination(self._event, self._options)).items()
+        due = [(path, call) for path, call in spooled if datetime.fromisoformat(call.time) <= now]
+        for (session, agent, question_id), group in groupby(due, lambda each: _TURN_OF_CALL(each[1])):
+            calls = dict(group)
+            # The calls for a prompt that somebody has forgotten or erased would bring a part of it back.
+            is_wanted = self._reads_calls and not (question_id and user.get(question_id) is None)
+            try:
+                if is_wanted:
+                    record_calls(user, session, list(calls.values()), {"project": project, "agent": agent})
+            except OperationError as error:
+                if isinstance(error, UnavailableError) or getattr(error, "is_temporary", False):
+                    raise
+                # Kept, they would be refused before each later message too.
+                self.notice = f"{len(calls)} calls of tools are not recorded: {error}"
+            for path in calls:
+                path.unlink(missing_ok=True)
 
     def _record_account(self, user: User, project: str, account: Account) -> None:
         """Record it as the assistant's: an output must give no fact about the user, and no rule."""
@@ -310,13 +392,17 @@ def run_hook(arguments: Sequence[str]) -> None:
     event_json = sys.stdin.buffer.read()
     try:
         event = HookEvent.parse(json.loads(event_json))
+        if event and event.call:
+            spool_call(_name_destination(event, options), event.call)
     except (ValueError, AttributeError, LookupError, TypeError, RecursionError):
         sys.exit("memql hook: the input is not the JSON of a hook event; `--print-settings` shows how to set it up")
     except OSError as error:
-        sys.exit(f"memql hook: a failed command can't be noted: {error}; set XDG_CACHE_HOME to a writable folder")
-    if event is None:
+        sys.exit(f"memql hook: a command can't be noted: {error}; set XDG_CACHE_HOME to a writable folder")
+    if event is None or (event.call and not event.call.is_error and not event.accounts):
         return
+
     discard_failures()
+    discard_calls()
     turn = _Turn(event, options)
     worker = threading.Thread(target=turn.run, daemon=True)
     worker.start()
@@ -327,6 +413,7 @@ def run_hook(arguments: Sequence[str]) -> None:
         _retry_in_background(arguments, event_json, turn.time)
     consequence = "recording is retried in the background" if needs_retry else "this is not recorded"
     warning = f"MemQL: {problem}" + (f"; {consequence}" if event.role else "") if problem else ""
+    warning = warning or (turn.notice and f"MemQL: {turn.notice}")
     sys.stderr.write(warning and f"{warning}\n")
     sys.stdout.write(_format_response(event, turn.context, warning) + "\n")
 

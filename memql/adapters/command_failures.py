@@ -1,22 +1,21 @@
 """Follow a coding agent's shell commands from a failure to the attempt that succeeds, and write accounts of both.
 
+This is for tenants that read no calls. In others, the server derives lessons from the calls themselves.
 Each event starts a new process, so the open failures of a session are in a small file. Without it, a command that
 succeeds needs neither the server nor the patterns of secrets.
 """
 
 from __future__ import annotations
 
-import json
 import re
 import time
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
 from memql.text.shell_commands import is_inspection, is_retry
 
-from .codex_transcripts import find_exit_code, is_from_codex
+from .coding_calls import read_command, read_outcome
 from .failure_cache import Failure, find_file, load_failures, save_failures
 
 MAX_FAILURES, MAX_STEPS = 5, 3
@@ -57,9 +56,12 @@ def _describe_success(failure: Failure, command: str) -> str:
 
 def follow_command(fields: Mapping[str, Any], session: str) -> list[Account]:
     """Note the event of a tool, and return what there is to record. Raise `OSError` if the file can't be written."""
-    if (outcome := _read_outcome(fields)) is None:
+    if (command := read_command(fields)) is None:
         return []
-    command, output = outcome
+    if (outcome := read_outcome(fields)) is None or outcome.output is None:
+        return []
+
+    output = outcome.output if outcome.is_error else None
     path = find_file(session)
     failures = load_failures(path)
     if (output is None and not failures) or is_inspection(command):
@@ -82,31 +84,6 @@ def follow_command(fields: Mapping[str, Any], session: str) -> list[Account]:
         ]
     save_failures(path, failures[-MAX_FAILURES:])
     return accounts
-
-
-def _read_outcome(fields: Mapping[str, Any]) -> tuple[str, str | None] | None:
-    """Return a command that has run to its end, with its output if it has failed."""
-    arguments = fields.get("tool_input")
-    if fields.get("tool_name") not in ("Bash", "PowerShell", "Shell") or not isinstance(arguments, dict):
-        return None
-    result = fields.get("tool_response")
-    if isinstance(result, str) and is_from_codex(fields):  # Codex sends the output alone.
-        exit_code = find_exit_code(fields)
-        result = {"output": result, "exitCode": exit_code, "interrupted": exit_code is None}
-    with suppress(ValueError, TypeError):  # Cursor's is JSON in a text, or in older versions the output alone.
-        result = json.loads(fields.get("tool_output", ""))
-    result = result if isinstance(result, dict) else {}
-    is_stopped = fields.get("is_interrupt") or result.get("interrupted")
-    # Claude Code also moves a command to the background at its timeout or by a key, which only the result tells.
-    is_running = arguments.get("run_in_background") or result.get("backgroundTaskId")
-    if is_stopped or is_running or fields.get("failure_type") == "permission_denied":
-        return None
-    command = str(arguments.get("command") or "")
-    if fields["hook_event_name"].endswith("Failure"):
-        return command, str(fields.get("error") or fields.get("error_message") or "")
-    if result.get("exitCode"):
-        return command, "\n".join(str(result.get(name) or "") for name in ("stderr", "stdout", "output"))
-    return command, None
 
 
 def _mask(text: str) -> str:

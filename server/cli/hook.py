@@ -37,8 +37,8 @@ def run_hook(
     """Give Claude Code, Codex or Cursor a memory for each project, by their hooks.
 
     It reads an event of the agent from standard input. Before a prompt it adds what is known from earlier sessions, and
-    it records each prompt and answer, and failed commands with what mended them. Paste the output of one of these into
-    ~/.claude/settings.json, ~/.codex/hooks.json or ~/.cursor/hooks.json:
+    it records each prompt and answer, the commands that write or fail, and the paths of edits. Paste the output of one
+    of these into ~/.claude/settings.json, ~/.codex/hooks.json or ~/.cursor/hooks.json:
 
     [bold]memql hook --print-settings claude-code[/bold]
 

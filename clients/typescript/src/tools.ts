@@ -145,6 +145,12 @@ export class Tools {
     }
   }
 
+  /** Returns whether the tool `name` is one of MemQL's own, and no field with `@tool`. */
+  isBuiltIn(name: string): boolean {
+    const action = this.needsLoad(name) ? undefined : this.select().get(name);
+    return typeof action === "string" || action === DESCRIBE_TYPES;
+  }
+
   /** Returns the value of `tools` in a request to an `api`; "openai" is that of chat completions. */
   definitions(api: "openai" | "openai_responses" | "anthropic" = "openai"): object[] {
     return [...this].map(({ parameters, ...named }) => {
