@@ -5,6 +5,9 @@ from dataclasses import dataclass
 from engine.model.state import ItemState
 from memql.catalog.catalog import CALL_KIND, is_lookalike
 
+WRITTEN_KEY, MAX_WRITTEN_NODES = "_written", 10
+"""The entry in the output of an own mutation with the versions of the nodes that it has written, by their IDs."""
+
 
 def is_call(item: ItemState) -> bool:
     """Return whether consolidation has made an item of a call. One that a program has added has no stream."""

@@ -11,6 +11,7 @@ from engine.database.read.read_options import ReadOptions
 from engine.database.read.read_view import ReadView
 from engine.database.read.teams import list_teams
 from engine.model.commands import Principal
+from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
@@ -46,6 +47,8 @@ class OwnCall:
     parameters: Mapping[str, Value]
     is_for_model: bool = False
     has_written: bool = False
+    record: Record | None = None
+    """What a mutation has written."""
 
     @property
     def reader(self) -> Principal:
@@ -143,6 +146,7 @@ class OwnCall:
             raise RefusedError(unavailable(RESULT_UNAVAILABLE, message, "don't repeat it, but query"))
 
         self.has_written = receipt is not None
+        self.record = receipt.record if receipt else None
         moment = ReadOptions(as_of=result.position, valid_at=receipt.recorded_at if receipt else "now")
         return compiled, result.rows, moment
 

@@ -12,6 +12,7 @@ import structlog
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext, is_temporary
 from engine.memory.lifecycle.calls.pairing import MAX_ID_CHARACTERS, PairedCall, pair_calls, read_call_message
+from engine.memory.lifecycle.calls.written_nodes import link_written_nodes, split_output
 from engine.model.commands import AddItem, Command, Link, RetireItem, Values
 from engine.model.local_time import known_from, known_until
 from engine.model.messages import inherit_metadata
@@ -23,7 +24,7 @@ from engine.runtime.turns import InTurns
 from memql.catalog.catalog import CALL_KIND
 from memql.text.call_outcomes import find_error, is_own_tool, is_read_only
 from memql.text.excerpts import create_excerpt
-from memql.types.values import instant
+from memql.types.values import Value, instant
 
 log = structlog.get_logger(__name__)
 
@@ -67,7 +68,7 @@ def record_calls(context: StepContext, events: Sequence[ItemState]) -> InTurns[i
 
 def _plan(view: ReadView, paired: PairedCall) -> Iterator[Command]:
     call = paired.call
-    output = paired.result.output if paired.result else None
+    output, written = split_output(paired.result.output if paired.result else None)
     is_unread = paired.is_off_record or not view.catalog.settings.reads_tool(call.tool)
     if is_unread or is_own_tool(call.tool, call.arguments, output):
         if paired.stored:
@@ -81,6 +82,7 @@ def _plan(view: ReadView, paired: PairedCall) -> Iterator[Command]:
         Link(kind="DERIVED_FROM", target=source.id, valid_from=valid_from, properties={"essential": True})
         for source in paired.sources
     ]
+    links += link_written_nodes(view, event, written)
     yield AddItem(
         kind=CALL_KIND,
         owner=event.owner,
@@ -90,14 +92,14 @@ def _plan(view: ReadView, paired: PairedCall) -> Iterator[Command]:
         external_key=paired.key,
         on_existing_key="replace" if paired.stored else "fail",
         metadata=inherit_metadata(event.properties.get("metadata"), view.limits.inherited_metadata_bytes) or None,
-        properties=_describe(paired),
+        properties=_describe(paired, output),
         links=tuple(links),
     )
 
 
-def _describe(paired: PairedCall) -> Values:
+def _describe(paired: PairedCall, output: object) -> Values:
     call = paired.call
-    properties: Values = {
+    properties: dict[str, Value] = {
         "tool": create_excerpt(call.tool, _NAME_CHARACTERS),
         "arguments": create_excerpt(call.arguments, _ARGUMENT_CHARACTERS),
         "read_only": is_read_only(call.tool, call.arguments) if call.is_read_only is None else call.is_read_only,
@@ -106,8 +108,8 @@ def _describe(paired: PairedCall) -> Values:
         properties["call_id"] = call.id[:MAX_ID_CHARACTERS].encode(errors="replace").decode()
 
     if result := paired.result:
-        error = find_error(call.arguments, result.output, is_error=result.is_error)
-        properties["result"] = create_excerpt(result.output, _RESULT_CHARACTERS)
+        error = find_error(call.arguments, output, is_error=result.is_error)
+        properties["result"] = create_excerpt(output, _RESULT_CHARACTERS)
         properties["failed"] = error is not None
         if error:
             properties["error"] = create_excerpt(error, _ERROR_CHARACTERS)
