@@ -21,6 +21,12 @@ _NOT_KEPT = (
     "a message is recorded without a picture, recording or file that is too large; "
     "make it smaller, or raise `limits.payload_characters`"
 )
+_SHORTENED = (
+    "a tool's result is recorded without its middle, since it is too large; "
+    "return less, or raise `limits.text_characters` and `limits.payload_characters`"
+)
+_KEPT_CHARACTERS, _KEPT_MEMBERS = 50_000, 200
+"""Of each end of a text, and of a list. In a payload, a character can take twelve."""
 
 
 def split_batches(events: Sequence[Mapping[str, Any]]) -> Iterator[list[Mapping[str, Any]]]:
@@ -50,19 +56,46 @@ def without_recorded(events: Sequence[Mapping[str, Any]], error: ConflictError) 
 def without_large_data(
     events: Sequence[Mapping[str, Any]], error: OperationError, warn: Callable[[str], None]
 ) -> list[Mapping[str, Any]]:
-    """Return the events, with those that exceed a limit less their largest data. Raise the error if they have none."""
+    """Return the events, with those that exceed a limit less their largest data, or else less the middle of a tool's
+    result. Raise the error if they have neither."""
     places = {problem.place.partition(".")[0] for problem in error.problems}
     is_whole_request = error.status == 413
-    reduced = [
-        {**event, "payload": _reduce_payload(event["payload"])}
-        if "payload" in event and (is_whole_request or f"events[{index}]" in places)
-        else event
-        for index, event in enumerate(events)
-    ]
-    if reduced == list(events):
-        raise error
-    warn(_NOT_KEPT)
-    return reduced
+    for reduce, notice in ((_without_data, _NOT_KEPT), (_shorten_result, _SHORTENED)):
+        reduced = [
+            reduce(event) if is_whole_request or f"events[{index}]" in places else event
+            for index, event in enumerate(events)
+        ]
+        if reduced != list(events):
+            warn(notice)
+            return reduced
+    raise error
+
+
+def _without_data(event: Mapping[str, Any]) -> Mapping[str, Any]:
+    return {**event, "payload": _reduce_payload(event["payload"])} if "payload" in event else event
+
+
+def _shorten_result(event: Mapping[str, Any]) -> Mapping[str, Any]:
+    """An application can't choose what its tools return, and a refusal would lose the rest of the turn too."""
+    if event["role"] != "tool":
+        return event
+    shortened = {**event, "content": _keep_ends(event["content"])}
+    if "payload" in event:
+        shortened["payload"] = to_payload(_keep_ends(json.loads(event["payload"])))
+    return shortened
+
+
+def _keep_ends(value: Any) -> Any:
+    """Return a value with only the ends of its long texts, and the first members of its long lists."""
+    if isinstance(value, dict):
+        return {name: _keep_ends(member) for name, member in value.items()}
+    if isinstance(value, list):
+        notes = [f"[{len(value) - _KEPT_MEMBERS:,} entries not kept]"] if len(value) > 2 * _KEPT_MEMBERS else []
+        return [*map(_keep_ends, value[:_KEPT_MEMBERS] if notes else value), *notes]
+    if not isinstance(value, str) or len(value) <= 3 * _KEPT_CHARACTERS:
+        return value
+    note = f"[{len(value) - 2 * _KEPT_CHARACTERS:,} characters not kept]"
+    return f"{value[:_KEPT_CHARACTERS]}\n{note}\n{value[-_KEPT_CHARACTERS:]}"
 
 
 def _reduce_payload(payload: str) -> str:

@@ -23,6 +23,7 @@ from memql.text.attachments import (
     read_parts,
     read_spoken_reply,
 )
+from memql.text.call_formats import OFF_RECORD_FIELD, is_off_record, read_calls, read_results
 
 from .unread_parts import OTHER_TIMES, describe_unread_parts
 from .variables import check_boolean, to_variable
@@ -86,6 +87,10 @@ class Message:
         """The same for each form of a message, such as the object of a response and a dict made from it."""
         return hash_values(self.role, self.text, self.author, self.call_ids)
 
+    @property
+    def _has_calls(self) -> bool:
+        return bool(read_calls(self.original) or read_results(self.original))
+
     def to_event(self, user_name: str | None) -> dict[str, Any]:
         """Return an `EventInput`. Only what people and assistants say becomes a memory."""
         event: dict[str, Any] = {"content": self.content or self.text, "role": self.role}
@@ -103,6 +108,8 @@ class Message:
         if not self.text or self.original != {"role": self.role, "content": self.text}:
             is_named = self.role == "user" and self.author and user_name
             mark = {IS_USER_FIELD: _is_same_name(str(self.author), str(user_name))} if is_named else {}
+            if self.consolidate is False and not is_off_record(self.original) and self._has_calls:
+                mark[OFF_RECORD_FIELD] = True
             event["payload"] = to_payload({**self.original, **mark})
         return event
 

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal
 
+from memql.text.call_formats import OFF_RECORD_FIELD
+
 from .messages import IS_USER_FIELD
 
 _TEXT_PROPERTIES = ("text", "content", "title", "name")
@@ -111,6 +113,7 @@ class Item:
             return text
         if self.kind == "Event" and isinstance(value, dict):
             value.pop(IS_USER_FIELD, None)
+            value.pop(OFF_RECORD_FIELD, None)
         return value
 
     @property

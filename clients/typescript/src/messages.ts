@@ -17,6 +17,8 @@ const TURN_CHARACTERS = 2000;
  * added to the payload, and taken out when that is read.
  */
 export const IS_USER_FIELD = "memql_is_user";
+/** Marks a call or result that the application keeps out of memory. Every such event has `consolidate` false. */
+export const OFF_RECORD_FIELD = "memql_off_record";
 
 type Fields = Record<string, unknown>;
 type Warn = (problem: string) => void;
@@ -73,11 +75,13 @@ export function readMessages(messages: Messages, warn: Warn): Message[] {
 
 /** Returns an `EventInput`. The result of a tool becomes a memory only on request. */
 export function toEvent(
-  { role, text, author, time, otherTime, original, consolidate, content = text }: Message,
+  { role, text, author, time, otherTime, original, consolidate, callIds, content = text }: Message,
   userName: string | undefined,
 ): Fields {
   const mark = role === "user" && author && userName ? { [IS_USER_FIELD]: isSameName(author, userName) } : {};
-  const payload = toPayload({ ...original, ...mark });
+  const mayHaveCalls = role === "tool" || (role === "assistant" && (!text || callIds.length > 0));
+  const offRecord = consolidate === false && mayHaveCalls ? { [OFF_RECORD_FIELD]: true } : {};
+  const payload = toPayload({ ...original, ...mark, ...offRecord });
   return {
     content,
     role,

@@ -11,7 +11,7 @@ import type {
   OmittedAlwaysJson,
 } from "./context_lines.js";
 import type { DateTime, Json } from "./core/values.js";
-import { IS_USER_FIELD } from "./messages.js";
+import { IS_USER_FIELD, OFF_RECORD_FIELD } from "./messages.js";
 import { isObject } from "./variables.js";
 
 /** One version of a memory, fact, event or any other item. */
@@ -225,7 +225,8 @@ export function parseItem({ stream, sources = [], provenance, ...item }: ItemJso
 function parsePayload(text: string | null, kind: string): Json {
   try {
     const value: unknown = JSON.parse(text ?? "null");
-    if (kind === "Event" && isObject(value)) Reflect.deleteProperty(value, IS_USER_FIELD);
+    if (kind === "Event" && isObject(value))
+      for (const name of [IS_USER_FIELD, OFF_RECORD_FIELD]) Reflect.deleteProperty(value, name);
     return value as Json;
   } catch {
     return text;
