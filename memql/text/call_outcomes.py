@@ -106,7 +106,7 @@ def is_own_tool(tool: str, arguments: Any, output: Any = None) -> bool:
         return True
 
     text = _to_text(output or "")[:_SEARCHED_CHARACTERS]
-    return text.startswith(_NOTHING_FOUND) or bool(_MEMORY_ID.search(text)) or any(find_quoted_contexts(text))
+    return _NOTHING_FOUND in text.split("\n\n") or bool(_MEMORY_ID.search(text)) or any(find_quoted_contexts(text))
 
 
 def _remove_server(tool: str) -> str:

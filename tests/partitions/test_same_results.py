@@ -11,6 +11,7 @@ import pytest
 from hypothesis import Phase, example, given, note, settings
 from hypothesis import strategies as st
 
+from tests.harness.clients.tool_turns import to_turn
 from tests.harness.example_counts import count_examples
 from tests.harness.partitions import list_differing_copies, name_users, open_tenant, read
 from tests.harness.typed_shop import ADMIN, ANN, BEN, CALLERS, CLEO, RELAXED_TYPES, SERVICE, open_shop
@@ -34,11 +35,12 @@ NOTES = ("The Chai is sold out until May", "Refunds take five days", "Brightwell
 QUESTIONS = (
     "Where do I live?", "Who manages the depot that parcels go back to?", "What does the Chai cost?",
     "What should I avoid eating?", "How long do refunds take?", "What do I have to do?",
+    "Did you track parcel P-17?",
 )  # fmt: skip
 TYPES = """type Product @node(domain: ORGANIZATION) @context(fields: ["price"]) { name: String! @name price: Float }"""
 _SETTLE = "{ position(waitForMemories: true) }"
 _ITEMS = """MATCH (n) WHERE NOT n:Insight
-    RETURN labels(n), n.domain, n.version, coalesce(n.text, n.content, n.title, n.name), n.valid_to IS NULL"""
+    RETURN labels(n), n.domain, n.version, coalesce(n.text, n.content, n.title, n.name, n.result), n.valid_to IS NULL"""
 _RELATIONS = """MATCH (a)-[r]->(b) WHERE NOT (a:Insight OR b:Insight OR type(r) IN ['RETRIEVED_WITH', 'CITED_WITH'])
     RETURN coalesce(a.text, a.content, a.title, a.name), type(r), coalesce(b.text, b.content, b.title, b.name)"""
 """Themes and the links of use are left out, since timers decide when they are written."""
@@ -47,6 +49,7 @@ users, choices = st.sampled_from(USERS), st.integers(0, 9)
 steps = st.one_of(
     st.tuples(st.just("say"), users, st.sampled_from(MESSAGES)),
     st.tuples(st.just("say"), users, st.sampled_from(MESSAGES)),
+    st.tuples(st.just("call"), users, st.sampled_from(MESSAGES), choices),
     st.tuples(st.just("answer"), users, st.sampled_from(QUESTIONS)),
     st.tuples(st.sampled_from(["forget", "erase"]), users, choices),
     st.tuples(st.just("put_own"), users, st.sampled_from(DOCUMENTS)),
@@ -83,6 +86,13 @@ class Application:
 
     def say(self, user, text):
         self.db.user(user, name="Ann").add(text, conversation="chat")
+
+    def call(self, user, text, number):
+        calls = [
+            ("track_parcel", {"id": f"P-{number}7"}, {"error": "name the depot"}),
+            ("track_parcel", {"id": f"P-{number}7", "depot": "Quillon"}, {"status": "lost"}),
+        ]
+        self.db.user(user, name="Ann").conversation("chat").append(to_turn(text, *calls))
 
     def answer(self, user, question):
         self.db.user(user).context(question).answered("As it says [1]")
@@ -154,6 +164,7 @@ def _remove_ids(text):
     ("note", NOTES[1]), ("answer", USERS[1], QUESTIONS[2]), ("answer", USERS[2], QUESTIONS[4]),
     ("answer", USERS[3], QUESTIONS[1]), ("price", 2), ("correct_note", 0), ("say", USERS[0], MESSAGES[1]),
     ("put", "a", DOCUMENTS[1]), ("erase_document", "b"), ("erase", USERS[0], 0),
+    ("call", USERS[3], MESSAGES[7], 1), ("call", USERS[1], MESSAGES[2], 1), ("say", USERS[1], MESSAGES[6]),
 ])  # fmt: skip
 @pytest.mark.timeout(600)
 def test_users_see_the_same_with_any_number_of_partitions(memql_server, history):

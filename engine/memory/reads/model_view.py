@@ -23,7 +23,7 @@ from engine.text.corrections import has_phrase
 from engine.text.gazetteer import is_extracted
 from engine.text.noise_filter import Noise
 from engine.text.speakers import is_kept_out
-from memql.catalog.catalog import ANSWER_KIND, CLAIM_KIND
+from memql.catalog.catalog import ANSWER_KIND, CALL_KIND, CLAIM_KIND
 
 
 def withhold_hidden(view: ReadView) -> ReadView:
@@ -70,7 +70,7 @@ class _HiddenVersions:
         # A grant may include a message without the versions of its memory that show what is hidden.
         quoting = self._follow(self._select(self._view.scope.shared.granted, "Event"), "target", "DERIVED_FROM")
         quoting = quoting[self._column("died")[quoting] != NEVER]
-        changed = self._select(unite(self._roots[self._has_ended], quoting), "Memory", "Event")
+        changed = self._select(unite(self._roots[self._has_ended], quoting), "Memory", "Event", CALL_KIND)
         changed = changed[self._column("stream")[changed] > 0]
         forgotten = np.setdiff1d(changed, self._list_current(changed))
         revised = self._select(np.setdiff1d(changed, forgotten), "Memory").tolist()
@@ -81,6 +81,7 @@ class _HiddenVersions:
         events = unite(self._select(forgotten, "Event"), self._find_quoted(self._select(messages, "Memory")))
         events = unite(events, self._select(self._follow(self._erased_memories, "source", "DERIVED_FROM"), "Event"))
         events = unite(events, np.fromiter(self._find_kept_out(set(events.tolist())), np.int64))
+        events = unite(events, self._find_payloads(self._select(forgotten, CALL_KIND)))
         messages = unite(messages, events)
         derived = self._follow(messages, "target", "DERIVED_FROM")
         entities = self._select(unite(derived, self._follow(messages, "source", "MENTIONS")), "Entity")
@@ -99,6 +100,12 @@ class _HiddenVersions:
         return np.fromiter(
             self._view.index.item_roots(key for key in keys if key.startswith("evt_")).values(), np.int64
         )
+
+    def _find_payloads(self, calls: Numbers) -> Numbers:
+        """Return the events that have nothing but these calls or their results."""
+        noise = self._columns.state.get("noise", {})
+        events = self._follow(calls, "source", "DERIVED_FROM").tolist()
+        return np.array([root for root in events if noise.get(root) == Noise.TRANSCRIPT_ONLY], np.int64)
 
     def _find_kept_out(self, hidden: Set[int]) -> Iterator[int]:
         """Yield the messages that are only in the transcript, and the calls of tools that follow these or the `hidden`

@@ -7,16 +7,20 @@ transcript, from which an agent may be reading the conversation that is going on
 from collections.abc import Iterator, Sequence
 from itertools import count, takewhile
 
+import numpy as np
+
 from engine.database.read.read_view import ReadView
 from engine.memory.forgetting.chat import ChatMessage, Sentences, list_texts, read_terms
 from engine.memory.forgetting.chat_reader import ChatReader
 from engine.memory.lifecycle.proposals.proposal_writer import find_proposal
+from engine.model.calls import is_call
 from engine.model.commands import Command, Curate, EraseItem, Link, Propose, RetireItem, ReviseItem, Values
 from engine.model.events import SAME_STATEMENT
 from engine.model.pleas import PLEA_CATEGORY, PLEA_REASON, create_plea_key, read_erased_ids, to_erasure_input
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.corrections import remove_sentences
+from memql.catalog.catalog import CALL_KIND
 
 _MAX_GUESSES = 6
 _PROPOSAL_SHARE = 4
@@ -47,6 +51,7 @@ def plan_hiding(
         new_ids, pending = pending[:room], pending[room:]
         ids = sorted([*earlier_ids, *new_ids])
         steps = _plan_removals(reader, {messages[id_]: sentences[messages[id_]] for id_ in ids if id_ in messages})
+        steps += _plan_call_removals(view, ids)
         if not (new_ids or steps):
             continue
         text = f"Erase {len(ids)} message{'s' * (len(ids) > 1)} with what the user asked to forget"
@@ -96,6 +101,15 @@ def _plan_removals(
     reader: ChatReader, sentences: Sentences, reason: str = PLEA_REASON
 ) -> list[RetireItem | ReviseItem]:
     return [step for message, each in sentences.items() if (step := _plan_removal(reader, message, each, reason))]
+
+
+def _plan_call_removals(view: ReadView, event_ids: Sequence[str]) -> list[RetireItem]:
+    """Return the commands that forget the calls of these events, which may have no memory that a call could follow."""
+    if CALL_KIND not in view.scope.columns.codes:
+        return []
+    roots = np.unique(view.expand([*view.roots_of(event_ids).values()], "in", ["DERIVED_FROM"]).ends)
+    items = view.last_known_items(roots[view.scope.columns.are_of_kinds(roots, [CALL_KIND])])
+    return [RetireItem(id=item.id, reason=PLEA_REASON) for item in items if is_call(item) and not item.retired]
 
 
 def _plan_removal(
