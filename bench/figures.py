@@ -25,6 +25,7 @@ QUALITY: Mapping[str, Commands] = {
 
 PERFORMANCE: Mapping[str, Commands] = {
     "chat": ("python -m bench.crowd {locomo.json} --users 30 --history 10 --seconds 15",),
+    "calls": ("python -m bench.calls",),
     "long-chat": ("python -m bench.crowd {beam.json} --history 10",),
     "open": ("python -m bench.client --only-open",),
     "tenants": ("python -m bench.tenants",),
