@@ -108,7 +108,8 @@ TRACKED_CATEGORIES = ("amount", "thread", "statement")
 these belong to the stream of their first source."""
 
 PAYLOAD_KINDS = ("Event", "Memory")
-"""The kinds with a `payload`: a text of the application, which is stored and returned, and used for nothing else."""
+"""The kinds with a `payload`: a text of the application, which is stored and returned. Only the attachments and
+the calls of tools in that of an event are read."""
 
 SEARCHABLE_TYPES = ("string", "string[]", "any")
 """Types of properties that a text search can use."""

@@ -13,6 +13,7 @@ from uuid import UUID
 import httpx
 
 from . import operations
+from .call_settings import CallSettings
 from .connection_sync import Connection
 from .core.protocol import Retries
 from .local_server import PRIVATE_SETTINGS, LocalServer, to_options
@@ -33,6 +34,7 @@ from .tool_definitions import ToolOptions
 from .tools_sync import Tools
 from .typedefs import TypedefsChange
 from .user_sync import User
+from .variables import check_boolean
 
 if TYPE_CHECKING:
     from zoneinfo import ZoneInfo
@@ -146,6 +148,28 @@ class Database(Queries):
             raise TypeError("give either a `partition` or a `user`")
         journal = str(partition) if user is None else f"user:{self.user(user).id}"
         return type(self)(self._connection.in_partition(journal))
+
+    def call_settings(self) -> CallSettings:
+        """Return whether the tenant reads the calls of tools, and which tools it leaves out."""
+        data = self._connection.execute(operations.CALL_SETTINGS, {})
+        return CallSettings.parse(data["result"]["settings"])
+
+    def set_call_settings(self, *, read: bool | None = None, unread_tools: Sequence[str] | None = None) -> None:
+        """Say whether the tenant reads the calls of tools in new messages, and which tools it leaves out.
+
+        >>> db.set_call_settings(read=True, unread_tools=["get_salary"])
+
+        It needs an administrator. `unread_tools` replaces the list, and what you leave out stays as it is.
+        """
+        if isinstance(unread_tools, str):
+            raise TypeError(f"`unread_tools` is a list of names, such as [{unread_tools!r}]")
+
+        changes: dict[str, object] = {}
+        if read is not None:
+            changes["readCalls"] = check_boolean(read, "read")
+        if unread_tools is not None:
+            changes["unreadTools"] = list(unread_tools)
+        self._connection.execute(operations.CONFIGURE_TENANT, {"input": changes})
 
     def retention_templates(self) -> list[RetentionTemplate]:
         """Return the ready retention rules, such as those for old chats or unused memories."""

@@ -205,6 +205,10 @@ RETENTION_PREVIEW = _query(
     "$rule: RetentionPreviewInput!, $first: Int!",
     f"retentionPreview(rule: $rule, first: $first) {{ query itemCount isCountExact derivedCount items {{ {_ITEM} }} }}",
 )
+CALL_SETTINGS = Document(
+    "CallSettings", "query CallSettings { result: catalog { settings { readCalls unreadTools } } }"
+)
+CONFIGURE_TENANT = _mutation("configureTenant", "... on ConfigureTenantPayload { position }")
 TYPEDEFS = Document("Typedefs", "query Typedefs { result: typedefs { text } }")
 TABLES = Document("Tables", "query Tables { result: typedefs { tables } }")
 PARTITIONS_OF = _query("PartitionsOf", "$owners: [String!]!", "typedefs { partitionsOf(owners: $owners) }")

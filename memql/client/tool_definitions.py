@@ -247,11 +247,16 @@ def name_types_tool(taken_names: Collection[str]) -> str:
     >>> name_types_tool(["describe_types"])
     'describe_types_2'
     """
-    name = TYPES_TOOL_NAME
+    return find_free_name(TYPES_TOOL_NAME, taken_names)
+
+
+def find_free_name(wanted_name: str, taken_names: Collection[str]) -> str:
+    """Return the name of a tool, with a number if it is taken."""
+    name = wanted_name
     number = 1
     while name in taken_names:
         number += 1
-        name = f"{TYPES_TOOL_NAME}_{number}"
+        name = f"{wanted_name}_{number}"
     return name
 
 

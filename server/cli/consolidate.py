@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from server.cli.connection import Client
 
 SELECTION = """... on ConsolidatePayload {
-  eventCount remainingCount lastEvent modelCalls claimCount
+  eventCount remainingCount lastEvent modelCalls claimCount toolCallCount
   facts { text quote event } rejectedFacts { reason description count }
 }"""
 COLUMNS = ("fact", "quote", "event")
@@ -32,6 +32,7 @@ class _Progress:
     remaining_count: int = 0
     model_calls: int = 0
     claim_count: int = 0
+    tool_call_count: int = 0
     rejections: Counter[str] = field(default_factory=Counter)
     refusal: "Refusal | None" = None
 
@@ -56,6 +57,8 @@ def consolidate(
     method that the server uses now, and records the facts that are missing. This is useful after another method was
     chosen, or after an update. It can be interrupted and repeated.
 
+    If the tenant reads calls of tools, those in earlier events are recorded too, unless you give --dry-run or --types.
+
     Corrected and forgotten facts are not recorded again.
 
     [bold]memql consolidate --dry-run[/bold]
@@ -70,6 +73,7 @@ def consolidate(
     calls = f", {progress.model_calls:,} calls of the language model" if progress.model_calls else ""
     counts = [] if only_types else [f"{len(progress.facts):,} facts"]
     counts += [f"{progress.claim_count:,} claims"] if only_types or progress.claim_count else []
+    counts += [f"{progress.tool_call_count:,} calls of tools"] if progress.tool_call_count else []
     print_note(f"{progress.event_count:,} events read, {' and '.join(counts)} {action}{calls}")
     for reason, count in progress.rejections.most_common():
         print_note(f"{count:,} rejected as {reason}")
@@ -103,7 +107,7 @@ async def _consolidate(
             remaining_calls = max(max_model_calls - progress.model_calls, 0)
             input_ = {"after": progress.last_event, "dryRun": dry_run, "maxModelCalls": remaining_calls}
             input_["onlyTypes"] = only_types
-            payload = await client.mutate("consolidate", SELECTION, input_)
+            payload = await _read_next_events(client, input_)
             if not isinstance(payload, dict):
                 progress.refusal = payload
                 return progress
@@ -112,6 +116,7 @@ async def _consolidate(
             progress.remaining_count = payload["remainingCount"]
             progress.model_calls += payload["modelCalls"]
             progress.claim_count += payload["claimCount"]
+            progress.tool_call_count += payload.get("toolCallCount") or 0
             progress.rejections.update(
                 {f"{each['reason']}: {each['description']}": each["count"] for each in payload["rejectedFacts"]}
             )
@@ -119,3 +124,12 @@ async def _consolidate(
             on_progress(progress.event_count, progress.event_count + payload["remainingCount"])
             if not payload["remainingCount"]:
                 return progress
+
+
+async def _read_next_events(client: "Client", input_: dict[str, Any]) -> "dict[str, Any] | Refusal":
+    payload = await client.mutate("consolidate", SELECTION, input_)
+    if isinstance(payload, dict) or "toolCallCount" not in payload.problems[0].message:
+        return payload
+
+    # The server is older than 0.8.0, and has refused the document before it did anything.
+    return await client.mutate("consolidate", SELECTION.replace(" toolCallCount", ""), input_)

@@ -233,8 +233,6 @@ class Membership:
             if not self.version.join(self._node, Put(key, self._url.encode(), lease.id), state.responses[6]):
                 return
             self.urls = {**self.urls, self._node: self._url}
-            # Before it has shards, so that the first tenant of a new cluster is begun in the newest format.
-            self.version.advance()
         # If all nodes are drained, they keep their shards.
         serving_nodes = leases.keys() - drained_nodes or leases.keys()
         placement = place_shards(serving_nodes, self.owners, self.pins, self._keys.shard_count, self.busy_shards)

@@ -165,6 +165,7 @@ class ClusterTenants:
         if (missing := self.check_exists(name)) is None or missing is ETCD_UNAVAILABLE:
             return missing or False
         try:
+            self.membership.version.advance()  # A new cluster may be about to do so.
             reads_calls = self.membership.version.check_record(CALLS_VERSION) is None
         except EtcdError:
             return ETCD_UNAVAILABLE

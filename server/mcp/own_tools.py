@@ -7,7 +7,6 @@ from typing import Any, TypeAlias
 from mcp.server.mcpserver.exceptions import ToolError
 from mcp.types import CallToolResult, Tool, ToolAnnotations
 
-from memql.client.tool_definitions import name_types_tool
 from memql.errors import Reason, Refusal
 from server.graphql_calls import build_mutation, parse_refusal
 from server.mcp.idempotency_keys import add_idempotency_key
@@ -43,9 +42,8 @@ class OwnTools:
             for tool in tools
         ]
 
-    async def name_types_tool(self) -> str:
-        """Return the name that these leave to the built-in tool for the types."""
-        return name_types_tool([tool.name for tool in await self.list_tools()])
+    async def list_names(self) -> list[str]:
+        return [tool.name for tool in await self.list_tools()]
 
     async def call(self, name: str, arguments: Mapping[str, Any]) -> CallToolResult | None:
         """Return the result of a tool; None if the caller has none of this name. Raise `ToolError` if it is refused."""

@@ -11,9 +11,12 @@ from mcp.server.mcpserver.exceptions import ToolError
 from mcp.types import CallToolResult, InputRequiredResult, Tool
 from pydantic import BaseModel, ConfigDict, model_validator
 
-from memql.client.tool_definitions import TYPES_TOOL_NAME, name_types_tool, replace_synonyms
+from memql.client.tool_definitions import TYPES_TOOL_NAME, find_free_name, replace_synonyms
 from memql.errors import suggest_name
 from server.mcp.own_tools import OwnTools
+
+_LATER_TOOLS = (TYPES_TOOL_NAME, "recap", "lessons")
+"""The built-in tools that came after tenants could define their own. They give way to one of the same name."""
 
 
 class StrictServer(MCPServer[Any]):
@@ -26,9 +29,9 @@ class StrictServer(MCPServer[Any]):
 
     async def list_tools(self) -> list[Tool]:
         own_tools = await self.own_tools.list_tools() if self.own_tools else []
-        types_name = name_types_tool([tool.name for tool in own_tools])
+        own_names = [tool.name for tool in own_tools]
         built_in_tools = [
-            tool.model_copy(update={"name": types_name}) if tool.name == TYPES_TOOL_NAME else tool
+            tool.model_copy(update={"name": _choose_name(tool, own_names)})
             for tool in await self._list_built_in_tools()
         ]
         return [*built_in_tools, *own_tools]
@@ -45,15 +48,14 @@ class StrictServer(MCPServer[Any]):
     async def call_tool(
         self, name: str, arguments: dict[str, Any], context: Context[Any, Any] | None = None
     ) -> CallToolResult | InputRequiredResult:
-        arguments = replace_synonyms(arguments, self.synonyms.get(name, {}))
-        built_in_tools = {tool.name: tool for tool in await self._list_built_in_tools()}
-        if self.own_tools and name.startswith(TYPES_TOOL_NAME):  # Only this name depends on the caller's own tools.
-            types_tool = built_in_tools.pop(TYPES_TOOL_NAME)
-            built_in_tools[await self.own_tools.name_types_tool()] = types_tool
+        own_names = await self.own_tools.list_names() if self.own_tools and name.startswith(_LATER_TOOLS) else []
+        built_in_tools = {_choose_name(tool, own_names): tool for tool in await self._list_built_in_tools()}
 
         tool = built_in_tools.get(name)
         if tool is None and self.own_tools and (result := await self.own_tools.call(name, arguments)):
             return result
+
+        arguments = replace_synonyms(arguments, self.synonyms.get(tool.name, {}) if tool else {})
         if tool and (message := _describe_unknown_names(arguments, tool.input_schema["properties"], f"`{name}`")):
             raise ToolError(message)
         return await super().call_tool(tool.name if tool else name, arguments, context)
@@ -74,6 +76,10 @@ class StrictArguments(BaseModel):
         if message := _describe_unknown_names(fields, cls.model_fields, "this object"):
             raise ValueError(message)
         return fields
+
+
+def _choose_name(tool: Tool, own_names: Collection[str]) -> str:
+    return find_free_name(tool.name, own_names) if tool.name in _LATER_TOOLS else tool.name
 
 
 def _without_null(schema: Any) -> Any:

@@ -2,7 +2,7 @@
 what the API key in use may."""
 
 from collections.abc import Mapping
-from typing import Annotated, Any, ClassVar, Literal
+from typing import Annotated, Any, Literal
 
 from mcp.server.mcpserver import MCPServer
 from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError, ToolError
@@ -22,6 +22,7 @@ from server.graphql_calls import ERROR_FIELDS, build_mutation, parse_refusal
 from server.mcp import analytics
 from server.mcp.hints import describe_refusal, reword
 from server.mcp.idempotency_keys import add_idempotency_key, note_idempotency_key
+from server.mcp.messages import Message
 from server.mcp.own_tools import Executor, OwnTools, is_unsupported
 from server.mcp.result_forms import ResultForms
 from server.mcp.results import (
@@ -42,7 +43,7 @@ from server.mcp.results import (
     to_search_result,
     to_types_result,
 )
-from server.mcp.strict_server import StrictArguments, StrictServer
+from server.mcp.strict_server import StrictServer
 from server.mcp.type_instructions import TypeInstructions
 
 INSTRUCTIONS = """\
@@ -139,20 +140,6 @@ _PROPOSAL_NOTE = "This is a proposal. It takes effect when a person accepts it."
 
 class _MissingItemError(ToolError):
     """There is no such item. For a resource, the protocol has an error code for this."""
-
-
-class Message(StrictArguments):
-    """One thing that was said or done."""
-
-    synonyms: ClassVar[Mapping[str, str]] = {"text": "content", "speaker": "author", "timestamp": "time"}
-
-    content: str = Field(description="What was said or done, word for word.")
-    author: str | None = Field(None, description="Who said or did it.")
-    role: str | None = Field(None, description="Role of the author: user, assistant or tool.")
-    time: str | None = Field(
-        None, description="When, with the offset of the speaker, such as 2026-05-02T09:00:00+02:00. Default: now."
-    )
-    consolidate: StrictBool | None = Field(None, description="False keeps it, and the reply to it, out of memory.")
 
 
 def _describe(tool: str, argument: str) -> Any:
@@ -336,11 +323,7 @@ def create_mcp_server(
         ] = None,
     ) -> Annotated[CallToolResult, WriteResult]:
         """Record what was said or done. Memories, facts and tasks are derived from it."""
-        names = {"time": "occurredAt"}
-        inputs = [
-            {names.get(name, name): value for name, value in event.model_dump(exclude_none=True).items()}
-            for event in events
-        ]
+        inputs = [event.to_event() for event in events]
         input_ = {"stream": {"key": stream}, "events": inputs} | without_none(consolidateStream=consolidate_stream)
         return to_result_with_json(await mutate("recordEvents", "... on RecordEventsPayload { events { id } }", input_))
 

@@ -6,10 +6,15 @@ from types import SimpleNamespace
 
 import pytest
 
+from engine.model.catalog_commands import ConfigureTenant
+from engine.model.commands import Principal, Remember
 from engine.model.record_format import RECORD_VERSION
 from engine.runtime.clock import SystemClock
 from engine.runtime.refusals import RefusedError
+from memql.catalog.partitions import PartitionMap
+from memql.errors import Refusal
 from server.cluster.etcd import Delete, Get, Put
+from server.cluster.keys import encode_number
 from server.cluster.membership import Membership
 from server.cluster.versions import CLUSTER_VERSIONS, ClusterVersion, Formats
 from server.cluster.webhooks import ClusterWebhooks
@@ -137,3 +142,23 @@ def test_records_that_some_node_cannot_read_are_not_restored(etcd, tmp_path):
     with closing(node.registry):
         refusal = node.tenants.add("shop", tmp_path / "restored" / "default")
     assert (refusal.problems[0].code, node.tenants.names()) == ("CLUSTER_VERSION", [])
+
+
+@pytest.mark.parametrize("has_old_node", [False, True], ids=["new cluster", "beside 0.7.0"])
+def test_new_tenant_reads_calls_unless_a_node_could_not_read_its_records(etcd, tmp_path, has_old_node):
+    node = ManualNode("a", tmp_path, etcd, CLOCK, ClusterSettings())
+    if has_old_node:  # It is down, and may come back.
+        etcd.transact((), (Put(KEYS.reports + b"b", b"{}"), Put(KEYS.known_versions + b"b", encode_number(3))))
+    admin = Principal("admin", frozenset({"admin"}), admin=True)
+
+    with closing(node.registry):
+        assert node.tenants.create_partitioned("shop", PartitionMap("map", 2), CLOCK) is True
+        assert node.tenants.create("t") is True
+        tenant = node.open()
+        assert tenant.write_sync(Remember(text="Tea is hot."), admin).position == 1
+        for journal in (tenant, node.registry.acquire("shop"), node.registry.acquire("shop.1")):
+            assert journal.catalog.settings.reads_calls is not has_old_node
+
+        result = tenant.write_sync(ConfigureTenant(read_calls=True), admin)
+        codes = [problem.code for problem in result.problems] if isinstance(result, Refusal) else []
+        assert codes == (["CLUSTER_VERSION"] if has_old_node else [])

@@ -94,3 +94,13 @@ async def test_tombstone_of_format_3_names_the_node_that_an_erasure_has_left(dat
     async with open_server() as caller:
         counts = (await caller.ask(query))["erasurePreview"]["counts"]
     assert counts == [{"outcome": "RETAINED", "kind": "Plain node", "count": 1}]
+
+
+async def test_mark_and_settings_for_calls_of_record_version_10_are_read(data, open_server):
+    unpack(FOLDER / "earlier_formats" / "record-10-calls" / "tenant.tar.xz", data / "tenants", lambda name: True)
+    body = {"query": "{ catalog { settings { readCalls isReadCallsSet unreadTools } } }"}
+    expected = {"default": [True, False, ["get_salary"]], "decided": [False, True, []]}
+    async with open_server() as caller:
+        for tenant, values in expected.items():
+            response = await caller.http.post("/graphql", json=body, headers={"x-memql-tenant": tenant})
+            assert list(response.json()["data"]["catalog"]["settings"].values()) == values

@@ -15,6 +15,12 @@ import { Tools } from "./tools.js";
 import type { ToolOptions } from "./tools.js";
 import { User } from "./user.js";
 
+/** With `read`, the calls of tools become items, and may reach prompts, apart from those of the `unreadTools`. */
+export interface CallSettings {
+  readonly read: boolean;
+  readonly unreadTools: readonly string[];
+}
+
 export interface ConnectOptions extends Omit<ConnectionOptions, "token"> {
   /** An API key or a token, or a function that returns one. Default: the variable MEMQL_KEY. */
   readonly key?: ConnectionOptions["token"];
@@ -94,6 +100,22 @@ export class Database extends Queries {
     // `fetch` removes spaces at the ends, which could give another user's partition.
     if (journal !== journal.trim()) throw new TypeError("the ID of a user must not end with whitespace");
     return new Database(this.connection.inPartition(journal), this.directory);
+  }
+
+  /** Returns whether the tenant reads the calls of tools, and which tools it leaves out. */
+  async callSettings(): Promise<CallSettings> {
+    const catalog = await this.connection.execute<{ settings: CallSettings }>(operations.callSettings, {});
+    return catalog.settings;
+  }
+
+  /**
+   * Says whether the tenant reads the calls of tools in new messages, and which tools it leaves out. It needs an
+   * administrator. `unreadTools` replaces the list, and what you leave out stays as it is.
+   */
+  async setCallSettings(settings: Partial<CallSettings>): Promise<void> {
+    this.connection.checkOptions("setCallSettings", settings, ["read", "unreadTools"]);
+    const input = { readCalls: settings.read, unreadTools: settings.unreadTools };
+    await this.connection.execute(operations.configureTenant, { input });
   }
 
   /** Returns the ready retention rules, such as those for old chats or unused memories. */

@@ -15,6 +15,7 @@ export type { Grant, ShareOptions } from "./grants.js";
 export type { Messages } from "./messages.js";
 export type { ApiOptions, LiveRows, Row, Rows } from "./queries.js";
 export type { Added, Change, Context, Erased, Hit, Item, LaterSentence, Profile } from "./results.js";
+export type { CallSettings } from "./database.js";
 export type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
 export { Team } from "./team.js";
 export { Tools } from "./tools.js";

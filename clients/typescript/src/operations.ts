@@ -205,6 +205,12 @@ export const operations = {
     text: "query ReceivedGrants { result: grants(received: true, awaitsAcceptance: false, first: 0) { totalCount } }",
     isRepeatable: true,
   },
+  callSettings: {
+    name: "CallSettings",
+    text: "query CallSettings { result: catalog { settings { read: readCalls unreadTools } } }",
+    isRepeatable: true,
+  },
+  configureTenant: mutation("configureTenant", "... on ConfigureTenantPayload { position }"),
   retentionTemplates: {
     name: "RetentionTemplates",
     text: `query RetentionTemplates {

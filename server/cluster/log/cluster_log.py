@@ -121,6 +121,9 @@ class ClusterLog:
 
     def check_version(self, record_version: int) -> Refusal | None:
         try:
+            if not self.journal.position:
+                # A first record settles whether calls are read, and a new cluster may be about to raise its version.
+                self._version.advance()
             return self._version.check_record(record_version)
         except EtcdError:
             return ETCD_UNAVAILABLE

@@ -8,6 +8,7 @@ from memql.catalog.catalog import Kind, RelationKind
 from memql.errors import Refusal
 from memql.types.plain_nodes import PlainNames
 from server.graphql.context import ResolverInfo
+from server.graphql.execution.selection import GraphQLInfo, requested_fields
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Domain, PropertyType
@@ -119,9 +120,16 @@ class Catalog:
     )
 
 
+def selects_plain_names(info: GraphQLInfo) -> bool:
+    return any(each.name == "plainNames" for each in requested_fields(info))
+
+
 async def read_catalog(info: ResolverInfo) -> Catalog:
+    has_plain_names = selects_plain_names(info._raw_info)
+
     def work(tenant: Tenant) -> Catalog | Refusal:
-        return _to_graphql(tenant.catalog_for(info.context.principal))
+        # Adapters ask for the settings alone, and the names of plain nodes may take a pass over the columns.
+        return _to_graphql(tenant.catalog_for(info.context.principal) if has_plain_names else tenant.catalog)
 
     result = await info.context.run_on_tenant(work)
     if isinstance(result, Refusal):

@@ -49,6 +49,8 @@ _MESSAGE_SCHEMA: dict[str, Any] = {
         "role": {"type": "string", "examples": ["user", "assistant"]},
         "content": {"description": "A text, or content parts as OpenAI and Anthropic have them.", "examples": ["Hi"]},
         "name": {"type": "string", "description": "Who said it, as in a group."},
+        "tool_calls": {"type": "array", "items": {"type": "object"}, "description": "As OpenAI has them."},
+        "tool_call_id": {"type": "string", "description": "With the role `tool`: the call that it answers."},
         "id": {"type": "string", "description": "A message that comes again under its ID with other words is an edit."},
         "time": {"type": "string", "format": "date-time"},
         "consolidate": {"type": "boolean", "description": "If false, it and the reply to it become no memories."},

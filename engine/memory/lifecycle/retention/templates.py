@@ -9,7 +9,7 @@ from engine.model.commands import CONSOLIDATION_ID
 from engine.model.documents import DOCUMENT_ROLE
 from engine.model.tracked_items import METHOD
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import ANSWER_KIND
+from memql.catalog.catalog import ANSWER_KIND, CALL_KIND
 from memql.catalog.tenant_settings import MAX_DAYS
 from memql.errors import invalid, suggest_name
 
@@ -73,6 +73,11 @@ _IS_UNNEEDED = (
     "AND (w.recurrence IS NOT NULL OR w.due_at > datetime() OR w.remind_at > datetime()) }}"
 )
 """Also leaves out what every prompt gets and what is yet to come due. No search has to find these."""
+_IS_ONLY_CALL = (
+    f"(m.role = 'tool' OR (m.role = 'assistant' AND EXISTS {{{{ (m)<-[:DERIVED_FROM]-(:{CALL_KIND}) }}}})) "
+    "AND NOT EXISTS {{ (m)<-[:DERIVED_FROM]-(:Memory) }}"
+)
+"""A call ends with either of its events. A result counts by its role, since its call may have ended a moment before."""
 _AGE = "Days since it was said or became true."
 
 TEMPLATES = (
@@ -117,6 +122,14 @@ TEMPLATES = (
         (_days("Days since it was said.", 90),),
         f"m.valid_from < {_CUTOFF}",
         f"Event|{ANSWER_KIND}",
+    ),
+    RetentionTemplate(
+        "calls",
+        "Old calls of tools",
+        "Forget the calls of tools and their results above an age, with their events. What was said in words stays.",
+        (_days("Days since the tool was called.", 30),),
+        f"m.valid_from < {_CUTOFF} AND {_IS_ONLY_CALL}",
+        "Event",
     ),
 )
 
