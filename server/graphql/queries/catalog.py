@@ -8,6 +8,7 @@ from memql.catalog.catalog import Kind, RelationKind
 from memql.errors import Refusal
 from memql.types.plain_nodes import PlainNames
 from server.graphql.context import ResolverInfo
+from server.graphql.execution.selection import GraphQLInfo, requested_fields
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Domain, PropertyType
@@ -94,6 +95,12 @@ class TenantSettings:
     )
     pinned_labels: list[str] = field("Labels of the facts and statements that are in every prompt.")
     withheld_labels: list[str] = field("Labels of what never reaches a prompt, such as `health` or `@money`.")
+    read_calls: bool = field(
+        "Whether calls of tools become items, and may reach prompts. Until an administrator decides, it is true, "
+        "except in a tenant from a release before 0.8.0."
+    )
+    is_read_calls_set: bool = field("Whether an administrator has decided on `readCalls`.")
+    unread_tools: list[str] = field("Names of the tools whose calls are left out.")
 
 
 @strawberry.type(description="The names that the queries of a tenant can use, built in and declared.")
@@ -113,9 +120,16 @@ class Catalog:
     )
 
 
+def selects_plain_names(info: GraphQLInfo) -> bool:
+    return any(each.name == "plainNames" for each in requested_fields(info))
+
+
 async def read_catalog(info: ResolverInfo) -> Catalog:
+    has_plain_names = selects_plain_names(info._raw_info)
+
     def work(tenant: Tenant) -> Catalog | Refusal:
-        return _to_graphql(tenant.catalog_for(info.context.principal))
+        # Adapters ask for the settings alone, and the names of plain nodes may take a pass over the columns.
+        return _to_graphql(tenant.catalog_for(info.context.principal) if has_plain_names else tenant.catalog)
 
     result = await info.context.run_on_tenant(work)
     if isinstance(result, Refusal):
@@ -133,6 +147,9 @@ def _to_graphql(catalog: TenantCatalog) -> Catalog:
             ignored_labels=list(catalog.settings.ignored_labels),
             pinned_labels=list(catalog.settings.pinned_labels),
             withheld_labels=list(catalog.settings.withheld_labels),
+            read_calls=catalog.settings.reads_calls,
+            is_read_calls_set=catalog.settings.read_calls is not None,
+            unread_tools=list(catalog.settings.unread_tools),
         ),
         kinds=[
             CatalogKind(
