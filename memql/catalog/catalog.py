@@ -103,6 +103,9 @@ STREAM_KINDS = ("Event", ANSWER_KIND, CALL_KIND)
 EPISODE_CATEGORIES = ("conversation", "procedure")
 """The categories of the server's insights that are about a part of one stream, and belong to it like its memories."""
 
+LESSON_CATEGORY = "lesson"
+"""The category of the insights that say what got past the error of a tool. They belong to the stream of their calls."""
+
 TRACKED_CATEGORIES = ("amount", "thread", "statement")
 """The categories of the insights that consolidation tracks in a person's messages, as it does tasks and goals. All of
 these belong to the stream of their first source."""

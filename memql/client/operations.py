@@ -114,6 +114,12 @@ EXPLAINED_CONTEXT = _query(
     "lines { label id text reason origin query itemIds signals { name share } sentenceLabels { name probability } } }",
     newer=_OMITTED_ALWAYS + _ADVICE,
 )
+LESSONS = _query(
+    "Lessons",
+    f"$tool: String!, $arguments: JSON, $result: String!, $maxTokens: Int!, $where: ItemFilter, {_WAIT}",
+    "lessons(tool: $tool, arguments: $arguments, result: $result, maxTokens: $maxTokens, where: $where, "
+    f"waitForMemories: $waitForMemories) {{ {_CONTEXT} }}",
+)
 ANSWERS = _query(
     "Answers",
     "$outdated: Boolean, $reliedOn: [ID!], $last: Int!, $before: String",

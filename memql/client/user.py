@@ -15,6 +15,7 @@ from .context import AsyncContext
 from .conversation import PAGE_SIZE, AsyncConversation
 from .core.errors import OperationError
 from .core.protocol import Document
+from .failed_calls import describe_failure
 from .grants import Grant
 from .messages import Messages, read_recent_turns
 from .parameters import to_parameters
@@ -209,6 +210,27 @@ class AsyncUser(AsyncQueries):
                 raise
             context = await self._read_context(variables, options, explain or bool(items))
         return AsyncContext.parse(context, question, self._connection)
+
+    async def lessons(
+        self, tool: str, arguments: Any, result: Any, *, max_tokens: int = 300, where: Where | None = None
+    ) -> AsyncContext:
+        """Return what got past the same error in this user's earlier calls of a `tool`. Usually that is nothing, and
+        the context is false. `arguments` and `result` are those of the call that has failed: texts, or values of JSON.
+        They are masked and shortened, and aren't recorded.
+
+        >>> hint = ann.lessons("bash", {"command": "pytest"}, "bash: pytest: command not found")
+
+        The text has at most `max_tokens`. The filter `where` finds lessons by the metadata of their calls, such as
+        `{"metadata.project": "kiln"}`.
+        """
+        variables = without_none(
+            tool=tool,
+            **describe_failure(arguments, result),
+            maxTokens=max_tokens,
+            where=to_filter(where) if where else None,
+        )
+        context = await self._connection.read_filtered(operations.LESSONS, variables)
+        return AsyncContext.parse(context, "", self._connection)
 
     async def search(
         self,

@@ -25,6 +25,13 @@ _CAUSES = (
 )
 """What marks the line of an output that names the cause, the best first."""
 _SEARCHED_CHARACTERS = 20_000
+_UNAVAILABLE = re.compile(
+    r"command not found: (\S+)|([^\s:]+): (?:command )?not found$|: No module named ([\w.]+)$"
+    r"|^\S*sh: (?:line \S+ )?([^\s:]+): No such file|'([^']+)' is not recognized as"
+)
+"""How shells and launchers say that they can't start a program."""
+_VERDICT = re.compile(r"\d+ (?:failed|passed|failing)\b|^(?:--- )?FAIL(?:ED)?\b|\bAssertion|\b(?:failures|errors)=\d")
+_ABSENCE = re.compile(r"(?i)not found|no such|not exist")
 
 _OWN_TOOLS = {
     "remember": {"text"},
@@ -87,6 +94,26 @@ def find_error(arguments: Any, output: Any, *, is_error: bool = False) -> str | 
         # A program that succeeds may begin with an error that it has got past.
         has_failed = is_error or (read_command(arguments) is None and bool(_ERROR_START.match(output)))
     return _find_cause(output) if has_failed else None
+
+
+def find_unavailable_program(error: str) -> str | None:
+    """Return the program that couldn't be started, if that is the error.
+
+    >>> find_unavailable_program("bash: line 1: pytest: command not found")
+    'pytest'
+    """
+    match = _UNAVAILABLE.search(error)
+    return next(filter(None, match.groups())) if match else None
+
+
+def is_verdict(error: str) -> bool:
+    """Return whether an error is the report of tests that have run."""
+    return bool(_VERDICT.search(error))
+
+
+def is_absence(error: str) -> bool:
+    """Return whether an error says that what a call has named doesn't exist."""
+    return bool(_ABSENCE.search(error))
 
 
 def is_own_tool(tool: str, arguments: Any, output: Any = None) -> bool:

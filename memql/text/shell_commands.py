@@ -13,11 +13,17 @@ _LAUNCHERS = re.compile(
     r"|\S*python[\d.]* -m) )*"
 )
 _INSPECTION = re.compile(
-    r"(?:cd|ls|cat|head|tail|grep|rg|find|which|type|pwd|wc|echo|test|\[|diff|stat|file|tree|ps|sleep|sort|true|sed -n"
+    r"(?:cd|ls|cat|nl|head|tail|grep|rg|find|which|type|pwd|wc|echo|test|\[|diff|stat|file|tree|ps|sleep|sort|true|sed -n"
     r"|(?i:get-(?:childitem|content|item|command|location|process)|select-(?:string|object)|test-path|set-location)"
     r"|git (?:status|diff|log|show|grep|blame)|.* --(?:help|version))(?: |$)"
 )
 _WRITE = re.compile(r">\s*(?!/dev/null)[\w.~/]|\s-delete\b")
+_HERE_DOCUMENT = re.compile(r"""(<<-? ?['"]?(\w+)['"]?[^\n]*)\n.*?(?:\n\s*\2(?=\n|$)|$)""", re.DOTALL)
+_STEP = re.compile(r"""(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|(?<=>)&|&(?=>)|[^;&|\n])+""", re.DOTALL)
+_EDIT = re.compile(
+    r"(?:(?:sed|perl) (?:.* )?-\w*i\S*|patch|apply_patch|tee|git (?:apply|checkout|restore|stash))(?: |$)"
+)
+_FILE_PROGRAMS = frozenset({"cp", "mv", "rm", "mkdir", "touch", "chmod", "ln"})
 _SAME_PROGRAMS = {"pnpm": "npm", "yarn": "npm", "bun": "npm", "gradlew": "gradle", "mvnw": "mvn"}
 
 
@@ -37,6 +43,34 @@ def is_retry(command: str, failed: str) -> bool:
         return False
     goals = _find_calls(failed)[-1:]
     return command == failed or any(_has_same_goal(call, goal) for call in _find_calls(command) for goal in goals)
+
+
+def list_steps(command: str) -> list[str]:
+    """Return the simple commands of a command line, without comments and the bodies of here-documents.
+
+    >>> list_steps("cat <<EOF > a.txt\\nx; y\\nEOF\\nmake 'a;b' 2>&1 | tail")
+    ['cat <<EOF > a.txt', "make 'a;b'", 'tail']
+    """
+    lines = _HERE_DOCUMENT.sub(r"\1", command).replace("\\\n", " ").split("\n")
+    script = "\n".join(line for line in lines if not line.lstrip().startswith("#"))
+    steps = (" ".join(step.replace(" 2>&1", "").split()) for step in _STEP.findall(script))
+    return [step for step in steps if step]
+
+
+def find_goal(step: str) -> list[str]:
+    """Return the program and the arguments of a simple command without its launchers; nothing if it only looks."""
+    calls = _find_calls(step)
+    return calls[-1] if calls else []
+
+
+def is_edit(step: str) -> bool:
+    """Return whether a simple command changes what a file says, or runs a script that could."""
+    return "<<" in step or bool(_EDIT.match(step)) or (not _find_calls(step) and bool(_WRITE.search(step)))
+
+
+def changes_files(step: str) -> bool:
+    """Return whether a simple command edits, moves or removes its operands, and doesn't run them."""
+    return is_edit(step) or step.partition(" ")[0] in _FILE_PROGRAMS
 
 
 def _split(command: str) -> list[str]:

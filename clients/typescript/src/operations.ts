@@ -119,6 +119,14 @@ export const operations = {
     ) { ${CONTEXT} }`,
     ),
   ),
+  lessons: query(
+    "Lessons",
+    `$tool: String!, $arguments: JSON, $result: String!, $maxTokens: Int!, $where: ItemFilter, ${WAIT}`,
+    `result: lessons(
+      tool: $tool, arguments: $arguments, result: $result, maxTokens: $maxTokens, where: $where,
+      waitForMemories: $waitForMemories
+    ) { ${CONTEXT} }`,
+  ),
   explainedContext: withNewer(
     `${OMITTED_ALWAYS} ${ADVICE}`,
     query(

@@ -8,6 +8,7 @@ import { Conversation, PAGE_SIZE } from "./conversation.js";
 import type { AddOptions } from "./conversation.js";
 import { OperationError, ResponseTimeoutError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
+import { describeFailure } from "./failed_calls.js";
 import { parseGrant } from "./grants.js";
 import type { Grant, GrantJson, ShareOptions } from "./grants.js";
 import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
@@ -86,6 +87,13 @@ export interface ContextOptions {
   readonly expected?:
     | readonly (Reference | { readonly key: string; readonly kind?: string; readonly owner?: string })[]
     | undefined;
+}
+
+export interface LessonOptions {
+  /** Maximum length of the text. Default: 300. */
+  readonly maxTokens?: number | undefined;
+  /** Conditions on the metadata of the calls, such as `{ "metadata.project": "kiln" }`. */
+  readonly where?: Where | undefined;
 }
 
 export interface SearchOptions {
@@ -254,6 +262,21 @@ export class User extends Queries {
         { text, question: input.text, givenItems: result.givenItems },
         answerOptions,
       );
+    });
+  }
+
+  /**
+   * Returns what got past the same error in this user's earlier calls of a `tool`. Usually the text is empty. `input`
+   * and `result` are those of the call that has failed: texts, values of JSON or an `Error`. They aren't recorded.
+   */
+  async lessons(tool: string, input: unknown, result: unknown, options: LessonOptions = {}): Promise<Context> {
+    this.connection.checkOptions("lessons", options, ["maxTokens", "where"]);
+    const { maxTokens = 300, where } = options;
+    const variables = { tool, ...describeFailure(input, result), maxTokens, where: where && toFilter(where) };
+    const context = await this.connection.readFiltered<ContextJson>(operations.lessons, variables);
+    return parseContext(context, (text, answerOptions = {}) => {
+      this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
+      return recordAnswer(this.connection, { text, question: "", givenItems: context.givenItems }, answerOptions);
     });
   }
 

@@ -53,6 +53,8 @@ class Request:
     read_alone: Callable[[str], Annotation | None] = lambda text: None
     """Returns what the reader makes of a text without its conversation."""
     recent_turns: Sequence[str] = ()
+    filter_insights: Callable[[], Mask] | None = None
+    """Returns the insights that pass the filter, also those that no search finds. None if the request names kinds."""
 
     @cached_property
     def terms(self) -> frozenset[str]:

@@ -1,5 +1,5 @@
-"""What a context has beside the pinned lines if nothing is asked: lasting decisions, and where the last session of a
-project ended."""
+"""What a context has beside the pinned lines if nothing is asked: lasting decisions, where the last session of a
+project ended, and what has got past recurring errors of tools."""
 
 from collections.abc import Sequence
 from itertools import accumulate, takewhile
@@ -7,11 +7,14 @@ from itertools import accumulate, takewhile
 from engine.database.read.edited_messages import sort_memories
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import Draft
+from engine.memory.context.lesson_lines import list_recurring
 from engine.memory.context.messages import Message, find_terms
 from engine.memory.context.pinned_lines import quote_statement
+from engine.memory.context.request import Request
 from engine.memory.context.selection import Selection
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.statements.own_statements import OwnStatements
+from engine.memory.lessons.stored import list_candidates, read_lessons
 from engine.model.documents import is_section, read_metadata
 from engine.model.instruction_scope import RequestedScope, is_in_scope, read_scope
 from engine.model.time_zones import to_zone
@@ -49,6 +52,17 @@ def add_last_session(draft: Draft, corpus: Corpus, own: OwnStatements) -> None:
         f"Where the last session ended, on {to_zone(reply.item.valid_from, corpus.zone).date()} (not a task for now)"
     )
     draft.add_state([StateLine(rows, items, query, heading)], draft.limit)
+
+
+def add_lessons(draft: Draft, corpus: Corpus, request: Request) -> None:
+    view = corpus.view
+    versions = list_candidates(view, view.scope.principal.id)
+    if not len(versions) or request.filter_insights is None:
+        return
+
+    lessons = read_lessons(view, versions[request.filter_insights()[versions]])
+    for line in list_recurring(view, lessons, corpus.zone):
+        draft.add_state([line], draft.limit)
 
 
 def _read_last_messages(corpus: Corpus, own: OwnStatements) -> Sequence[Message]:

@@ -35,7 +35,7 @@ from engine.memory.context.records.records import Records
 from engine.memory.context.relative_dates import select_dated
 from engine.memory.context.request import Request
 from engine.memory.context.selection import Selection
-from engine.memory.context.session_start import add_decisions, add_last_session
+from engine.memory.context.session_start import add_decisions, add_last_session, add_lessons
 from engine.memory.context.state import answers
 from engine.memory.context.state.own_items import OwnItems
 from engine.memory.context.state.thread_lines import add_thread
@@ -200,6 +200,7 @@ class Sources:
         if self._request.is_overview:
             add_decisions(self.selection, self._general, self._request.scope)
             add_last_session(self.draft, self._corpus, self._own)
+            add_lessons(self.draft, self._corpus, self._request)
 
     def add_thread(self) -> None:
         if not self._request.is_overview:

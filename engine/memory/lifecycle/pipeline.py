@@ -36,6 +36,7 @@ from engine.memory.lifecycle.facts.fact_finder import plan_facts
 from engine.memory.lifecycle.facts.outdated_facts import link_outdated_facts, propose_replacements
 from engine.memory.lifecycle.forgetting.step import honour_pleas
 from engine.memory.lifecycle.ignored_sentences import ignore_sentences, mark_ignored
+from engine.memory.lifecycle.lesson_step import record_lessons
 from engine.memory.lifecycle.planning.memory_planner import plan_memories
 from engine.memory.lifecycle.proposals.work_proposals import propose_tasks
 from engine.memory.lifecycle.reading_progress import plan_unread, plan_waiting
@@ -108,6 +109,7 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
         current_turn().give_way()
         step(context, batch)
     yield from record_calls(context, batch.events)
+    yield from record_lessons(context, batch.events)
     yield from link_documents(context, batch)
     yield from honour_pleas(context, reader.model, batch)
     yield from store_analyses(context, batch)

@@ -62,6 +62,7 @@ from server.graphql.queries.receipt_key import RECEIPT_KEY
 from server.graphql.queries.search.context_types import PromptContext
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
+from server.graphql.queries.search.lessons import read_lessons
 from server.graphql.queries.search.prompt_context import read_prompt_context
 from server.graphql.queries.steering import PinnedItems, TurnChanges, read_pinned_items, read_turn_changes
 from server.graphql.queries.teams import Team, read_teams
@@ -334,6 +335,12 @@ class Query:
         description="The sentences that a request needs, as text for the prompt of a language model, within a number "
         "of tokens. For an empty text, your latest decisions.",
         directives=[Cost(weight=100)],
+    )
+    lessons: PromptContext = strawberry.field(
+        resolver=read_lessons,
+        description="What got past the same error of a tool in your earlier calls, as text for the prompt of a "
+        "language model. The text is usually empty.",
+        directives=[Cost(weight=20)],
     )
     profile: Profile | None = strawberry.field(
         resolver=resolve_own_profile,

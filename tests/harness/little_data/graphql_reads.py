@@ -148,7 +148,7 @@ def _list_arguments(draw: Draw, name: str, field: GraphQLField) -> dict[str, lis
     values: dict[str, list[Any]] = {
         **{each: [id_] for each in ("id", "_id", "entity", "other", "target")},
         **{each: [[id_]] for each in ("ids", "around", "reliedOn")},
-        **{each: [text] for each in ("key", "name", "text", "search", "question")},
+        **{each: [text] for each in ("key", "name", "text", "search", "question", "tool", "result")},
         **{each: list(TIMES) for each in ("validAt", "now", "since")},
         **{each: [[{"id": id_}]] for each in ("items", "expected")},
         "asOf": moments,

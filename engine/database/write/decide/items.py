@@ -51,6 +51,7 @@ from memql.catalog.catalog import (
     CALL_KIND,
     COMMON_PROPERTIES,
     EPISODE_CATEGORIES,
+    LESSON_CATEGORY,
     NAME,
     PINNED,
     RULE_KIND,
@@ -213,7 +214,7 @@ def _find_declarations(view: DecisionView, kind: str, labels: Sequence[str]) -> 
 def _belongs_to_stream(kind: str, properties: Mapping[str, Value]) -> bool:
     """Return whether an item of consolidation gets the stream of its first source. That tells it from others without
     reading it."""
-    categories = (*EPISODE_CATEGORIES, *TRACKED_CATEGORIES)
+    categories = (*EPISODE_CATEGORIES, *TRACKED_CATEGORIES, LESSON_CATEGORY)
     return kind in (*WORK_KINDS, CALL_KIND) or (kind == "Insight" and properties.get("category") in categories)
 
 

@@ -53,6 +53,7 @@ from server.graphql.queries.search.hits import (
     query_key_of,
 )
 from server.graphql.queries.search.inputs import DEFAULT_KINDS, Search, SearchInput
+from server.graphql.queries.search.lessons import filter_insights
 from server.graphql.queries.search.node_hits import NodeHits
 from server.graphql.queries.search.omitted_always import create_omitted_always, list_omission_notices
 from server.graphql.queries.search.prompt_views import restrict_view
@@ -168,6 +169,8 @@ async def create_prompt_context(
             options.now, zone, read_alone=partial(read_request, view), wants_nodes=options.profile or not input_.where,
             recent_turns=options.recent_turns, wants_always=wants_always,
         )  # fmt: skip
+        if is_overview and not input_.kinds:
+            request = replace(request, filter_insights=partial(filter_insights, builder, input_.where))
         request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
         profile = (
             _find_profile(view, options.profile_of, request.scope) if options.profile or options.profile_of else None

@@ -1,0 +1,147 @@
+"""Find what got a shell command past its error: another program, other options, or one short command before it."""
+
+import re
+from collections.abc import Sequence
+
+from engine.memory.lessons.attempts import AFTER, Attempt, Fix
+from engine.memory.lessons.signatures import list_quoted_names
+from memql.text.call_outcomes import is_verdict
+from memql.text.shell_commands import changes_files, find_goal, is_edit, is_inspection, is_retry
+
+_MAX_COMMAND_CHARACTERS = 200
+_MIN_STEM_CHARACTERS = 4
+_FILE = re.compile(r"[^-=][^=]*(?:/[^=]*|\.[a-z]{1,4}(?:::.*)?)")
+
+
+def find_command_fix(failure: Attempt, later: Sequence[Attempt]) -> Fix | None:
+    """Return the fix if one of the calls after a failed command tries the same again, and gets past its error."""
+    goal = _find_failed_step(failure)
+    # Failing tests are the work itself, and no obstacle to it.
+    if goal is None or is_verdict(failure.error or ""):
+        return None
+
+    for index, retry in enumerate(later):
+        step = _find_retry(failure, goal, retry) if retry.tool == failure.tool else None
+        if step is None or retry.result is None:
+            continue
+        if _repeats_error(failure, retry):
+            return None  # If that one is mended, it gets the lesson.
+        if retry.signature.program:
+            continue
+
+        between = [each for each in later[:index] if not each.is_read_only and each.error is None]
+        if step == goal:
+            return _find_preparation(failure, goal, between, retry)
+        return _find_change(failure, goal, between, retry, step)
+    return None
+
+
+def uses_form(attempt: Attempt, form: str) -> bool:
+    """Return whether a command has the fix with this form."""
+    return any(f"{_read_form(step)} ".startswith(f"{form.removeprefix(AFTER)} ") for step in attempt.steps)
+
+
+def _find_failed_step(failure: Attempt) -> str | None:
+    steps = [step for step in failure.steps if find_goal(step) and not changes_files(step)]
+    if program := failure.signature.program:
+        steps = [step for step in steps if program in step]
+    return steps[-1] if steps and len(steps[-1]) <= _MAX_COMMAND_CHARACTERS else None
+
+
+def _find_retry(failure: Attempt, goal: str, attempt: Attempt) -> str | None:
+    """Return the step of a later command that has the goal of the failed one."""
+    for step in reversed(attempt.steps):
+        if changes_files(step) or not find_goal(step) or len(step) > _MAX_COMMAND_CHARACTERS:
+            continue
+        if is_retry(step, goal) or (failure.signature.program and _replaces_program(step, goal)):
+            return step
+    return None
+
+
+def _replaces_program(step: str, goal: str) -> bool:
+    """Return whether a step gives the work of a missing program to another."""
+    program, *operands = find_goal(goal)
+    words = find_goal(step)
+    if program in words[1:] or words[0] == "git":  # It installs the program, or commits the files.
+        return False
+
+    targets = {word.partition("::")[0] for word in operands if not word.startswith("-")}
+    if targets:
+        return not targets.isdisjoint(word.partition("::")[0] for word in words[1:])
+    # Without operands, only the names tell that `make test` stands for `pytest`.
+    names = (word.rpartition("/")[2] for word in words)
+    return any(len(name) >= _MIN_STEM_CHARACTERS and name in program for name in names)
+
+
+def _repeats_error(failure: Attempt, retry: Attempt) -> bool:
+    """The exit code of `make | tail` hides a failure, and its output doesn't."""
+    return bool(retry.signature.compare(failure.signature)) or str(failure.error) in str(retry.result)
+
+
+def _find_change(failure: Attempt, goal: str, between: Sequence[Attempt], retry: Attempt, step: str) -> Fix | None:
+    is_missing = failure.signature.program is not None
+    # Another error may have come even earlier than the first.
+    has_run = retry.has_succeeded or is_verdict(retry.error or "")
+    preparations = [each for attempt in (*between, retry) for each in _list_preparations(attempt, failure, step)]
+    if is_missing:  # No edit brings a program, but an installation does.
+        preparations = [each for each in preparations if str(failure.signature.program) in each.split()]
+    elif any(each.command is None for each in between):
+        return None
+    if preparations:
+        return _find_preparation(failure, goal, between, retry, step) if is_missing else None
+    if not has_run or _read_form(step) == _read_form(goal):
+        return None
+
+    novelty = " ".join(word for word in step.split() if word not in goal.split())
+    form = _read_form(step)
+    if is_missing:
+        form = re.split(r" -(?!m )", form)[0]
+    outcome = f"`{step}` {'worked' if retry.has_succeeded else 'ran'} instead"
+    return Fix(f"`{goal}`", outcome, form, novelty, (retry,))
+
+
+def _find_preparation(
+    failure: Attempt, goal: str, between: Sequence[Attempt], retry: Attempt, step: str | None = None
+) -> Fix | None:
+    """Return the one command after which the same step got further. Among several, or beside edits, only one that
+    names what the error names can be told to be the cause."""
+    steps = {attempt: _list_preparations(attempt, failure, step or goal) for attempt in (*between, retry)}
+    steps = {attempt: own for attempt, own in steps.items() if own or attempt.command is None}
+    has_edit = any(attempt.command is None or any(map(is_edit, own)) for attempt, own in steps.items())
+    if len(steps) > 1 or has_edit or not retry.has_succeeded:
+        names = [*list_quoted_names(failure.error or ""), *filter(None, [failure.signature.program])]
+        steps = {attempt: [each for each in own if _prepares(each, names)] for attempt, own in steps.items()}
+        steps = {attempt: own for attempt, own in steps.items() if own}
+    if len(steps) != 1:
+        return None
+
+    ((source, own),) = steps.items()
+    command = " && ".join(own)
+    if len(command) > _MAX_COMMAND_CHARACTERS:
+        return None
+    outcome = f"it {'worked' if retry.has_succeeded else 'got past that error'} after `{command}`"
+    return Fix(f"`{goal}`", outcome, AFTER + _read_form(own[0]), command, tuple(dict.fromkeys((source, retry))))
+
+
+def _list_preparations(attempt: Attempt, failure: Attempt, retried: str) -> list[str]:
+    """Return the steps that may have changed something before a step was tried again."""
+    steps = attempt.steps
+    if retried in steps:  # A change of the folder lasts only within one command line, in most tools.
+        return [step for step in steps[: steps.index(retried)] if _is_new(step, failure)]
+    return [step for step in steps if not is_inspection(step)]
+
+
+def _is_new(step: str, failure: Attempt) -> bool:
+    return is_edit(step) or (step not in failure.steps and (step.startswith("cd ") or not is_inspection(step)))
+
+
+def _prepares(step: str, names: Sequence[str]) -> bool:
+    operands = {part for word in step.split()[1:] for part in re.split(r"[/=.]", word)}
+    return not is_edit(step) and not operands.isdisjoint(names)
+
+
+def _read_form(step: str) -> str:
+    """Return a step without the files that it works on."""
+    program = (find_goal(step) or step.split())[0]
+    words = (word for word in step.split() if word == program or not _FILE.fullmatch(word))
+    return " ".join(word.removeprefix("./") for word in words)
