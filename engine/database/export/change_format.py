@@ -61,6 +61,8 @@ from memql.types.values import (
 FORMAT, VERSION = "memql-export", 1
 END: Mapping[str, Any] = {"end": True}
 """The last line."""
+READS_CALLS = "readsCallsByDefault"
+"""The key in the first line that stands for the mark `reads_calls` of the first record."""
 IDEMPOTENCY = "idempotency"
 """The key of the line with the digests by which a repeated request is recognized."""
 
@@ -284,6 +286,7 @@ CHANGES = (
         Field("activation_half_life_days", INTEGER, 0), Field("default_ttl_days", INTEGER, 0),
         Field("ttl_since", TIME, 0), Field("labels_since", TIME, 0),
         *(Field(name, _LABELS, default) for name, default in DEFAULT_LABELS.items()),
+        Field("read_calls", FLAG, None), Field("unread_tools", TEXTS, ()),
     )),
     ChangeFormat("partitioned", TenantPartitioned, (
         Field("partition", _PARTITION), Field("map_id", TEXT, name="map"), Field("count", INTEGER),
