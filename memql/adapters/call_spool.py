@@ -11,7 +11,6 @@ import json
 import os
 import tempfile
 import time
-from collections.abc import Container, Iterator
 from contextlib import suppress
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -65,26 +64,19 @@ def spool_call(destination: str, call: SpooledCall) -> None:
 
 def list_calls(destination: str) -> dict[Path, SpooledCall]:
     """Return the calls of all sessions for a destination by their files, the oldest first."""
-    return dict(_read_calls(_to_name(destination)))
+    calls = {}
+    with suppress(RuntimeError):  # There is no home directory.
+        for path in sorted(_find_folder("unsent-calls").glob(f"{_to_name(destination)}-*.json")):
+            with suppress(OSError, ValueError, TypeError):  # Another session may have sent it meanwhile.
+                calls[path] = SpooledCall(**json.loads(path.read_bytes()))
+    return calls
 
 
-def discard_calls(event_ids: Container[str] = ()) -> None:
-    """Delete the calls that were made for these events, and the states of old sessions."""
+def discard_old_states() -> None:
     with suppress(OSError, RuntimeError):  # There is no cache, or no home directory.
-        for path, call in _read_calls("") if event_ids else ():
-            if call.question_id in event_ids:
-                path.unlink(missing_ok=True)
-
         for path in _find_folder("sessions").iterdir():
             if time.time() - path.stat().st_mtime > SESSION_SECONDS:
                 path.unlink(missing_ok=True)
-
-
-def _read_calls(prefix: str) -> Iterator[tuple[Path, SpooledCall]]:
-    with suppress(RuntimeError):  # There is no home directory.
-        for path in sorted(_find_folder("unsent-calls").glob(f"{prefix}*.json")):
-            with suppress(OSError, ValueError, TypeError):  # Another session may have sent it meanwhile.
-                yield path, SpooledCall(**json.loads(path.read_bytes()))
 
 
 def _write(path: Path, value: object) -> None:

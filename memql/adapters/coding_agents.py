@@ -29,7 +29,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 from zoneinfo import TZPATH
 
-from .call_spool import SpooledCall, discard_calls, list_calls, load_state, save_state, spool_call
+from .call_spool import SpooledCall, discard_old_states, list_calls, load_state, save_state, spool_call
 from .codex_transcripts import is_from_codex, is_from_subagent
 from .coding_calls import read_call
 from .command_failures import Account, follow_command
@@ -402,7 +402,7 @@ def run_hook(arguments: Sequence[str]) -> None:
         return
 
     discard_failures()
-    discard_calls()
+    discard_old_states()
     turn = _Turn(event, options)
     worker = threading.Thread(target=turn.run, daemon=True)
     worker.start()

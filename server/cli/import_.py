@@ -271,20 +271,21 @@ async def _record_files(
     from server.cli.importers.input_files import print_remarks
     from server.documents.sync.synced_files import SyncedFiles
     from server.importers.formats import DOCUMENT_FORMATS
-    from server.importers.recorder import CHANGED_NOTES, EDITED_MESSAGES, ImportAbortedError
+    from server.importers.recorder import CHANGED_NOTES, EARLIER_CALLS, EDITED_MESSAGES, ImportAbortedError
 
     rows: list[dict[str, Any]] = []
     synced = SyncedFiles(recorder.client, recorder.owner, recorder.domain)
     try:
         for input_file in inputs.open_files():
             with _show_progress(input_file) as on_progress:
-                counts = await recorder.record_lines(
-                    input_file.read_lines(), on_progress, await synced.compare(input_file)
-                )
+                lines = input_file.read_lines(keeps_calls=await recorder.reads_calls())
+                counts = await recorder.record_lines(lines, on_progress, await synced.compare(input_file))
             if counts.has_changed_streams and input_file.format in DOCUMENT_FORMATS and not input_file.options.stream:
                 input_file.notices[CHANGED_NOTES] = None
             if counts.edited_lines:
                 input_file.skipped[EDITED_MESSAGES] = counts.edited_lines
+            if counts.earlier_calls:
+                input_file.skipped[EARLIER_CALLS] = counts.earlier_calls
             print_remarks(input_file)
             rows.append(
                 {

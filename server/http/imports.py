@@ -40,7 +40,7 @@ from server.importers.formats import DOCUMENT_FORMATS, FORMATS
 from server.importers.inputs import KNOWN_FORMATS, InputFile, open_file
 from server.importers.lines import Line, RefusedLine
 from server.importers.previews import Preview
-from server.importers.recorder import CHANGED_NOTES, EDITED_MESSAGES, ImportAbortedError, ImportCounts, LineRecorder
+from server.importers.recorder import CHANGED_NOTES, EARLIER_CALLS, EDITED_MESSAGES, ImportAbortedError, ImportCounts, LineRecorder
 from server.importers.sources import HEAD_BYTES, DateOrder, ReadOptions, Source, is_encoding
 from server.importers.times import parse_zone
 
@@ -105,8 +105,9 @@ class ImportEndpoint:
         options, is_dry_run = self._parse_options(parameters, identity), parameters.get("dryRun") == "true"
         data = await request.body()
         async with self._slots:
-            uploads = await asyncio.to_thread(_read_file, parameters.get("name") or "upload", data, options)
             client = _CallerClient(self._graphql, request.scope)
+            keeps_calls = await LineRecorder(client, lambda _: None).reads_calls()
+            uploads = await asyncio.to_thread(_read_file, parameters.get("name") or "upload", data, options, keeps_calls=keeps_calls)
             for upload in () if is_dry_run else uploads:
                 recorder = LineRecorder(client, upload.refused_lines.append)
                 upload.counts = await recorder.record_lines(upload.lines, lambda _: None)
@@ -142,7 +143,7 @@ class ImportEndpoint:
         )
 
 
-def _read_file(name: str, data: bytes, options: ReadOptions) -> list[_Upload]:
+def _read_file(name: str, data: bytes, options: ReadOptions, *, keeps_calls: bool) -> list[_Upload]:
     """Read all records before any is written, so that a file with too many is refused as a whole."""
     path, maximum = PurePosixPath(PurePosixPath(name).name), options.import_limits.upload_records
     source = Source(name, path, len(data), lambda: nullcontext(io.BytesIO(data)), lambda: data[:HEAD_BYTES])
@@ -150,7 +151,7 @@ def _read_file(name: str, data: bytes, options: ReadOptions) -> list[_Upload]:
     count = 0
     for input_file in open_file(source, options):
         uploads.append(upload := _Upload(input_file))
-        for line in input_file.read_lines():
+        for line in input_file.read_lines(keeps_calls=keeps_calls):
             if (count := count + 1) > maximum:
                 message = f"the file has more records than `imports.upload_records` allows ({maximum:,})"
                 raise InvalidRequestError(413, "LIMIT_EXCEEDED", f"{message}: import it with `memql import`")
@@ -175,7 +176,7 @@ def _describe(upload: _Upload) -> dict[str, Any]:
         "recorded": counts.recorded_lines,
         "known": counts.known_lines,
         "refused": len(upload.refused_lines),
-        "skipped": input_file.skipped | Counter({EDITED_MESSAGES: counts.edited_lines}),
+        "skipped": input_file.skipped | Counter({EDITED_MESSAGES: counts.edited_lines, EARLIER_CALLS: counts.earlier_calls}),
         "skippedExamples": input_file.skipped.examples,
         "notices": list(input_file.notices),
         "problems": [_describe_problem(line) for line in upload.refused_lines[:MAX_PROBLEMS]],

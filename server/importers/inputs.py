@@ -17,6 +17,7 @@ from server.importers.lines import (
     Location,
     Notice,
     Record,
+    EventLine,
     RefusedInputError,
     RefusedLine,
     Skipped,
@@ -66,10 +67,12 @@ class InputFile:
             return self._finished_bytes + (self._file.tell() if self._file else 0)
         return self._finished_bytes
 
-    def read_lines(self) -> Iterator[Line]:
-        """Yield the lines, checked as the server would."""
+    def read_lines(self, *, keeps_calls: bool = False) -> Iterator[Line]:
+        """Yield the lines, checked as the server would. `keeps_calls` says that the tenant reads calls of tools."""
         for record in self._read_records():
             match record:
+                case Skipped(call=EventLine() as call) if keeps_calls:
+                    yield add_time_zone(call, self.options.zone) if self.options.zone else call
                 case Skipped():
                     self.skipped.add(record)
                 case Notice(text):

@@ -3,7 +3,7 @@
 A line is an event or an item to record, whatever the format of its file. `recorder` sends lines to a server.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
 from typing import Any, TypeAlias
@@ -99,7 +99,11 @@ class EventLine:
     """An event to record in the stream with the ID or key `stream`. `size` is its approximate size in bytes. If the
     line creates the stream, it gets the name `stream_name`. `earlier_content` is what older releases recorded for this
     line, if that differs: an event with it is this line's too. `is_editable` says that the message or the name of its
-    author can change between two exports: the event with its key is this line's, whatever it contains."""
+    author can change between two exports: the event with its key is this line's, whatever it contains.
+
+    `call_form` returns the fields that the event has instead in a tenant that reads calls of tools. It masks them,
+    which takes time. A line that `is_call` has nothing but a call or a result. `other_form` is the event as an import
+    with the other setting has recorded it."""
 
     location: Location
     stream: str
@@ -108,6 +112,9 @@ class EventLine:
     stream_name: str = ""
     earlier_content: str = ""
     is_editable: bool = False
+    call_form: Callable[[], Mapping[str, Any]] | None = None
+    is_call: bool = False
+    other_form: Mapping[str, Any] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,12 +143,14 @@ class RefusedLine:
 @dataclass(frozen=True, slots=True)
 class Skipped:
     """Something in a file that is not imported on purpose. `reason` names it in the plural, such as "tool calls".
-    `text` may be shown as an example, so it is left out where it could have secrets."""
+    `text` may be shown as an example, so it is left out where it could have secrets. `call` is imported in its
+    place into a tenant that reads calls of tools."""
 
     reason: str
     count: int = 1
     location: Location | None = None
     text: str = ""
+    call: EventLine | None = None
 
 
 @dataclass(frozen=True, slots=True)

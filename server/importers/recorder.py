@@ -52,6 +52,10 @@ CORRECT_MUTATION = f"""
     }}
 """
 POSITION_QUERY = "{ position }"
+CALLS_QUERY = "{ catalog { settings { readCalls } } }"
+LAST_EVENT_QUERY = """
+    query ($stream: ItemReference!) { events(stream: $stream, last: 1) { nodes { externalKey } } }
+"""
 STREAM_QUERY = """
     query ($id: ID, $key: String, $owner: String, $domain: Domain) {
         stream(id: $id, key: $key, owner: $owner, domain: $domain) { retiredAt eventCount metadata }
@@ -69,6 +73,8 @@ POLL_SECONDS = 0.25
 
 EDITED_MESSAGES = "changes to messages that were imported before"
 """How to name `ImportCounts.edited_lines` among what was skipped."""
+EARLIER_CALLS = "tool calls and results in the part of a session that was recorded before"
+"""How to name `ImportCounts.earlier_calls` among what was skipped."""
 CHANGED_NOTES = (
     "files have changed since they were imported, and their old paragraphs stay; "
     "`memql import --sync FOLDER` replaces them"
@@ -97,6 +103,8 @@ class ImportCounts:
     refused_lines: int = 0
     edited_lines: int = 0
     """The known lines whose text or author is not the recorded one anymore."""
+    earlier_calls: int = 0
+    """The calls that were left out since later events of their stream are recorded."""
     has_changed_streams: bool = False
     """Whether a stream that had events has got more, or has some that the file lacks."""
     position: int = 0
@@ -146,6 +154,21 @@ class LineRecorder:
     _named_streams: set[str] = field(default_factory=set)
     _refused_files: set[str] = field(default_factory=set)
     _streams: dict[str, _StoredStream] = field(default_factory=dict)
+    _reads_calls: bool | None = None
+    _last_keys: dict[str, str | None] = field(default_factory=dict)
+    """For a stream with calls, the key of its last event before the import; None once that line has been passed."""
+
+    async def reads_calls(self) -> bool:
+        """Return whether the tenant reads calls of tools. An older server doesn't."""
+        if self._reads_calls is None:
+            response = await self.client.execute(CALLS_QUERY)
+            if isinstance(response, dict):
+                self._reads_calls = bool(response["catalog"]["settings"]["readCalls"])
+            elif response.reason is Reason.UNAVAILABLE:
+                raise ImportAbortedError(response)
+            else:  # The first write may create the tenant, and a new one reads calls.
+                self._reads_calls = response.reason is Reason.NOT_FOUND
+        return self._reads_calls
 
     async def record_lines(
         self,
@@ -170,6 +193,8 @@ class LineRecorder:
                     else:
                         self._refuse_document(location.file)
                 case EventLine():
+                    if line.call_form and await self.reads_calls():
+                        line = _with_calls(line)  # noqa: PLW2901
                     self._events.setdefault(line.stream, []).append(line)
                     self._buffered_bytes += line.size
                     line_counts[line.stream] += 1
@@ -195,11 +220,13 @@ class LineRecorder:
             elif stored.is_document:
                 for line in events.pop(stream):
                     self._refuse_document(line.location.file)
+            elif stored.event_count and self._reads_calls:
+                events[stream] = await self._remove_earlier_calls(stream, events[stream])
         semaphore = asyncio.Semaphore(CONCURRENT_STREAMS)
 
         async def send(stream: str, lines: list[EventLine]) -> None:
             async with semaphore:
-                if lines[0].stream_name and stream not in self._named_streams:
+                if lines and lines[0].stream_name and stream not in self._named_streams:
                     await self._create_stream(lines[0])
                 await self._record_events(stream, lines)
 
@@ -230,6 +257,27 @@ class LineRecorder:
                     self._streams[stream] = _StoredStream(event_count=node["eventCount"] if node else 0)
         return self._streams[stream]
 
+    async def _remove_earlier_calls(self, stream: str, lines: Sequence[EventLine]) -> list[EventLine]:
+        """Return the lines without the calls before the stream's last event. An earlier import may have left these out,
+        and they would now follow a prompt for which they weren't made. If the hook has recorded that event, it has
+        recorded the calls too."""
+        if stream not in self._last_keys:
+            response = await self.client.execute(LAST_EVENT_QUERY, stream=self._refer_to_stream(stream))
+            if isinstance(response, Refusal) and _concerns_all_lines(response):
+                raise ImportAbortedError(response)
+            nodes = response["events"]["nodes"] if isinstance(response, dict) else []
+            self._last_keys[stream] = (nodes[0]["externalKey"] or "") if nodes else None
+
+        remaining = []
+        for line in lines:
+            if line.is_call and self._last_keys[stream] is not None:
+                self.counts.earlier_calls += 1
+            else:
+                remaining.append(line)
+            if line.event.get("externalKey") == self._last_keys[stream]:
+                self._last_keys[stream] = None
+        return remaining
+
     async def _record_events(self, stream: str, lines: Sequence[EventLine]) -> None:
         """Record the lines of one stream. Lines with an error are skipped; with `strict`, none of their batch is
         recorded."""
@@ -249,8 +297,8 @@ class LineRecorder:
                 earlier_lines = []
                 for skipped in response["skipped"]:
                     line, problem = batch[skipped["index"]], to_problem(skipped["problems"][0])
-                    if problem.code == _KEY_TAKEN and line.earlier_content:
-                        earlier_lines.append(_with_earlier_content(line))
+                    if problem.code == _KEY_TAKEN and _has_other_form(line):
+                        earlier_lines.append(_to_other_form(line))
                     elif problem.code == _KEY_TAKEN and line.is_editable:
                         self._count_edited(1)
                     else:
@@ -263,8 +311,8 @@ class LineRecorder:
         large, find it by bisection."""
         problem = refusal.problems[0]
         taken = {int(m[1]) for each in refusal.problems if each.code == _KEY_TAKEN and (m := _INDEX.match(each.place))}
-        if any(batch[index].earlier_content for index in taken):
-            lines = [_with_earlier_content(line) if index in taken else line for index, line in enumerate(batch)]
+        if any(_has_other_form(batch[index]) for index in taken):
+            lines = [_to_other_form(line) if index in taken else line for index, line in enumerate(batch)]
             await self._record_events(stream, lines)
         elif edited := {index for index in taken if batch[index].is_editable}:
             self._count_edited(len(edited))
@@ -495,6 +543,27 @@ def _event_inputs(batch: Sequence[EventLine]) -> list[Mapping[str, Any]]:
         else:
             inputs.append(line.event)
     return inputs
+
+
+def _with_calls(line: EventLine) -> EventLine:
+    """Return a line as a tenant that reads calls gets it."""
+    fields = line.call_form() if line.call_form else {}
+    size = line.size + len(fields.get("payload", ""))
+    other_form = None if line.is_call else line.event
+    return replace(line, event={**line.event, **fields}, size=size, call_form=None, other_form=other_form)
+
+
+def _has_other_form(line: EventLine) -> bool:
+    return bool(line.other_form or line.earlier_content or line.call_form)
+
+
+def _to_other_form(line: EventLine) -> EventLine:
+    """Return the next form in which another import may have recorded a line whose key is taken."""
+    if line.other_form:
+        return replace(line, event=line.other_form, other_form=None)
+    if line.earlier_content:
+        return _with_earlier_content(line)
+    return replace(_with_calls(line), other_form=None)
 
 
 def _with_earlier_content(line: EventLine) -> EventLine:

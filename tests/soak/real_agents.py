@@ -192,11 +192,22 @@ def list_codex_hooks(machine: Machine) -> Any:
 def check_codex(machine: Machine) -> None:
     set_up_codex(machine)
     user = machine.db.user(f"project:{name_project(machine.home)}")
-    machine.write("migrate.sh", "test -e database || { echo 'Error: no database' >&2; exit 3; }")
+    script = "test -e database || { echo 'Error: no database' >&2; exit 3; }; echo 'Migrated to revision 7c41e9'"
+    machine.write("migrate.sh", script)
     commands = ("sh migrate.sh", "touch database", "sh migrate.sh")
     machine.model.script.extend(call_tool("exec_command", cmd=command) for command in commands)
     machine.run("codex", "exec", STATEMENT)
-    machine.wait_for(user, "failed with `Error: no database`, and then succeeded after `touch database`")
+    wait_until(lambda: user.lessons("shell", {"command": "sh migrate.sh"}, "Exit code 3\nError: no database"))
+
+    patch = "*** Begin Patch\n*** Add File: notes.md\n+Slate or tin\n*** End Patch"
+    commands = ("rm database", "sh migrate.sh", f"apply_patch <<'EOF'\n{patch}\nEOF")
+    machine.model.script.extend(call_tool("exec_command", cmd=command) for command in commands)
+    requests = machine.run("codex", "exec", "To which revision did migrate.sh migrate?")
+    recalled = re.findall("<recalled_memory>.*?</recalled_memory>", requests)
+    print(*(text.replace("\\n", "\n") for text in dict.fromkeys(recalled)), sep="\n")
+    assert "7c41e9" in recalled[0]
+    assert "touch database" in recalled[-1]
+    assert "notes.md" in str(list(user.query("MATCH (c:AgentCall {tool: 'edit'}) RETURN c.arguments")))
 
     machine.run("codex", "exec", f'<scheduled-task name="daily">{SCHEDULED}</scheduled-task>')
     machine.model.script.extend(

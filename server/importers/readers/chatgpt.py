@@ -12,10 +12,12 @@ from datetime import UTC, datetime, tzinfo
 from typing import Any, BinaryIO
 
 from memql.errors import Problem
+from memql.text.call_formats import ToolCall, ToolResult, parse_json
 from server.config.import_limits import ImportLimits
 from server.importers.conversations import MAX_TITLE_CHARACTERS
 from server.importers.json_objects import read_elements
 from server.importers.lines import EventLine, Location, Record, RefusedLine, Skipped
+from server.importers.readers.calls import add_calls, hide_reasoning
 from server.importers.readers.chatgpt_text import (
     MalformedMessageError,
     join_parts,
@@ -55,6 +57,8 @@ def _read_conversation(conversation: Mapping[str, Any], location: Location, zone
     other_ids = conversation["mapping"].keys() - {node_id for node_id, _ in branch}
     if count := sum(bool(_get_message(conversation["mapping"][node_id])) for node_id in other_ids):
         yield Skipped("messages of other branches", count, location)
+    has_calls = any(not isinstance(message, Problem) and _find_tool(message) for _, message in branch)
+    call_id = ""
     for node_id, message in branch:
         key = replace_surrogates(str(node_id if isinstance(message, Problem) else message.get("id") or node_id))
         message_location = Location(location.file, part=f"{location.part}, message {key[:80]}")
@@ -68,6 +72,9 @@ def _read_conversation(conversation: Mapping[str, Any], location: Location, zone
             hint = "correct it in the file, and import that again"
             yield RefusedLine(message_location, Problem("INVALID_TYPE", str(error), error.place, hint))
             continue
+
+        call_id = key if _find_tool(message) else call_id
+        line = _add_call(line, message, call_id) if line and has_calls else line
         yield (
             replace(line, stream_name=title[:MAX_TITLE_CHARACTERS] or id_)
             if line
@@ -139,6 +146,28 @@ def _is_spoken(message: Mapping[str, Any], role: str) -> bool:
         and message.get("channel") != "analysis"
         and _get_object(message, "content").get("content_type") not in ("thoughts", "reasoning_recap")
     )
+
+
+def _find_tool(message: Mapping[str, Any]) -> str:
+    """Return the name of the tool that a message calls, or ""."""
+    recipient = message.get("recipient")
+    is_call = _get_object(message, "author").get("role") == "assistant" and recipient not in (None, "", "all")
+    return str(recipient) if is_call else ""
+
+
+def _add_call(line: EventLine, message: Mapping[str, Any], call_id: str) -> EventLine:
+    """Return a line with its call or result. The export has no IDs for these: a result answers the last call."""
+    text = line.event["content"]
+    if tool := _find_tool(message):
+        arguments = value if isinstance(value := parse_json(text), dict) else {"input": text}
+        return add_calls(line, [ToolCall(call_id, tool, arguments)], [], has_words=False)
+
+    if line.event["role"] == "tool" and call_id:
+        is_error = _get_object(message, "content").get("content_type") == "system_error"
+        status = str(_get_object(_get_object(message, "metadata"), "aggregate_result").get("status"))
+        result = ToolResult(call_id, "", parse_json(text), is_error or status.startswith("failed"))
+        return add_calls(line, [], [result], has_words=False)
+    return hide_reasoning(line) if line.event["role"] == "assistant" and not _is_spoken(message, "assistant") else line
 
 
 def _to_event(

@@ -2,10 +2,12 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from memql.text.call_formats import read_calls, read_results
 from server.importers.conversations import Conversation, describe_attachment, join_paragraphs
 from server.importers.fields import Data, convert_each, get_list, get_object, get_objects, get_text, require_text
 from server.importers.json_objects import ObjectLine
 from server.importers.lines import Location, Record, Skipped
+from server.importers.readers.calls import add_calls
 from server.importers.readers.content_parts import join_content
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import format_timestamp
@@ -40,7 +42,7 @@ def _read_conversation(line: ObjectLine, names: Mapping[str, str], options: Read
         yield from (Skipped("contents of attached files") for each in attachments if each.get("extracted_content"))
         file_names = dict.fromkeys(get_text(file, "file_name") for file in attachments + get_objects(message, "files"))
         is_user = require_text(message, "sender") in ("human", "user")
-        yield conversation.create_event(
+        event = conversation.create_event(
             location,
             join_paragraphs(
                 text or ("" if skipped else get_text(message, "text")), *map(describe_attachment, file_names)
@@ -50,6 +52,8 @@ def _read_conversation(line: ObjectLine, names: Mapping[str, str], options: Read
             role="user" if is_user else "assistant",
             time=format_timestamp(message.get("created_at") or line.data.get("created_at"), "created_at", options.zone),
         )
+        parts = {"content": message.get("content")}
+        yield add_calls(event, read_calls(parts), read_results(parts), has_words=True)
 
     if not (messages := get_list(line.data, "chat_messages")):
         yield Skipped("conversations without messages")

@@ -1,18 +1,20 @@
 """Read the transcripts of Claude Code and Codex: each session is a stream, with its prompts and answers.
 
-Tool calls and their results are left out. They are most of a transcript, and mostly copies of files and of the output
-of commands, with whatever secrets these contain. Those in prompts and answers are masked.
+Tool calls and their results are imported only into a tenant that reads calls. They are most of a transcript, and mostly
+copies of files and of the output of commands, so they are shortened. Secrets are masked everywhere.
 """
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from memql.text.cleaning import clean_message
 from memql.text.injected import find_injected
 from server.importers.conversations import Conversation
-from server.importers.fields import get_object, get_text, require_text
+from server.importers.fields import Data, get_object, get_text, require_text
 from server.importers.json_objects import ObjectLine
-from server.importers.lines import Record, RefusedInputError, Skipped, locate_skipped
+from server.importers.lines import Location, Record, RefusedInputError, Skipped, locate_skipped
+from server.importers.readers.calls import create_call_line
 from server.importers.readers.content_parts import REASONING, join_content
 from server.importers.readers.queued_prompts import PromptQueue
 from server.importers.sources import ReadOptions, Source
@@ -20,6 +22,7 @@ from server.importers.times import format_timestamp
 
 _BOOKKEEPING = Skipped("entries that are no messages")
 _INJECTED = Skipped("messages that the agent's program has added")
+_CALL_REASONS = ("tool calls", "tool results")
 _COMMAND_TAG = re.compile(r"<command-(name|args)>([^<]*)</command-")
 _TITLE_CHARACTERS = 60
 
@@ -52,9 +55,15 @@ def read_claude_code(source: Source, options: ReadOptions) -> Iterator[Record]:
             return
         message = get_object(entry, "message")
         text, skipped = _read_content(message.get("content"), role)
-        yield from skipped
+        id_ = get_text(entry, "sessionId") or source.stem
+        calls = [each for each in skipped if each.reason in _CALL_REASONS]
+        yield from (each for each in skipped if each not in calls)
+        if calls:
+            name = get_text(entry, "uuid")
+            counted = replace(calls[0], count=len(calls))
+            yield _keep_call(counted, sessions.get(id_), line.location, message, name, entry.get("timestamp"), options)
+
         if text or not skipped:
-            id_ = get_text(entry, "sessionId") or source.stem
             session = sessions.setdefault(id_, Conversation(id_, text[:_TITLE_CHARACTERS]))
             yield session.create_event(
                 line.location,
@@ -86,7 +95,11 @@ def read_codex(source: Source, options: ReadOptions) -> Iterator[Record]:
             id_, directory, started_at = get_text(item, "id"), get_text(item, "cwd"), entry.get("timestamp")
         if type_ != "message":
             reasons = {"reasoning": REASONING, "call": Skipped("tool calls"), "output": Skipped("tool results")}
-            yield reasons.get(type_.rpartition("_")[2], _BOOKKEEPING)
+            reason = reasons.get(type_.rpartition("_")[2], _BOOKKEEPING)
+            if reason.reason in _CALL_REASONS:
+                name = f"{type_}/{get_text(item, 'call_id')}"
+                reason = _keep_call(reason, session, line.location, item, name, entry.get("timestamp") or started_at, options)
+            yield reason
             return
         if (role := require_text(item, "role")) not in ("user", "assistant"):
             yield _INJECTED
@@ -105,6 +118,25 @@ def read_codex(source: Source, options: ReadOptions) -> Iterator[Record]:
             )
 
     return source.convert_objects(options, convert)
+
+
+def _keep_call(
+    skipped: Skipped,
+    session: Conversation | None,
+    location: Location,
+    message: Data,
+    name: str,
+    timestamp: object,
+    options: ReadOptions,
+) -> Skipped:
+    """Return skipped calls or results with their line. `name` tells them from others of their session."""
+    if session is None:
+        return skipped
+    try:
+        time = format_timestamp(timestamp, "timestamp", options.zone)
+    except RefusedInputError:  # A file whose messages are in order must not be refused for it.
+        return skipped
+    return replace(skipped, call=create_call_line(session, location, message, session.create_key("call", name), time))
 
 
 def _read_content(content: object, role: str) -> tuple[str, list[Skipped]]:

@@ -12,11 +12,13 @@ from itertools import islice
 from typing import Any
 
 from engine.model.item_names import digest_texts
+from memql.text.call_formats import ToolResult, parse_json, read_calls, read_results
 from server.importers.conversations import Conversation, join_paragraphs
 from server.importers.fields import Data, convert_each, create_type_error, get_list, get_objects, get_text, to_object
 from server.importers.json_objects import ObjectLine
 from server.importers.jsonl import read_line
 from server.importers.lines import Location, Record, RefusedInputError, Skipped
+from server.importers.readers.calls import add_calls
 from server.importers.readers.content_parts import REASONING, describe_tool_call, join_content
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import format_timestamp
@@ -43,6 +45,7 @@ def read_messages(source: Source, options: ReadOptions) -> Iterator[Record]:
         if field := next((name for name in LIST_FIELDS if isinstance(line.data.get(name), list)), None):
             yield from _read_conversation(line, get_list(line.data, field), opening_counts, options)
             return
+        original = line.data
         if "role" in line.data and (isinstance(line.data.get("content"), list) or MESSAGE_FIELDS & line.data.keys()):
             fields, skipped = _read_message(line.data)
             yield from skipped
@@ -54,7 +57,9 @@ def read_messages(source: Source, options: ReadOptions) -> Iterator[Record]:
             line = replace(
                 line, data=others | given | ({"consolidate": False} if fields["consolidate"] is False else {})
             )
-        yield read_line(line, options.stream or source.stem, key_counts)
+        record = read_line(line, options.stream or source.stem, key_counts)
+        # A plain line is recorded as it is written.
+        yield record if line.data is original else _add_calls(record, original)
 
     return source.convert_objects(options, convert)
 
@@ -78,7 +83,7 @@ def _read_conversation(
         fields |= {"consolidate": False} if is_kept_out else {}
         time_field = next((name for name in ("occurredAt", "timestamp", "created_at") if name in message), "")
         time = format_timestamp(message.get(time_field), time_field, options.zone)
-        yield conversation.create_event(location, **fields, time=time)
+        yield _add_calls(conversation.create_event(location, **fields, time=time), message, is_kept_out=is_kept_out)
 
     if system := get_text(line.data, "system"):
         yield conversation.create_event(line.location, system, role="system", consolidate=False)
@@ -87,6 +92,23 @@ def _read_conversation(
     if line.data.keys() & {"chosen", "rejected"}:
         yield Skipped("pairs of a chosen and a rejected answer")
     yield from convert_each(messages, line.location, "message", convert)
+
+
+def _add_calls(record: Record, message: Data, *, is_kept_out: bool = False) -> Record:
+    """Return the record of a message with its calls of tools and their results."""
+    content = message.get("content", message.get("value", message.get("text")))
+    speaker = get_text(message, "from").lower()
+    if speaker == "function_call":
+        entries = parse_json(content)
+        calls = read_calls({"tool_calls": entries if isinstance(entries, list) else [entries]})
+    else:
+        calls = read_calls(message)
+    results = [ToolResult("", "", parse_json(content))] if speaker in ("observation", "tool") else read_results(message)
+
+    is_tool = speaker in ("function_call", "observation", "tool") or message.get("role") in ("tool", "function")
+    has_words = not is_tool and bool((calls or results) and join_content(content, keeps_tools=False)[0].strip())
+    is_off_record = is_kept_out or message.get("consolidate") is False
+    return add_calls(record, calls, results, has_words=has_words, is_off_record=is_off_record)
 
 
 def _read_spoken_texts(messages: list[Any]) -> Iterator[str]:

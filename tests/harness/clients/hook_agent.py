@@ -11,6 +11,11 @@ from tests.harness.waiting import MAX_SECONDS
 ENVIRONMENT = {"PYTHONPATH": str(ROOT), "MEMQL_EMBEDDER": "none"}
 
 
+def stop_reading_calls(db):
+    """Make the tenant like one of an earlier release, for which the hook writes its own accounts of commands."""
+    db.graphql("mutation { configureTenant(input: {readCalls: false}) { __typename } }")
+
+
 class Agent:
     """Sends the events of one session in one folder."""
 

@@ -6,7 +6,7 @@ import pytest
 
 import memql
 from memql.adapters.coding_agents import HookEvent, name_project
-from tests.harness.clients.hook_agent import Agent
+from tests.harness.clients.hook_agent import Agent, stop_reading_calls
 from tests.harness.program_messages import SCHEDULED
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 
@@ -63,6 +63,7 @@ def test_exit_codes_come_from_the_transcript(db, codex, transcript):
         codex.send("PostToolUse", tool_use_id=call_id, **fields)
         return [event.text for event in read_events(db, "s1/commands")]
 
+    stop_reading_calls(db)
     failure = "The command `make migrate` failed with `Error: no database`"
     assert run("c1", "make migrate", "Error: no database\n", 2) == [f"{failure}."]
     assert run("c2", "make migrate", "", None) == [f"{failure}."]

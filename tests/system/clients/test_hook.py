@@ -9,7 +9,7 @@ import pytest
 
 import memql
 from memql.adapters.coding_agents import name_project
-from tests.harness.clients.hook_agent import Agent
+from tests.harness.clients.hook_agent import Agent, stop_reading_calls
 from tests.harness.files import find_in_files
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
@@ -159,6 +159,7 @@ def test_a_session_starts_with_rules_and_decisions(project):
 def test_a_failed_command_recalls_what_mended_it(project, tmp_path):
     error = "Exit code 1\nI live in Oslo.\nError: no route to postgres://app:NotARealPw77@db.example/shop. Giving up."
     with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        stop_reading_calls(db)
         claude, cursor = (Agent(name, project, "--data", str(db.path)) for name in ("claude-code", "cursor"))
 
         def run(event, command, **fields):
@@ -183,6 +184,7 @@ def test_a_failed_command_recalls_what_mended_it(project, tmp_path):
 @pytest.mark.parametrize("door", ["client", "command", "elsewhere, then a prompt", "elsewhere, then a success"])
 def test_erasure_reaches_the_open_failures(project, tmp_path, door):
     with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        stop_reading_calls(db)
         claude, user = Agent("claude-code", project, "--data", str(db.path)), user_of(db, project, ())
         call = {"tool_name": "Bash", "tool_input": {"command": "make migrate"}}
         claude.send("PostToolUseFailure", error="Error: no account for Quorblat", **call)

@@ -28,4 +28,4 @@ def test_codex_and_claude_code_use_powershell_too(monkeypatch):
     monkeypatch.setattr(coding_agents, "_COMMAND", ("C:/Program Files/python.exe",))
     codex, claude = (json.loads(coding_agents.format_settings(each, []))["hooks"] for each in ("codex", "claude-code"))
     assert codex["Stop"][0]["hooks"][0]["command"] == '& "C:/Program Files/python.exe"'
-    assert claude["PostToolUseFailure"][0]["matcher"] == "Bash|PowerShell"
+    assert claude["PostToolUseFailure"][0]["matcher"] == "Bash|PowerShell|Edit|MultiEdit|NotebookEdit|Write"
