@@ -271,7 +271,9 @@ class _Turn:
             if not (event.call and event.call.is_error):
                 return ""
             call = event.call
-            return user.lessons(call.tool, call.arguments, call.output, max_tokens=self._options.max_tokens, where=where).text
+            return user.lessons(
+                call.tool, call.arguments, call.output, max_tokens=self._options.max_tokens, where=where
+            ).text
         if failure := next((each for each in event.accounts if not each.replaces), None):
             question = " ".join(failure.text.split("`")[1::2])  # Without the words that all accounts have.
             context = read(question, where={**where, "owner": user.id, "metadata.command": "mended"}, profile=False)

@@ -291,7 +291,12 @@ def _read_latest_turns(user: User, app_name: str) -> list[str]:
 
 
 def _record(
-    user: User, conversation: str, events: Sequence[Event], metadata: Mapping[str, object], blocked: set[str], calls: bool | None
+    user: User,
+    conversation: str,
+    events: Sequence[Event],
+    metadata: Mapping[str, object],
+    blocked: set[str],
+    calls: bool | None,
 ) -> None:
     rewound = _find_rewound(events)
     if rewound:

@@ -72,7 +72,14 @@ class MemQLMemory(Memory):
         """Return the memory for one conversation, whose messages are recorded with `metadata`. `token_limit` is that of
         `Memory`; `options` are those of `User.context`. The `calls` of tools are recorded too; by default, only if the
         tenant reads them."""
-        return cls(user=user, session_id=session_id, metadata=metadata, token_limit=token_limit, calls=check_calls(calls), options=options)
+        return cls(
+            user=user,
+            session_id=session_id,
+            metadata=metadata,
+            token_limit=token_limit,
+            calls=check_calls(calls),
+            options=options,
+        )
 
     async def aget(self, input: str | ChatMessage | None = None, **block_kwargs: Any) -> list[ChatMessage]:  # noqa: A002
         history = await super().aget(input, **block_kwargs)
@@ -138,7 +145,14 @@ class MemQLMemory(Memory):
             steps = steps[places[start - 1] + 1 :] if start else steps
 
         question = next((message.text for message in reversed(history) if message.role == "user"), None)
-        self._earlier_calls = record_turn(self.user, self.session_id, steps, self.metadata, previous_question=question, earlier_calls=self._earlier_calls)
+        self._earlier_calls = record_turn(
+            self.user,
+            self.session_id,
+            steps,
+            self.metadata,
+            previous_question=question,
+            earlier_calls=self._earlier_calls,
+        )
 
 
 def create_tools(user: User | Database, **options: Unpack[ToolOptions]) -> list[FunctionTool]:

@@ -171,7 +171,7 @@ class MemQLCapability(AbstractCapability[Any]):
 
 
 class _Turn:
-    """What is said and done in a run. It is collected at each step, since the history may be shortened before the run ends."""
+    """What is said and done in a run. It is collected at each step, since the history may be shortened meanwhile."""
 
     def __init__(self) -> None:
         self.previous_question: str | None = None

@@ -40,7 +40,14 @@ from server.importers.formats import DOCUMENT_FORMATS, FORMATS
 from server.importers.inputs import KNOWN_FORMATS, InputFile, open_file
 from server.importers.lines import Line, RefusedLine
 from server.importers.previews import Preview
-from server.importers.recorder import CHANGED_NOTES, EARLIER_CALLS, EDITED_MESSAGES, ImportAbortedError, ImportCounts, LineRecorder
+from server.importers.recorder import (
+    CHANGED_NOTES,
+    EARLIER_CALLS,
+    EDITED_MESSAGES,
+    ImportAbortedError,
+    ImportCounts,
+    LineRecorder,
+)
 from server.importers.sources import HEAD_BYTES, DateOrder, ReadOptions, Source, is_encoding
 from server.importers.times import parse_zone
 
@@ -107,7 +114,9 @@ class ImportEndpoint:
         async with self._slots:
             client = _CallerClient(self._graphql, request.scope)
             keeps_calls = await LineRecorder(client, lambda _: None).reads_calls()
-            uploads = await asyncio.to_thread(_read_file, parameters.get("name") or "upload", data, options, keeps_calls=keeps_calls)
+            uploads = await asyncio.to_thread(
+                _read_file, parameters.get("name") or "upload", data, options, keeps_calls=keeps_calls
+            )
             for upload in () if is_dry_run else uploads:
                 recorder = LineRecorder(client, upload.refused_lines.append)
                 upload.counts = await recorder.record_lines(upload.lines, lambda _: None)
@@ -176,7 +185,8 @@ def _describe(upload: _Upload) -> dict[str, Any]:
         "recorded": counts.recorded_lines,
         "known": counts.known_lines,
         "refused": len(upload.refused_lines),
-        "skipped": input_file.skipped | Counter({EDITED_MESSAGES: counts.edited_lines, EARLIER_CALLS: counts.earlier_calls}),
+        "skipped": input_file.skipped
+        | Counter({EDITED_MESSAGES: counts.edited_lines, EARLIER_CALLS: counts.earlier_calls}),
         "skippedExamples": input_file.skipped.examples,
         "notices": list(input_file.notices),
         "problems": [_describe_problem(line) for line in upload.refused_lines[:MAX_PROBLEMS]],

@@ -13,11 +13,11 @@ from server.importers.archives import SIGNATURES, ArchiveReader
 from server.importers.documents.file_types import find_unsupported_format, recognize_document
 from server.importers.formats import FORMATS, TENANT_EXPORT, assume_format, recognize_format
 from server.importers.lines import (
+    EventLine,
     Line,
     Location,
     Notice,
     Record,
-    EventLine,
     RefusedInputError,
     RefusedLine,
     Skipped,

@@ -25,7 +25,9 @@ class Cases(ChatCases):
 
     def run(self, text):
         history = [ChatMessage(role=role, content=each) for role, each in self.history]
-        asyncio.run(self.run_agent(text, history, MemQLMemory.from_user(self.user, self.conversation, calls=self.calls)))
+        asyncio.run(
+            self.run_agent(text, history, MemQLMemory.from_user(self.user, self.conversation, calls=self.calls))
+        )
 
 
 class TestHistoryAlone(Cases):

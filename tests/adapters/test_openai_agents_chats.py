@@ -36,17 +36,21 @@ def to_retained(text):
 class Cases(GuardedChatCases):
     is_streamed, is_parallel, tracing = False, True, None
     stores_all_calls = True
+    compacts = True
 
     @property
     def session(self):
+        session = MemQLSession(self.user, self.conversation, calls=self.calls)
+
         async def compact(**request):
             output = [to_retained(text) for role, text in self.history if role == "user"]
             return SimpleNamespace(output=[*output, COMPACTION], usage=None)
 
         client = SimpleNamespace(responses=SimpleNamespace(compact=compact))
-        return OpenAIResponsesCompactionSession(
-            self.conversation, MemQLSession(self.user, self.conversation, calls=self.calls), client=client, compaction_mode="input"
+        compacting = OpenAIResponsesCompactionSession(
+            self.conversation, session, client=client, compaction_mode="input"
         )
+        return compacting if self.compacts else session
 
     def respond(self, call):
         step = self.take_step(call.input)
@@ -73,6 +77,11 @@ class Cases(GuardedChatCases):
     def rewind(self):
         while asyncio.run(self.session.pop_item()).get("role") != "user":
             pass
+
+    @pytest.mark.parametrize("count", [1, 12])
+    def test_calls_of_a_turn_that_is_run_again(self, count):
+        self.compacts = False  # A compacted turn can't be popped.
+        super().test_calls_of_a_turn_that_is_run_again(count)
 
     def count_kept_calls(self, first, second):
         return second  # The program has popped the others.

@@ -99,10 +99,11 @@ class InputFiles:
         return Source("stdin", PurePosixPath(), None, open_, lambda: head)
 
     def read_valid_lines(self) -> Iterator[EventLine | ItemLine]:
-        """Yield the lines of all files, and print those that have an error instead."""
+        """Yield the lines of all files, and print those that have an error instead. They include the calls of tools,
+        which an import may have recorded."""
         with self.copy_stdin(is_read_twice=False):
             for input_file in self.open_files():
-                for line in input_file.read_lines():
+                for line in input_file.read_lines(keeps_calls=True):
                     if isinstance(line, RefusedLine):
                         print_refused_line(line)
                     else:

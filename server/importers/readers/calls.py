@@ -66,7 +66,16 @@ def create_call_line(
     def create_fields() -> dict[str, Any]:
         return {"payload": json.dumps({"role": role, "content": _create_parts(calls, results)})}
 
-    return EventLine(location, conversation.key, event, 0, conversation.title, is_editable=True, call_form=create_fields, is_call=True)
+    return EventLine(
+        location,
+        conversation.key,
+        event,
+        0,
+        conversation.title,
+        is_editable=True,
+        call_form=create_fields,
+        is_call=True,
+    )
 
 
 def _create_parts(calls: Sequence[ToolCall], results: Sequence[ToolResult]) -> list[dict[str, Any]]:

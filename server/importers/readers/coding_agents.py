@@ -98,7 +98,9 @@ def read_codex(source: Source, options: ReadOptions) -> Iterator[Record]:
             reason = reasons.get(type_.rpartition("_")[2], _BOOKKEEPING)
             if reason.reason in _CALL_REASONS:
                 name = f"{type_}/{get_text(item, 'call_id')}"
-                reason = _keep_call(reason, session, line.location, item, name, entry.get("timestamp") or started_at, options)
+                reason = _keep_call(
+                    reason, session, line.location, item, name, entry.get("timestamp") or started_at, options
+                )
             yield reason
             return
         if (role := require_text(item, "role")) not in ("user", "assistant"):

@@ -30,8 +30,8 @@ def test_every_format_is_imported_once_and_can_be_erased(memql):
     for index, (name, content) in enumerate(SAMPLES.items()):
         write(memql, f"{index}/{name}", content)
     arguments = (memql.folder / "files", "--time-zone", "Europe/Lisbon")
-    assert add_counts(memql.import_files(*arguments)) == (34, 0, 0)
-    assert add_counts(memql.import_files(*arguments)) == (0, 34, 0)
+    assert add_counts(memql.import_files(*arguments)) == (38, 0, 0)
+    assert add_counts(memql.import_files(*arguments)) == (0, 34, 0)  # The agents' 4 calls and results are skipped.
     query = "MATCH (e:Event) WHERE e.author = 'Ben Okafor' RETURN e.valid_from AS time"
     assert memql.run("query", query, "--format", "csv").stdout == "time\n2026-05-14T08:00:00Z\n"
     assert memql.run("erase", "--import", *arguments, "--yes").exit_code == ExitCode.OK

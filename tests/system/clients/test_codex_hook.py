@@ -79,9 +79,10 @@ def test_the_prompt_of_a_review_is_not_the_persons(transcript, source, is_record
 
 
 @pytest.mark.parametrize("path", [None, "missing.jsonl"])
-def test_a_command_without_a_transcript_is_ignored(path):
+def test_a_command_without_a_transcript_has_no_outcome(path):
     fields = {"hook_event_name": "PostToolUse", "turn_id": "t1", "transcript_path": path, "tool_name": "Bash"}
-    assert HookEvent.parse(fields | {"tool_input": {"command": "make"}, "tool_response": "Error: no rule"}) is None
+    event = HookEvent.parse(fields | {"tool_input": {"command": "make"}, "tool_response": "Error: no rule"})
+    assert (event.accounts, event.call.output, event.call.is_error) == ([], None, False)
 
 
 def test_codex_keeps_its_project_if_claude_code_started_it(tmp_path, transcript, monkeypatch):
