@@ -13,9 +13,9 @@ _LAUNCHERS = re.compile(
     r"|\S*python[\d.]* -m) )*"
 )
 _INSPECTION = re.compile(
-    r"(?:cd|ls|cat|nl|head|tail|grep|rg|find|which|type|pwd|wc|echo|test|\[|diff|stat|file|tree|ps|sleep|sort|true|sed -n"
-    r"|(?i:get-(?:childitem|content|item|command|location|process)|select-(?:string|object)|test-path|set-location)"
-    r"|git (?:status|diff|log|show|grep|blame)|.* --(?:help|version))(?: |$)"
+    r"(?:cd|ls|cat|nl|head|tail|grep|rg|find|which|type|pwd|wc|echo|test|\[|diff|stat|file|tree|ps|sleep|sort|true"
+    r"|sed -n|(?i:get-(?:childitem|content|item|command|location|process)|select-(?:string|object)|test-path"
+    r"|set-location)|git (?:status|diff|log|show|grep|blame)|.* --(?:help|version))(?: |$)"
 )
 _WRITE = re.compile(r">\s*(?!/dev/null)[\w.~/]|\s-delete\b")
 _HERE_DOCUMENT = re.compile(r"""(<<-? ?['"]?(\w+)['"]?[^\n]*)\n.*?(?:\n\s*\2(?=\n|$)|$)""", re.DOTALL)

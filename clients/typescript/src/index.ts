@@ -32,5 +32,5 @@ export type {
   WorkOptions,
 } from "./tracked_items.js";
 export { User } from "./user.js";
-export type { Question } from "./user.js";
+export type { LessonOptions, Question } from "./user.js";
 export type { Lifetime, Where } from "./variables.js";

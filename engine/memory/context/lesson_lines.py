@@ -70,9 +70,9 @@ def _select_quotable(view: ReadView, lessons: Sequence[Lesson]) -> list[Lesson]:
     """Return the lessons whose calls may all reach a prompt."""
     if not lessons:
         return []
-    rows = view.adjacency.find_current(
-        np.array([each.item.root for each in lessons]), "out", "DERIVED_FROM", view.position
-    )
+
+    roots = np.array([lesson.item.root for lesson in lessons], np.int64)
+    rows = view.adjacency.find_current(roots, "out", "DERIVED_FROM", view.position)
     origins = view.adjacency.column("source")[rows]
     sources = view.adjacency.column("target")[rows]
 

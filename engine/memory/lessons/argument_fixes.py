@@ -20,7 +20,11 @@ def find_argument_fix(failure: Attempt, later: Sequence[Attempt]) -> Fix | None:
     steps = [each for each in later[:index] if each.has_succeeded]
     steps = [each for each in steps if not each.is_read_only or each.tool in str(failure.error)]
     if retry.fields != failure.fields:
-        return None if steps else _find_change(failure, retry)
+        if steps:
+            return None
+        if _list_switched_off(failure, retry):
+            return _find_preview(failure, retry, later[index + 1 :])
+        return _find_change(failure, retry)
     if len({each.tool for each in steps}) != 1 or steps[-1].command is not None:
         return None
 
@@ -35,6 +39,24 @@ def uses_form(attempt: Attempt, form: str) -> bool:
         return attempt.tool == form.removeprefix(AFTER)
     names = [line.partition("=")[0] for line in form.split("\n")]
     return _read_form(attempt, names) == form
+
+
+def _list_switched_off(failure: Attempt, retry: Attempt) -> list[str]:
+    """Return the switches that a retry has turned off, if the failed call may have been the confirmation of a deed."""
+    switches = (name for name, value in failure.fields.items() if value == "true" and not failure.is_read_only)
+    return [name for name in switches if retry.fields.get(name) != "true"]
+
+
+def _find_preview(failure: Attempt, preview: Attempt, later: Sequence[Attempt]) -> Fix | None:
+    """A call without `confirm=true` may succeed because it does nothing. It only counts as a step before the same."""
+    retry = next((each for each in later if each.tool == failure.tool), None)
+    if retry is None or not retry.has_succeeded or retry.fields != failure.fields:
+        return None
+
+    names = _list_switched_off(failure, preview)
+    switches = ", ".join(f"{name}=true" for name in names)
+    outcome = f"the same call worked after one without `{switches}`"
+    return Fix(f"`{failure.tool}({switches})`", outcome, _read_form(preview, names), "", (preview, retry))
 
 
 def _find_change(failure: Attempt, retry: Attempt) -> Fix | None:
@@ -56,14 +78,12 @@ def _find_change(failure: Attempt, retry: Attempt) -> Fix | None:
 
     failed = ", ".join(f"{name}={before[name]}" for name in names if name in before)
     changes = (f"with `{name}={after[name]}`" if name in after else f"without `{name}`" for name in names)
-    novelty = " ".join(
-        after[name] for name in names if name in after and not _is_respelled(before.get(name, ""), after[name])
-    )
+    new_names = [name for name in names if name in after and not _is_respelled(before.get(name, ""), after[name])]
     return Fix(
         f"`{failure.tool}({failed})`" if failed else f"`{failure.tool}`",
         f"it worked {' and '.join(changes)}",
         _read_form(retry, names),
-        novelty,
+        " ".join(after[name] for name in new_names),
         (retry,),
     )
 

@@ -38,7 +38,8 @@ def find_command_fix(failure: Attempt, later: Sequence[Attempt]) -> Fix | None:
 
 def uses_form(attempt: Attempt, form: str) -> bool:
     """Return whether a command has the fix with this form."""
-    return any(f"{_read_form(step)} ".startswith(f"{form.removeprefix(AFTER)} ") for step in attempt.steps)
+    read = _read_preparation_form if form.startswith(AFTER) else _read_form
+    return any(f"{read(step)} ".startswith(f"{form} ") for step in attempt.steps)
 
 
 def _find_failed_step(failure: Attempt) -> str | None:
@@ -53,7 +54,10 @@ def _find_retry(failure: Attempt, goal: str, attempt: Attempt) -> str | None:
     for step in reversed(attempt.steps):
         if changes_files(step) or not find_goal(step) or len(step) > _MAX_COMMAND_CHARACTERS:
             continue
-        if is_retry(step, goal) or (failure.signature.program and _replaces_program(step, goal)):
+        if is_retry(step, goal):
+            return step
+        # An interpreter accepts a file of tests in silence, without running any.
+        if failure.signature.program and (attempt.result or "").strip() and _replaces_program(step, goal):
             return step
     return None
 
@@ -120,7 +124,7 @@ def _find_preparation(
     if len(command) > _MAX_COMMAND_CHARACTERS:
         return None
     outcome = f"it {'worked' if retry.has_succeeded else 'got past that error'} after `{command}`"
-    return Fix(f"`{goal}`", outcome, AFTER + _read_form(own[0]), command, tuple(dict.fromkeys((source, retry))))
+    return Fix(f"`{goal}`", outcome, _read_preparation_form(own[0]), command, tuple(dict.fromkeys((source, retry))))
 
 
 def _list_preparations(attempt: Attempt, failure: Attempt, retried: str) -> list[str]:
@@ -145,3 +149,7 @@ def _read_form(step: str) -> str:
     program = (find_goal(step) or step.split())[0]
     words = (word for word in step.split() if word == program or not _FILE.fullmatch(word))
     return " ".join(word.removeprefix("./") for word in words)
+
+
+def _read_preparation_form(step: str) -> str:
+    return AFTER + " ".join(word for word in step.split() if not word.startswith("-"))

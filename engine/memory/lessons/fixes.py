@@ -6,10 +6,12 @@ from collections.abc import Iterator, Sequence
 from engine.memory.lessons import argument_fixes, command_fixes
 from engine.memory.lessons.attempts import AFTER, Attempt, Fix
 from engine.memory.lessons.signatures import ADDRESS, GAP, IDENTIFIER, Signature
+from memql.text.call_outcomes import is_verdict
 
 MAX_DISTANCE = 8
 """Calls after a failure among which its retry must be."""
 _QUOTED_CHARACTERS = 120
+_SHELL_PREFIX = re.compile(rf"^\w*sh: (?:(?:line )?{GAP}: )?")
 _SENTENCE_END = re.compile(r"(?<=[\w'\"…][.!?;]) ")
 
 
@@ -30,7 +32,7 @@ def find_fix(attempts: Sequence[Attempt], index: int) -> Fix | None:
 
 def describe_fix(failure: Attempt, fix: Fix) -> str:
     """Return the text of a lesson. It has only the start of the error, since a tool may say anything in the rest."""
-    error = _SENTENCE_END.split(failure.general_error)[0].rstrip(".").replace("”", '"')
+    error = _SENTENCE_END.split(_SHELL_PREFIX.sub("", failure.general_error))[0].rstrip(".").replace("”", '"')
     if len(error) > _QUOTED_CHARACTERS:
         error = error[:_QUOTED_CHARACTERS].rpartition(" ")[0] + GAP
     return f"{fix.failed} failed with “{error}”, and {fix.outcome}."
@@ -49,10 +51,14 @@ def list_outcomes(attempts: Sequence[Attempt], tool: str, signature: Signature, 
             retries = (each for each in later if each.tool == tool and not (each.command and each.is_read_only))
             retry = next(retries, None)
             yield not (retry and retry.signature.compare(signature))
-        elif is_step or attempt.signature.program or attempt.signature.compare(signature):
+        elif is_step or attempt.signature.compare(signature) or _lacks_program(attempt, form):
             yield False
-        elif attempt.has_succeeded:
+        elif attempt.has_succeeded or is_verdict(attempt.error or ""):
             yield True
+
+
+def _lacks_program(attempt: Attempt, form: str) -> bool:
+    return attempt.signature.program in (word.rpartition("/")[2] for word in form.split())
 
 
 def _is_dictated(fix: Fix, failure: Attempt, earlier: Sequence[Attempt]) -> bool:

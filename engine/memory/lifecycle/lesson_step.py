@@ -154,11 +154,8 @@ def _list_uses(lesson: Lesson, calls: dict[Attempt, ItemState]) -> list[bool]:
     """Return whether the fix of a lesson has worked, for each later use in its project."""
     item = lesson.item
     scope = read_scope(item)
-    failure_id = str(item.properties["external_key"]).removeprefix(KEY_PREFIX)
     later = [
-        attempt
-        for attempt, call in calls.items()
-        if call.valid_from >= item.valid_from and call.id > failure_id and read_scope(call) == scope
+        attempt for attempt, call in calls.items() if call.valid_from >= item.valid_from and read_scope(call) == scope
     ]
     runs = (list(run) for _, run in groupby(later, lambda attempt: calls[attempt].stream))
     return [outcome for run in runs for outcome in list_outcomes(run, lesson.tool, lesson.signature, lesson.form)]

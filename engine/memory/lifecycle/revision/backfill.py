@@ -19,6 +19,7 @@ from engine.memory.lifecycle.batch import WORKER, Batch
 from engine.memory.lifecycle.calls.step import record_calls
 from engine.memory.lifecycle.claims.step import read_claims
 from engine.memory.lifecycle.documents.update import link_again
+from engine.memory.lifecycle.lesson_step import record_lessons
 from engine.memory.lifecycle.reading_progress import find_lock_keys, split_segments
 from engine.memory.lifecycle.revision.derivation import ContextPool, derive_again, plan_events
 from engine.memory.lifecycle.runs import write_run
@@ -81,6 +82,7 @@ def backfill_facts(
     if not (dry_run or only_types):
         with reading.contexts.borrow() as context:
             tool_call_count = finish(record_calls(context, events))
+            finish(record_lessons(context, events))
             link_again(context, reading.batches)
             track_again(context, events)
     plans = sorted((plan for batch in reading.batches for plan in batch.plans), key=lambda plan: plan.event.dense)

@@ -33,7 +33,7 @@ Result = Annotated[str, strawberry.argument(description="What the call returned:
 Arguments = Annotated[JSON | None, strawberry.argument(description="The arguments of the call.")]
 Where = Annotated[
     ItemFilter | None,
-    strawberry.argument(description="A filter of the lessons, which have the metadata of their calls."),
+    strawberry.argument(description="A filter. Lessons have the metadata of their calls."),
 ]
 MaxTokens = Annotated[int, strawberry.argument(description="Maximum number of tokens of the text, as estimated.")]
 AtLeast = Annotated[Position | None, strawberry.argument(description=AT_LEAST)]
@@ -61,10 +61,10 @@ async def read_lessons(
         view = restrict_view(builder.view, search).screened
         mask = filter_insights(context.response_builder(view), where)
         versions = list_candidates(view, view.scope.principal.id)
+        versions = versions[mask[versions]]
+
         zone = SearchSession(view).zone
-        lines = write_lessons(
-            view, versions[mask[versions]], tool, call_arguments, parse_json(result), max_tokens, zone
-        )
+        lines = write_lessons(view, versions, tool, call_arguments, parse_json(result), max_tokens, zone)
         return _build_context(view, lines)
 
     options, notices = await prepare_read(context, search)
