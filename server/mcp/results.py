@@ -88,6 +88,10 @@ class WriteResult(_JsonText):
     proposal: Item | None = None
 
 
+class TextResult(BaseModel):
+    text: str
+
+
 class TypesResult(BaseModel):
     """The types that the caller may read."""
 
@@ -101,6 +105,12 @@ def to_result(fields: Mapping[str, Any], text: str | None = None) -> CallToolRes
 
 def _create_result(fields: dict[str, Any], text: str | None) -> CallToolResult:
     return CallToolResult(content=[TextContent(text=text or to_json(fields))], structured_content=fields)
+
+
+def to_text_result(context: Mapping[str, Any], fallback: str) -> CallToolResult:
+    """Return the text of a `PromptContext` with its notices, or `fallback` in place of an empty text."""
+    text = "\n\n".join([context["text"] or fallback, *map(reword, context["notices"])])
+    return to_result({"text": text}, text)
 
 
 def to_types_result(summary: str) -> CallToolResult:

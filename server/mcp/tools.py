@@ -10,6 +10,7 @@ from mcp.types import CallToolResult, ToolAnnotations
 from pydantic import Field, StrictBool
 
 from engine.model.references import parse_reference
+from memql.client.failed_calls import describe_failure
 from memql.client.tool_calls import describe_agenda
 from memql.client.tool_definitions import ITEM_SYNONYMS, SHARED_NOTE, TOOLS, TYPES_TOOL, TYPES_TOOL_NAME
 from memql.client.tracked_items import Status
@@ -22,7 +23,7 @@ from server.graphql_calls import ERROR_FIELDS, build_mutation, parse_refusal
 from server.mcp import analytics
 from server.mcp.hints import describe_refusal, reword
 from server.mcp.idempotency_keys import add_idempotency_key, note_idempotency_key
-from server.mcp.messages import Message
+from server.mcp.messages import Message, ToolOutput
 from server.mcp.own_tools import Executor, OwnTools, is_unsupported
 from server.mcp.result_forms import ResultForms
 from server.mcp.results import (
@@ -33,6 +34,7 @@ from server.mcp.results import (
     SearchResult,
     ShowResult,
     TasksResult,
+    TextResult,
     TypesResult,
     WriteResult,
     shorten,
@@ -41,6 +43,7 @@ from server.mcp.results import (
     to_result,
     to_result_with_json,
     to_search_result,
+    to_text_result,
     to_types_result,
 )
 from server.mcp.strict_server import StrictServer
@@ -64,6 +67,16 @@ _SEARCH = f"""
             lines {{ label id text query }}
         }}
     }}
+"""
+_RECAP = """
+    query ($conversation: String!, $question: String!, $maxTokens: Int!) {
+        recap(conversation: $conversation, question: $question, maxTokens: $maxTokens) { text notices }
+    }
+"""
+_LESSONS = """
+    query ($tool: String!, $arguments: JSON, $result: String!) {
+        lessons(tool: $tool, arguments: $arguments, result: $result) { text notices }
+    }
 """
 _PROFILE = f"profile {{ text entity {{ id kind name }} {_LINES} }}"
 _ENTITY_PROFILE = f"query ($id: ID, $key: String) @forPrompt {{ entity(id: $id, key: $key) {{ {_PROFILE} }} }}"
@@ -124,6 +137,8 @@ SYNONYMS = {
     TYPES_TOOL_NAME: TYPES_TOOL.synonyms,
     "profile": dict.fromkeys(("name", "id", "entity", "user", "profile_of"), "of"),
     "recent": {"count": "limit", "first": "limit", "after": "since", **_STREAM_SYNONYMS},
+    "recap": dict.fromkeys(("stream", "conversation_id", "session", "session_id"), "conversation"),
+    "lessons": {"name": "tool", "args": "arguments", "error": "result", "output": "result"},
     "show": {"name": "item", **ITEM_SYNONYMS},
     "analytics": {"from": "since", "start": "since", "to": "until", "end": "until"},
     "record_events": {"messages": "events", **_STREAM_SYNONYMS},
@@ -268,6 +283,25 @@ def create_mcp_server(
         where |= {"stream": {"key": stream}} if stream else {}
         nodes = (await request(_RECENT, where=where, first=limit))["items"]["nodes"]
         return to_result({"items": [_summarize(node) for node in nodes]})
+
+    # Every prompt has these two, and few turns need them. So only what a name doesn't say has a description.
+    @server.tool(annotations=reads)
+    async def recap(
+        conversation: Annotated[str, Field(description="The `stream` of `record_events`.")],
+        question: str = "",
+        max_tokens: Annotated[int, Field(ge=1)] = 1_000,
+    ) -> Annotated[CallToolResult, TextResult]:
+        """After losing a conversation's history, get what was asked, done and left open."""
+        data = await request(_RECAP, conversation=conversation, question=question, maxTokens=max_tokens)
+        return to_text_result(data["recap"], "Nothing was found. You have no messages under this key.")
+
+    @server.tool(annotations=reads)
+    async def lessons(
+        tool: str, result: ToolOutput, arguments: dict[str, Any] | None = None
+    ) -> Annotated[CallToolResult, TextResult]:
+        """After another tool has failed, get what got past the same error before."""
+        data = await request(_LESSONS, tool=tool, **describe_failure(arguments or {}, result))
+        return to_text_result(data["lessons"], "Nothing was found.")
 
     @server.tool(annotations=reads)
     async def show(

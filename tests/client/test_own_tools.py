@@ -175,4 +175,4 @@ def test_asynchronous_client_loads_them(bakery):
 
 async def test_names_of_built_in_tools_are_reserved():
     names = {tool.name for tool in await create_mcp_server(execute=None).list_tools()}
-    assert names == {*BUILT_IN_TOOLS, "describe_types"}
+    assert names == {*BUILT_IN_TOOLS, "describe_types", "recap", "lessons"}

@@ -230,6 +230,7 @@ WITHOUT_NODES = {
         /v3/memories/add/ /v1/memories/ /memories""",
     "They only read": """
         search profile recent show query describe_types tasks analytics /api/context /api/search /api/changes /api/query
+        recap lessons /api/recap /api/lessons
         /v3/memories/search/ /v2/memories/search/ /search /v3/memories/ /v2/memories/""",
     "They erase a whole user, which test_film_shop.py tries": "/api/erase /v2/entities/user/{user_id}/",
     "They administer": """

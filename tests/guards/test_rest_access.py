@@ -13,10 +13,20 @@ __all__ = ["connect", "service"]
 SECRET = "quokka"
 ROUTES = [*api.routes.entries, *handlers.routes.entries]
 READING = {"get_context", "search", "get_profile", "list_tasks", "query", "ping", "get_all", "get", "history"}
-READING |= {"list_memories", "list_pinned", "list_changes"}
+READING |= {"list_memories", "list_pinned", "list_changes", "get_recap", "get_lessons"}
 BY_ID = {"get", "history", "update", "delete", "batch_update", "batch_delete", "pin", "unpin", "undo"}
 EVENT_IDS = {}
 """The message of each memory that `find_memory_id` has returned."""
+
+
+def add_secret(user):
+    """Give the user a memory, a task, calls and a lesson with the secret."""
+    messages = [{"role": "user", "content": f"I am allergic to {SECRET} fur. I have to wash the {SECRET} on Friday."}]
+    for soap, result in (("lye", "Error: no such soap"), (SECRET, "washed")):
+        call = {"type": "tool_use", "id": soap, "name": "wash", "input": {"soap": soap}}
+        messages.append({"role": "assistant", "content": [call]})
+        messages.append({"role": "tool", "tool_call_id": soap, "content": result})
+    user.add(messages)
 
 
 def find_memory_id(user):
@@ -36,6 +46,7 @@ def create_request(route, user, memory_id):
         "query": {"query": "MATCH (m:Memory) RETURN m.text AS text"},
         "list_memories": {}, "update": {"id": item_id, "text": "Likes tea"}, "pin": {"id": item_id},
         "unpin": {"id": item_id}, "list_pinned": {}, "list_changes": {"ids": [EVENT_IDS.get(item_id, "evt_none")]},
+        "get_recap": {}, "get_lessons": {"tool": "wash", "arguments": {"soap": "lye"}, "result": "Error: no such soap"},
         "undo": {"id": f"{EVENT_IDS.get(item_id)}.forgotten.{item_id}"},
     }  # fmt: skip
     named = {"user_id": user} if user is not None else {}
@@ -62,7 +73,7 @@ def read_all(user):
 @pytest.fixture
 def ann(memql_db):
     user = memql_db.user("ann")
-    user.add(f"I am allergic to {SECRET} fur. I have to wash the {SECRET} on Friday.")
+    add_secret(user)
     return user
 
 
@@ -78,7 +89,7 @@ def test_the_requests_of_these_tests_work_for_the_owner(memql_db, service):
         name, user = route.handler.__name__, memql_db.user("ann")
         if not any(SECRET in memory.text and memory.version == 1 for memory in user.memories()):
             user.conversation().clear()
-            user.add(f"I am allergic to {SECRET} fur. I have to wash the {SECRET} on Friday.")
+            add_secret(user)
         user.pin(user.facts()[0].id)
         response = call(service, route, "ann", find_memory_id(user))
         assert response.status_code == 200, (route.path, response.text)

@@ -65,6 +65,7 @@ def check_backfill(db, consolidate):
 
     assert "4 calls of tools recorded" in consolidate()
     assert list_tools(ann) == ["refund", "ship", "ship", "track_after", "track_before"]
+    assert "express" in ann.lessons("ship", {"order": "D-4", "speed": "fast"}, {"error": "unknown speed"}).text
     assert "calls of tools" not in consolidate()
 
 

@@ -360,7 +360,7 @@ test("a ready retention rule is previewed and added", async () => {
   const old = "REMEMBER (:Memory {text: 'It rained'}) VALID datetime('1950-01-01T00:00:00Z')";
   await db.user("kim-retention").execute(old);
   const names = (await db.retentionTemplates()).map(({ name }) => name);
-  assert.deepEqual(names, ["old", "unimportant", "inactive", "trivial", "chats"]);
+  assert.deepEqual(names, ["old", "unimportant", "inactive", "trivial", "chats", "calls"]);
   const preview = await db.previewRetention({ template: "old", days: 25000, allOwners: true });
   assert.deepEqual([preview.count, texts(preview.items)], [1, ["It rained"]]);
   const { properties } = await db.addRetentionRule("old", preview);

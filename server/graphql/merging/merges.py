@@ -13,7 +13,7 @@ from server.graphql.journal_calls.calls import gather
 from server.graphql.merging.places import locate
 from server.graphql.merging.root_field import Answer, RootField, check_answers
 from server.graphql.queries.analytics.types import Analytics
-from server.graphql.queries.catalog import selects_plain_names
+from server.graphql.queries.catalog import selects_only_settings
 from server.graphql.queries.users import UserList
 
 T = TypeVar("T")
@@ -81,7 +81,7 @@ async def read_consolidation(field: RootField) -> Any:
 
 async def read_catalog(field: RootField) -> Any:
     """All journals have the same declarations, but their own plain nodes."""
-    if not selects_plain_names(field.info):
+    if selects_only_settings(field.info):
         return await field.run_alone(HOME)
 
     catalogs = await _read_values(field)

@@ -120,16 +120,17 @@ class Catalog:
     )
 
 
-def selects_plain_names(info: GraphQLInfo) -> bool:
-    return any(each.name == "plainNames" for each in requested_fields(info))
+def selects_only_settings(info: GraphQLInfo) -> bool:
+    """Return whether no other object than the settings is requested. Adapters ask for these often."""
+    return {each.name for each in requested_fields(info)} == {"settings"}
 
 
 async def read_catalog(info: ResolverInfo) -> Catalog:
-    has_plain_names = selects_plain_names(info._raw_info)
+    has_only_settings = selects_only_settings(info._raw_info)
 
     def work(tenant: Tenant) -> Catalog | Refusal:
-        # Adapters ask for the settings alone, and the names of plain nodes may take a pass over the columns.
-        return _to_graphql(tenant.catalog_for(info.context.principal) if has_plain_names else tenant.catalog)
+        # The names of plain nodes may take a pass over the columns.
+        return _to_graphql(tenant.catalog if has_only_settings else tenant.catalog_for(info.context.principal))
 
     result = await info.context.run_on_tenant(work)
     if isinstance(result, Refusal):

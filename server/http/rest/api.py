@@ -1,5 +1,7 @@
 """The routes of the REST API. Each does what the method of the same name does in the Python client."""
 
+from typing import Any
+
 from memql.catalog.access_rules import to_team_owner
 from memql.client import operations
 from memql.client.answers import to_answer_input
@@ -7,6 +9,7 @@ from memql.client.context_lines import OmittedAlways
 from memql.client.core.protocol import Document
 from memql.client.core.runtime import raise_problems
 from memql.client.documents import DocumentChange
+from memql.client.failed_calls import describe_failure
 from memql.client.messages import read_recent_turns
 from memql.client.results import Item
 from memql.client.tracked_items import STATEMENT_FILTER, UNFINISHED
@@ -71,6 +74,34 @@ async def get_context(call: Call, request: types.ContextRequest) -> types.Contex
     omitted = list(map(OmittedAlways.parse, context.pop("omittedAlways", ())))
     notices = call.list_notices(*context["notices"])
     return types.Context.model_validate(context | {"omitted_always": omitted, "notices": notices})
+
+
+@routes.add("POST /api/recap")
+async def get_recap(call: Call, request: types.RecapRequest) -> types.PromptText:
+    """Get what was asked, what was done with tools and what is open in a conversation, for an agent that has lost its
+    history."""
+    call.set_waiting(request.wait_for_memories)
+    connection = call.connect(request.user, "user", request.time_zone)
+    variables = {"conversation": request.conversation, "question": request.question, "maxTokens": request.max_tokens}
+    return _to_prompt_text(call, await connection.read(operations.RECAP, variables))
+
+
+@routes.add("POST /api/lessons")
+async def get_lessons(call: Call, request: types.LessonsRequest) -> types.PromptText:
+    """Get what got past the same error of a tool in the user's earlier calls. Usually the text is empty."""
+    call.set_waiting(request.wait_for_memories)
+    variables = without_none(
+        tool=request.tool,
+        **describe_failure(request.arguments, request.result),
+        maxTokens=request.max_tokens,
+        where=request.where and to_filter(request.where),
+    )
+    return _to_prompt_text(call, await call.connect(request.user, "user").read_filtered(operations.LESSONS, variables))
+
+
+def _to_prompt_text(call: Call, context: dict[str, Any]) -> types.PromptText:
+    fields = {"given_items": context["givenItems"], "notices": call.list_notices(*context["notices"])}
+    return types.PromptText.model_validate(context | fields)
 
 
 @routes.add("POST /api/answers", content="text", stream="conversation")

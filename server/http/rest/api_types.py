@@ -7,6 +7,7 @@ from pydantic import AwareDatetime, Field, StrictBool
 
 from memql.client.tracked_items import Status
 from server.http.rest.fields import (
+    AnyValue,
     Consolidate,
     ConsolidateConversation,
     Input,
@@ -84,6 +85,30 @@ class Context(Output):
     tokens: int
     given_items: list[GivenItem] = Field(description="Pass them on when you record the answer.")
     omitted_always: list[OmittedAlways] = Field(description="What should be in every context, and didn't fit.")
+    notices: Notices
+
+
+class RecapRequest(ForUser):
+    conversation: Name = Field("default", description="Your key for the conversation.")
+    question: str = Field("", description="What is asked now. The calls that it names are preferred.")
+    max_tokens: int = Field(1_000, ge=1, lt=2**31)
+    time_zone: str | None = Field(None, description=_TIME_ZONE)
+    wait_for_memories: bool = Field(True, description=_WAIT)
+
+
+class LessonsRequest(ForUser):
+    tool: str = Field(description="The name of the tool whose call has failed.")
+    arguments: AnyValue = Field({}, description="The arguments of the call.")
+    result: AnyValue = Field(description="What it returned: a text, or JSON. It isn't recorded.")
+    max_tokens: int = Field(300, ge=1, lt=2**31)
+    where: Where | None = Field(None, description=_WHERE)
+    wait_for_memories: bool = Field(True, description=_WAIT)
+
+
+class PromptText(Output):
+    text: str = Field(description="For the prompt; empty if nothing is known.")
+    tokens: int
+    given_items: list[GivenItem] = Field(description="Pass them on when you record the answer.")
     notices: Notices
 
 

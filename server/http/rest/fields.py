@@ -42,6 +42,7 @@ def _check_with(read: Callable[[T], object], expected: str) -> AfterValidator:
 
 Name = Annotated[str, AfterValidator(check_name)]
 Object = Annotated[dict[str, JsonValue], WithJsonSchema({"type": "object"})]
+AnyValue = Annotated[JsonValue, WithJsonSchema({"anyOf": [{"type": "string"}, {"type": "object"}]})]
 Where = Annotated[Object, _check_with(to_filter, 'conditions such as {"metadata.project": "kiln"}')]
 _MESSAGE_SCHEMA: dict[str, Any] = {
     "type": "object",

@@ -42,6 +42,7 @@ async def test_each_ready_rule_forgets_what_its_preview_shows(open_server: Calla
             "inactive": [trivial],
             "trivial": [],
             "chats": [old_answer],
+            "calls": [],
         }
         assert (await preview(caller, template="inactive", threshold=0.5))["itemCount"] == 2
         assert (await preview(caller, template="unimportant", threshold=1e-9, days=1))["itemCount"] == 0

@@ -225,7 +225,7 @@ async def test_errors_name_only_what_a_model_can_call(admin):
 async def test_own_tools_follow_the_tenant_and_the_caller(admin):
     async def list_own(model):
         tools = (await model.client.list_tools()).tools
-        return [tool.name for tool in tools if tool.name not in {*BUILT_IN_TOOLS, "describe_types"}]
+        return [tool.name for tool in tools if tool.name not in {*BUILT_IN_TOOLS, "describe_types", "recap", "lessons"}]
 
     admin.graphql('mutation { createTenant(input: {name: "bakery"}) { __typename } }')
     with memql.open(admin.path, tenant="bakery") as db:
