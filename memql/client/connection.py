@@ -27,6 +27,7 @@ _UNCONSOLIDATED_CODES = ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATI
 _PARTITION_HEADER = "x-memql-partition"
 _DATED_OPERATIONS = (
     "RecordEvents", "Search", "Context", "FullContext", "ExplainedContext", "ContextForModel", "Agenda", "Ask",
+    "Recap",
 )  # fmt: skip
 """Those that depend on the user's time zone. Other reads don't store it, so that an erased user stays empty."""
 

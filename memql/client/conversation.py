@@ -8,6 +8,7 @@ from typing import Any
 
 from . import operations
 from .connection import AsyncConnection
+from .context import AsyncContext
 from .core.errors import ConflictError, NotFoundError, OperationError
 from .earlier_keys import apply_earlier_keys, may_have_earlier_keys
 from .event_batches import split_batches, without_large_data, without_recorded
@@ -21,6 +22,7 @@ from .event_keys import (
     shares_answer,
 )
 from .messages import Message, Messages, read_messages
+from .questions import Question, read_question
 from .resent_history import align_keys
 from .results import Added, Item
 from .variables import Lifetime, check_boolean, to_expiry, to_variable, without_none
@@ -142,6 +144,18 @@ class AsyncConversation:
     async def messages(self, last: int | None = None) -> list[dict[str, Any]]:
         """Return all messages, or as many as `last` from the end, as they were added; objects of SDKs as dicts."""
         return [event.message for event in await self.events(last)]
+
+    async def recap(self, question: Question = "", max_tokens: int = 1_000) -> AsyncContext:
+        """Return what was asked, what was done with tools and what is open, for an agent that has lost its history.
+        The text has at most `max_tokens`, and prefers what the `question` names. It is empty if the conversation is.
+
+        >>> prompt = f"So far:\\n{ann.conversation('c1').recap(max_tokens=500)}"
+
+        Raise `OperationError` if the server is older than 0.8.0.
+        """
+        text = read_question(question, self._connection.state.warn_once)
+        variables = {"conversation": self.key, "question": text, "maxTokens": max_tokens}
+        return AsyncContext.parse(await self._connection.read(operations.RECAP, variables), text, self._connection)
 
     async def pop(self) -> dict[str, Any] | None:
         """Forget the last message, with what was derived from it. Return it, or None if there is none. It can be added

@@ -114,6 +114,12 @@ EXPLAINED_CONTEXT = _query(
     "lines { label id text reason origin query itemIds signals { name share } sentenceLabels { name probability } } }",
     newer=_OMITTED_ALWAYS + _ADVICE,
 )
+RECAP = _query(
+    "Recap",
+    "$conversation: String!, $question: String!, $maxTokens: Int!, $waitForMemories: Boolean",
+    "recap(conversation: $conversation, question: $question, maxTokens: $maxTokens, waitForMemories: $waitForMemories) "
+    f"{{ {_CONTEXT} stateText lines {{ label id text reason origin query itemIds signals {{ name share }} }} }}",
+)
 ANSWERS = _query(
     "Answers",
     "$outdated: Boolean, $reliedOn: [ID!], $last: Int!, $before: String",

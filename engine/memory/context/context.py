@@ -7,6 +7,7 @@ hits of the search
   → pinned lines       what every prompt gets                          pinned_lines, profile_facts, statements/
   → state              lists, sums and threads from tracked items      state/
   → nodes              the typed nodes that the request is about       records/
+  → calls              what the agent did with its tools               calls/
   → noted items        the facts and plans of a language model         noted_items
   → portrait           work, home, household and present tastes        portrait, session_start
   → later statements   what the owner said later about the same        later_statements, changes
@@ -100,6 +101,15 @@ def write_context(
     return _describe(sources, remarks, sections.rejected)
 
 
+def number_state_lines(lines: Sequence[StateLine]) -> list[Line]:
+    """A call can't be read without its heading, which has its day."""
+    numbered = []
+    for number, line in enumerate(lines, 1):
+        heading = f"{line.title}: {line.heading}" if line.title else ""
+        numbered.append(Line(f"S{number}", line.items[0], line.text, _find_cause(line), computed=line, heading=heading))
+    return numbered
+
+
 def _find_cause(line: StateLine) -> Cause:
     if line.is_always:
         return Cause(Reason.ALWAYS)
@@ -118,22 +128,13 @@ def _describe(sources: Sources, remarks: str, rejected: Sequence[int]) -> Writte
         )
         for number, each in enumerate(draft.statements, 1)
     ]
-    state_lines = [
-        Line(
-            f"S{number}",
-            each.items[0],
-            each.text,
-            _find_cause(each),
-            computed=each,
-        )
-        for number, each in enumerate(draft.state, 1)
-    ]
+    state_lines = number_state_lines(draft.state)
     signals = {each.sentence: each.signals for each in candidates}
     lines = [
         Line(str(number), message.item, statement.text, Cause(Reason.MATCH), labels=name_labels([statement.sentence]))
         for number, (message, statement) in enumerate(draft.restated.items(), 1)
     ]
-    noted_items = []
+    noted_items = sources.calls.quoted_questions if sources.calls else []
     for number, (message, entry) in enumerate(draft.entries.items(), len(lines) + 1):
         sentences = [each for each in draft.sentences if each.message is message]
         weights = SECTION_WEIGHTS if message.is_section else SENTENCE_WEIGHTS

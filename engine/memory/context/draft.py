@@ -141,7 +141,7 @@ class Draft:
 
     def add_state(self, lines: Sequence[StateLine], max_bytes: int) -> bool:
         """Add computed lines like a unit."""
-        state_text = format_state(state := [*self.state, *lines])
+        state_text = format_state(state := _put_calls_last([*self.state, *lines]))
         text = _join_parts(self.profile_text, state_text, self._entries_text)
         if (size := measure_size(text)) > max_bytes:
             return False
@@ -152,7 +152,7 @@ class Draft:
         """Put computed lines in the place of some adjacent ones, or else at the end. The caller has made sure that
         they fit."""
         start = next((index for index, line in enumerate(self.state) if old and line is old[0]), len(self.state))
-        self.state = [*self.state[:start], *new, *self.state[start + len(old) :]]
+        self.state = _put_calls_last([*self.state[:start], *new, *self.state[start + len(old) :]])
         self.state_text = format_state(self.state)
         self.text = _join_parts(self.profile_text, self.state_text, self._entries_text)
         self.size = measure_size(self.text)
@@ -204,6 +204,10 @@ class Draft:
             sources = "".join(f" [{index}]" for index, line in enumerate(restated.values(), 1) if line is statement)
             rows.append(f"[P{number}] {statement.text}{sources}{labels and f'; said later: {labels}'}")
         return "\n".join(rows)
+
+
+def _put_calls_last(lines: Sequence[StateLine]) -> list[StateLine]:
+    return sorted(lines, key=lambda line: bool(line.title))
 
 
 def _join_parts(*parts: str) -> str:

@@ -10,6 +10,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery
 from engine.database.search.question_parser import Question
 from engine.embedding.recent_results import RecentResults
+from engine.memory.context.calls.scope import CallScope
 from engine.memory.context.messages import find_terms
 from engine.model.instruction_scope import RequestedScope
 from engine.text.annotation import Annotation, Surroundings
@@ -53,6 +54,8 @@ class Request:
     read_alone: Callable[[str], Annotation | None] = lambda text: None
     """Returns what the reader makes of a text without its conversation."""
     recent_turns: Sequence[str] = ()
+    calls: CallScope | None = None
+    """None if it may quote no call of a tool."""
 
     @cached_property
     def terms(self) -> frozenset[str]:

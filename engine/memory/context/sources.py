@@ -9,6 +9,8 @@ from typing import NamedTuple
 from engine.database.search.ranking import Ranking
 from engine.database.search.weights import SELECTION_WEIGHTS
 from engine.memory.context.always_omissions import AlwaysKind, AlwaysOmission
+from engine.memory.context.calls.quotes import CallQuotes
+from engine.memory.context.calls.search import CallSearch
 from engine.memory.context.candidates import Candidate, find_candidates, sort_candidates
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.documents.always import AlwaysDocuments
@@ -52,6 +54,7 @@ _CLEAR_MATCH = SELECTION_WEIGHTS["clear match"]
 _MIN_SECTION_SHARE, _EVEN_SECTION_SHARE, _MAX_SECTION_SHARE = 0.3, 0.55, 0.85
 """The part of the room that is kept for sections. It is even if they resemble the request as much as a memory does."""
 _ALWAYS_NODES_SHARE = 0.45
+_CALLS_SHARE = 0.6
 _TOKENS_PER_LINE = 25
 """For each so many tokens, one of the best candidates is likely to be quoted."""
 
@@ -114,6 +117,11 @@ class Sources:
             table = None if request.is_overview else view.node_names.update(view.catalog, view.index, view.scope.count)
             self._nodes = Records(corpus, table, request, self.draft)
             self.lacks_nodes = table is None and not request.is_overview
+
+        self.calls = None
+        if request.calls:
+            search = CallSearch(corpus, request, request.calls, candidates, needs_memory=self._match_limit is None)
+            self.calls = CallQuotes(corpus, request.calls, search)
 
     @property
     def corpus(self) -> Corpus:
@@ -225,6 +233,14 @@ class Sources:
             self._nodes.add_always()
             self._nodes.add_requested()
 
+    def add_calls(self) -> None:
+        """They get a share of the room that is left, or all of it if no message may be quoted."""
+        if self.calls:
+            draft = self.draft
+            if self.candidates:
+                draft.limit = draft.size + int(_CALLS_SHARE * (draft.limit - draft.size))
+            self.calls.add_lines(draft)
+
     def add_mentioned_nodes(self) -> None:
         if self._nodes:
             self._nodes.add_mentioned(self.candidates, self.selection)
@@ -329,6 +345,7 @@ SOURCES = (
     Source(Sources.add_thread, 1),
     Source(Sources.add_goals, 0.8),
     Source(Sources.add_requested_nodes, 0.6),
+    Source(Sources.add_calls, 1),
     Source(Sources.add_mentioned_nodes, 1),
     Source(Sources.reserve_sections, 1),
     Source(Sources.add_clear_matches, 1),

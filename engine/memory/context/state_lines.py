@@ -28,6 +28,8 @@ class StateLine:
     """The root of the item whose line names the node, unless the request does."""
     is_always: bool = False
     """Whether it would be there for any request."""
+    title: str = ""
+    """What stands above the headings of calls. It says that they are data, so no other line may follow them."""
 
     @property
     def text(self) -> str:
@@ -35,10 +37,13 @@ class StateLine:
 
 
 def format_state(lines: Sequence[StateLine]) -> str:
-    rows, heading = [], ""
+    rows = []
+    title = heading = ""
     for number, line in enumerate(lines, 1):
+        rows += [line.title] if line.title and line.title != title else []
         rows += [join_lines(line.heading)] if line.heading and line.heading != heading else []
         rows.append(f"[S{number}] {line.text}")
+        title = line.title
         heading = line.heading
     return "\n".join(rows)
 

@@ -119,7 +119,7 @@ TABLE: Mapping[Rule, str] = {
         createTenant deleteTenant moveTenant recoverTenant restoreTenant changeClusterNode clusterChanged""",
     Rule(_read_typedefs, "Runs at home. With `inferred`, it is refused."): "typedefs",
     Rule(_run_for_caller, "Runs in the caller's partition."): """
-        agenda pinnedItems profile timeZone userNodeIds setTimeZone""",
+        agenda pinnedItems profile recap timeZone userNodeIds setTimeZone""",
     Rule(_run_where_named, _NAMED): """
         node item entity event fact goal insight memory proposal stream task
         remember rememberEntity rememberFact rememberGoal rememberInsight rememberItem rememberTask

@@ -39,7 +39,7 @@ REQUIRED_SCOPES: Mapping[str, Mapping[str, Scope]] = {
             "memqlExplain", "memqlFormat", "memqlWord", "graph", "embeddingMap", "shortestPaths", "catalog",
             "consolidation", "coMentionSentences", "tools", "toolOutput", "typeSummary", "userNodeIds",
             "position", "export", "me", "promptContext", "expectedHits", "profile", "answers", "grants", "documents",
-            "blockedSharers", "users", "timeZone", "agenda", "pinnedItems", "turnChanges",
+            "blockedSharers", "users", "timeZone", "agenda", "pinnedItems", "turnChanges", "recap",
         ),
         _READ,
     )

@@ -63,6 +63,7 @@ from server.graphql.queries.search.context_types import PromptContext
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import read_prompt_context
+from server.graphql.queries.search.recap import read_recap
 from server.graphql.queries.steering import PinnedItems, TurnChanges, read_pinned_items, read_turn_changes
 from server.graphql.queries.teams import Team, read_teams
 from server.graphql.queries.users import UserList, read_user_node_ids, read_users
@@ -333,6 +334,12 @@ class Query:
         resolver=read_prompt_context,
         description="The sentences that a request needs, as text for the prompt of a language model, within a number "
         "of tokens. For an empty text, your latest decisions.",
+        directives=[Cost(weight=100)],
+    )
+    recap: PromptContext = strawberry.field(
+        resolver=read_recap,
+        description="What was asked, what was done with tools and what is open in one of your conversations, as text "
+        "for an agent that has lost its history. All its lines are computed ones. It is empty for an unknown key.",
         directives=[Cost(weight=100)],
     )
     profile: Profile | None = strawberry.field(

@@ -280,6 +280,7 @@ QUERIES: Mapping[str, Sequence[str]] = {
         f'{{ promptContext(input: {{text: "tea"}}, {argument}) {{ text notices profile {{ {PROFILE} }} }} }}'
         for argument in ("profile: true", 'profileOf: {id: "%ada"}', 'profileOf: {id: "%private-ada"}')
     ],
+    "recap": ['{ recap(conversation: "town", question: "tea") { text givenItems { id } lines { id text } } }'],
     "profile": [f"{{ profile {{ {PROFILE} }} }}"],
     "expectedHits": [
         f'{{ expectedHits(input: {{text: "{text}"{rest}}}, items: [{{id: "%{name}"}}]) {{ '

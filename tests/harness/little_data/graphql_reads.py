@@ -153,6 +153,7 @@ def _list_arguments(draw: Draw, name: str, field: GraphQLField) -> dict[str, lis
         **{each: [[{"id": id_}]] for each in ("items", "expected")},
         "asOf": moments,
         "code": [RECORD_KEY, text],
+        "conversation": ["c1", text],
         "events": [draw.tenant.event_ids],
         "first": [1, 5],
         "kinds": list(KINDS),

@@ -13,11 +13,14 @@ from engine.database.read.lookup import find_visible_item
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Ranking
 from engine.database.search.search import SearchSession
+from engine.memory.context.calls.scope import CallScope
 from engine.memory.context.documents.insights import select_document_insights
 from engine.memory.context.documents.search import SectionSearch, search_sections, split_sections
 from engine.memory.context.documents.turns import Turns, embed_turns, read_turns
 from engine.model.reference_resolution import ReferenceContext
+from memql.catalog.catalog import CALL_KIND
 from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.queries.search.context_calls import find_call_scope, remove_calls
 from server.graphql.queries.search.hits import prepare_search, read_signals
 from server.graphql.queries.search.inputs import SearchInput
 from server.graphql.types.references import read_reference
@@ -30,6 +33,7 @@ class ContextSearch(NamedTuple):
     mask: Mask
     ranking: Ranking
     sections: SectionSearch
+    calls: CallScope | None
 
     @property
     def all_hits(self) -> Ranking:
@@ -55,11 +59,15 @@ def search_for_context(
     if excluded:
         mask = mask & ~np.isin(np.arange(len(mask)), list(excluded))
 
+    calls = find_call_scope(builder, input_)
+    if CALL_KIND in (input_.kinds or ()):
+        mask = remove_calls(view, mask)
+
     others, sections = split_sections(view, mask)
     signals, fusion = read_signals(builder, input_)
     ranking = session.search(signals, others, fusion=replace(fusion, hop=0))
     if sections is None:
-        return ContextSearch(session, mask, ranking, SectionSearch())
+        return ContextSearch(session, mask, ranking, SectionSearch(), calls)
 
     if not input_.kinds:
         ranking = ranking.select(~np.isin(ranking.dense_ids, select_document_insights(view, ranking.dense_ids)))
@@ -70,7 +78,7 @@ def search_for_context(
     found = search_sections(
         view, session, signals, fusion, sections, turns, is_gated=is_gated, wants_always=wants_always
     )
-    return ContextSearch(session, mask, ranking, found)
+    return ContextSearch(session, mask, ranking, found, calls)
 
 
 def _find_turns(

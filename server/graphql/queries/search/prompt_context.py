@@ -166,7 +166,7 @@ async def create_prompt_context(
         request = Request(
             completed.text, question, query, max_tokens, input_.min_relevance, remarks, is_overview,
             options.now, zone, read_alone=partial(read_request, view), wants_nodes=options.profile or not input_.where,
-            recent_turns=options.recent_turns, wants_always=wants_always,
+            recent_turns=options.recent_turns, wants_always=wants_always, calls=search.calls,
         )  # fmt: skip
         request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
         profile = (
@@ -264,7 +264,7 @@ def _build_context(
         hits=hits,
         state_text=written.state_text,
         given_items=_list_items(written, builder.view.limits.relations_per_command // 2),
-        lines=_list_lines(written.all_lines),
+        lines=list_lines(written.all_lines),
         expected=[],
         omitted=omitted,
         omitted_count=len(unquoted),
@@ -300,7 +300,7 @@ def _list_items(written: WrittenContext, max_computed: int) -> list[ContextItem]
     ]
 
 
-def _list_lines(lines: Sequence[Line]) -> list[ContextLine]:
+def list_lines(lines: Sequence[Line]) -> list[ContextLine]:
     labels = {line.item.root: line.label for line in lines}
     return [
         ContextLine(
