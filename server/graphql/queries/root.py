@@ -64,6 +64,7 @@ from server.graphql.queries.search.expected_hits import ExpectedHit, read_expect
 from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.lessons import read_lessons
 from server.graphql.queries.search.prompt_context import read_prompt_context
+from server.graphql.queries.search.recap import read_recap
 from server.graphql.queries.steering import PinnedItems, TurnChanges, read_pinned_items, read_turn_changes
 from server.graphql.queries.teams import Team, read_teams
 from server.graphql.queries.users import UserList, read_user_node_ids, read_users
@@ -341,6 +342,12 @@ class Query:
         description="What got past the same error of a tool in your earlier calls, as text for the prompt of a "
         "language model. The text is usually empty.",
         directives=[Cost(weight=20)],
+    )
+    recap: PromptContext = strawberry.field(
+        resolver=read_recap,
+        description="What was asked, what was done with tools and what is open in one of your conversations, as text "
+        "for an agent that has lost its history. All its lines are computed ones. It is empty for an unknown key.",
+        directives=[Cost(weight=100)],
     )
     profile: Profile | None = strawberry.field(
         resolver=resolve_own_profile,
