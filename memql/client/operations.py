@@ -120,6 +120,12 @@ LESSONS = _query(
     "lessons(tool: $tool, arguments: $arguments, result: $result, maxTokens: $maxTokens, where: $where, "
     f"waitForMemories: $waitForMemories) {{ {_CONTEXT} }}",
 )
+RECAP = _query(
+    "Recap",
+    "$conversation: String!, $question: String!, $maxTokens: Int!, $waitForMemories: Boolean",
+    "recap(conversation: $conversation, question: $question, maxTokens: $maxTokens, waitForMemories: $waitForMemories) "
+    f"{{ {_CONTEXT} stateText lines {{ label id text reason origin query itemIds signals {{ name share }} }} }}",
+)
 ANSWERS = _query(
     "Answers",
     "$outdated: Boolean, $reliedOn: [ID!], $last: Int!, $before: String",
