@@ -202,10 +202,10 @@ def check_codex(machine: Machine) -> None:
     patch = "*** Begin Patch\n*** Add File: notes.md\n+Slate or tin\n*** End Patch"
     commands = ("rm database", "sh migrate.sh", f"apply_patch <<'EOF'\n{patch}\nEOF")
     machine.model.script.extend(call_tool("exec_command", cmd=command) for command in commands)
-    requests = machine.run("codex", "exec", "To which revision did migrate.sh migrate?")
+    requests = machine.run("codex", "exec", "Which revision did you reach with migrate.sh?")
     recalled = re.findall("<recalled_memory>.*?</recalled_memory>", requests)
     print(*(text.replace("\\n", "\n") for text in dict.fromkeys(recalled)), sep="\n")
-    assert "7c41e9" in recalled[0]
+    assert "7c41e9" in recalled[-2]
     assert "touch database" in recalled[-1]
     assert "notes.md" in str(list(user.query("MATCH (c:AgentCall {tool: 'edit'}) RETURN c.arguments")))
 

@@ -84,7 +84,8 @@ def set_reading(memql, state):
 
 def read_calls(memql):
     query = "MATCH (c:AgentCall) RETURN c.tool, c.arguments, c.result, c.failed"
-    return json.loads(memql.run("query", query, "--format", "json").stdout)["rows"]
+    rows = json.loads(memql.run("query", query, "--format", "json").stdout)["rows"]
+    return [list(row.values()) for row in rows]
 
 
 @pytest.mark.parametrize(("format_", "content"), FILES)
