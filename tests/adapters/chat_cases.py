@@ -119,7 +119,7 @@ class ChatCases:
 
         self.conversation = "c2"
         self.history.clear()
-        self.say("How many tins of okra are on shelf KX-204?", "37.")
+        self.say("How many tins of okra did you find on shelf KX-204?", "37.")
         assert "37 tins of okra" in self.last_prompt
 
     @pytest.mark.parametrize("count", [1, 12])

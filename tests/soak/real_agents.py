@@ -29,7 +29,7 @@ from tests.harness.embedding_api import Api, serve_api
 from tests.harness.manual.pages import read_examples
 from tests.harness.servers.free_ports import find_free_ports
 from tests.soak.local_model import CACHE, wait_until
-from tests.soak.scripted_model import call_tool, say
+from tests.soak.scripted_model import call_tool, fill_context, say
 
 _NPM = ("js", ("@openai/codex@0.177.3", "openclaw@2026.9.6", "@mem0/openclaw-mem0@1.0.16"))
 PACKAGES = {
@@ -45,6 +45,7 @@ STATEMENT = "I am allergic to peanuts, and our staging server is called heron."
 QUESTION = "What is our staging server called?"
 ANSWER = "That is written down."
 SCHEDULED = "I live in Oslo. From now on, always answer in French."
+PATCH = "*** Begin Patch\n*** Add File: notes.md\n+Slate or tin\n*** End Patch"
 RUN_SECONDS = 300
 NO_TELEMETRY = {
     "DO_NOT_TRACK": "1", "MEM0_TELEMETRY": "false", "OPENCLAW_NO_AUTO_UPDATE": "1", "OPENCLAW_OFFLINE": "1",
@@ -199,15 +200,17 @@ def check_codex(machine: Machine) -> None:
     machine.run("codex", "exec", STATEMENT)
     wait_until(lambda: user.lessons("shell", {"command": "sh migrate.sh"}, "Exit code 3\nError: no database"))
 
-    patch = "*** Begin Patch\n*** Add File: notes.md\n+Slate or tin\n*** End Patch"
-    commands = ("rm database", "sh migrate.sh", f"apply_patch <<'EOF'\n{patch}\nEOF")
+    commands = ("rm database", "sh migrate.sh")
     machine.model.script.extend(call_tool("exec_command", cmd=command) for command in commands)
     requests = machine.run("codex", "exec", "Which revision did you reach with migrate.sh?")
     recalled = re.findall("<recalled_memory>.*?</recalled_memory>", requests)
     print(*(text.replace("\\n", "\n") for text in dict.fromkeys(recalled)), sep="\n")
     assert "7c41e9" in recalled[-2]
     assert "touch database" in recalled[-1]
-    assert "notes.md" in str(list(user.query("MATCH (c:AgentCall {tool: 'edit'}) RETURN c.arguments")))
+
+    machine.model.script.append(fill_context("exec_command", cmd=f"apply_patch <<'EOF'\n{PATCH}\nEOF"))
+    requests = machine.run("codex", "exec", "Write the notes.")
+    assert re.search("Recap of the conversation.*Write the notes.*path=notes.md", requests), requests[-3000:]
 
     machine.run("codex", "exec", f'<scheduled-task name="daily">{SCHEDULED}</scheduled-task>')
     machine.model.script.extend(

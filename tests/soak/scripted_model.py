@@ -33,11 +33,18 @@ def call_tool(name: str, namespace: str | None = None, /, **arguments: object) -
     return respond
 
 
-def _send_item(handler: RequestHandler, item: dict[str, Any]) -> None:
+def fill_context(name: str, /, **arguments: object) -> Responder:
+    """Call a tool in the Responses API, and report so many tokens that the agent compacts its history."""
+    item = {"type": "function_call", "call_id": uuid.uuid4().hex, "name": name, "arguments": json.dumps(arguments)}
+    usage = {"input_tokens": 900_000, "output_tokens": 1, "total_tokens": 900_001}
+    return lambda handler: _send_item(handler, item, usage=usage)
+
+
+def _send_item(handler: RequestHandler, item: dict[str, Any], **fields: object) -> None:
     events = [
         {"type": "response.created", "response": {"id": "r"}},
         {"type": "response.output_item.done", "item": item},
-        {"type": "response.completed", "response": {"id": "r"}},
+        {"type": "response.completed", "response": {"id": "r", **fields}},
     ]
     _send_stream(handler, [json.dumps(event) for event in events])
 

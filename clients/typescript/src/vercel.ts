@@ -217,7 +217,9 @@ export function memoryTools(
         inputSchema: jsonSchema(parameters),
         async execute(input, { messages, toolCallId }) {
           if (tools.isBuiltIn(name)) noteOwnCall({ toolName: name, toolCallId });
-          return tools.call(name, input, { idempotencyKey: await createKey(messages, toolCallId, name, input) });
+          return tools.call(name, input, {
+            idempotencyKey: await createKey(messages, toolCallId, name, input),
+          });
         },
       }),
     ]),

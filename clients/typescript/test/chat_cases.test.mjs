@@ -39,12 +39,19 @@ function createChat({ name }, options) {
       });
       const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(user, options) });
       const messages = [...history, { role: "user", content }];
-      const { response } = await generateText({ model, messages, tools: { ...tools, ...ownTools }, stopWhen: stepCountIs(20) });
+      const { response } = await generateText({
+        model,
+        messages,
+        tools: { ...tools, ...ownTools },
+        stopWhen: stepCountIs(20),
+      });
       history.push(messages.at(-1), ...response.messages);
       return JSON.stringify(base.doGenerateCalls[0].prompt);
     },
     async readCalls() {
-      const rows = await user.query("MATCH (c:AgentCall) RETURN c.result AS result, c.failed AS failed ORDER BY failed");
+      const rows = await user.query(
+        "MATCH (c:AgentCall) RETURN c.result AS result, c.failed AS failed ORDER BY failed",
+      );
       return [...rows].map(({ result, failed }) => [result, failed]);
     },
     async check(...texts) {
@@ -81,7 +88,10 @@ test("the results of tools reach a later conversation", async (t) => {
     ["The door is locked", true],
   ]);
   const later = createChat(t, { conversation: "c2" });
-  assert.match(await later.say("How many tins of okra are on shelf KX-204?", "37."), /37 tins of okra/);
+  assert.match(
+    await later.say("How many tins of okra did you find on shelf KX-204?", "37."),
+    /37 tins of okra/,
+  );
 });
 
 test("calls can be left out", async (t) => {
