@@ -323,7 +323,7 @@ def _record(
         if message["content"] or event.content:
             messages.append(message)
         if event.id in with_calls:
-            common = {name: message[name] for name in ("time", "consolidate") if name in message}
+            common: dict[str, Any] = {name: message[name] for name in ("time", "consolidate") if name in message}
             for number, call in enumerate(_read_calls(event)):
                 messages.append({**call, **common, "id": f"{event.id}{_CALL_SEPARATOR}{number}"})
 

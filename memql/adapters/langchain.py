@@ -239,7 +239,7 @@ def _extend_turn(state: AgentState[Any], *, has_calls: bool) -> _Turn:
     else:
         start = max((index for index, each in enumerate(history) if isinstance(each, AIMessage)), default=0)
 
-    messages = {}
+    messages: dict[str, dict[str, Any]] = {}
     for index, message in enumerate(history):
         # To save tokens, middleware may put a placeholder in place of a result that the model has read.
         is_new = index >= start and not (isinstance(message, ToolMessage) and message.id in turn["messages"])

@@ -214,9 +214,10 @@ def _read_recall(
 ) -> Recall:
     if not (question := to_question(question)):
         return Recall(quote(str(user.profile())) if options.get("profile", True) else "")
-    # Some frameworks record a message before they answer it, and it would be its own best hit.
+    # Some frameworks record a message before they answer it, and it would be its own best hit. A call has no text,
+    # and so would pass neither a comparison nor its negation.
     where = options.get("where") or {}
-    where = {**where, "and": [*where.get("and", ()), {"not": {"text": question}}]}
+    where = {**where, "and": [*where.get("and", ()), {"or": [{"text": None}, {"not": {"text": question}}]}]}
     turns = [to_question(turn) for turn in [turn for turn in recent_turns if turn][-RECENT_TURNS:]]
     arguments: dict[str, Any] = {"now": datetime.now(UTC), "recent_turns": turns, **options, "where": where}
     cite = arguments.pop("cite", False)
