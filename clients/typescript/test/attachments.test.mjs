@@ -49,6 +49,27 @@ for (const megabytes of [3, 15]) {
   });
 }
 
+const toTurn = (value) => [
+  { role: "assistant", content: [{ type: "tool-call", toolCallId: "c1", toolName: "logs", input: {} }] },
+  { role: "tool", content: [{ type: "tool-result", toolCallId: "c1", output: { type: "text", value } }] },
+];
+const RESULTS = "MATCH (c:AgentCall) RETURN c.result AS result";
+
+test("a tool's result of 5 MB leaves its ends", async () => {
+  const ann = db.user("long result");
+  await ann.add(toTurn(`first${" 😀 line".repeat(700_000)} last`));
+  assert.ok(warnings.some((each) => each.includes("without its middle")));
+  const [{ result }] = await ann.query(RESULTS);
+  assert.match(result, /^first .* last$/s);
+});
+
+test("a call that is kept out of memory has no item", async () => {
+  const ann = db.user("quiet call");
+  await ann.add(toTurn("fine"), { consolidate: false });
+  assert.deepEqual([...(await ann.query(RESULTS))], []);
+  assert.ok(!JSON.stringify(await ann.conversation().messages()).includes("memql_off_record"));
+});
+
 test("messages of a release are not recorded again", async () => {
   const ann = db.user("released", { name: "Ann" });
   const hash = (...values) => createHash("sha256").update(JSON.stringify(values)).digest("hex").slice(0, 20);
