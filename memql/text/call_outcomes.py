@@ -30,7 +30,9 @@ _UNAVAILABLE = re.compile(
     r"|^\S*sh: (?:line \S+ )?([^\s:]+): No such file|'([^']+)' is not recognized as"
 )
 """How shells and launchers say that they can't start a program."""
-_VERDICT = re.compile(r"\d+ (?:failed|passed|failing)\b|^(?:--- )?FAIL(?:ED)?\b|\bAssertion|\b(?:failures|errors)=\d")
+_VERDICT = re.compile(
+    r"\d+ (?:passed|failing|failures?)\b|\d+ failed(?:,| in |$)|^(?:--- )?FAIL(?:ED)?\b|\bAssertion|\bfailures=\d"
+)
 _ABSENCE = re.compile(r"(?i)not found|no such|not exist")
 
 _OWN_TOOLS = {

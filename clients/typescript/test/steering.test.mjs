@@ -24,6 +24,21 @@ test("a note is pinned and unpinned", async () => {
   assert.deepEqual(texts((await ann.profile()).quoted), ["Gluten makes me really ill."]);
 });
 
+test("what got past an error is reported when it recurs", async () => {
+  const cy = db.user("cy");
+  const missing = "Exit code 127\nsh: 1: jest: not found";
+  const run = (id, command, content) => [
+    { role: "assistant", tool_calls: [{ id, function: { name: "bash", arguments: JSON.stringify({ command }) } }] },
+    { role: "tool", tool_call_id: id, content },
+  ];
+  await cy.add([{ role: "user", content: "Run the tests." }, ...run("a", "jest", missing), ...run("b", "npx jest", "ok")]);
+  for (const result of [missing, { exitCode: 127, stderr: `${"x y\n".repeat(1e6)}${missing}` }]) {
+    assert.match((await cy.lessons("bash", { command: "jest" }, result)).text, /`npx jest` worked instead/);
+  }
+  assert.equal((await cy.lessons("bash", undefined, new Error("timed out"))).text, "");
+  assert.equal((await cy.lessons("bash", {}, missing, { where: { "metadata.project": "x" } })).text, "");
+});
+
 test("a database names a partition, and its users don't", async () => {
   const names = [];
   const fetch = (url, request) => {

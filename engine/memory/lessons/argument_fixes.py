@@ -8,6 +8,8 @@ from memql.text.call_outcomes import is_absence
 
 _MAX_CHANGES = 3
 _MAX_VALUE_CHARACTERS = 60
+_SIZE = re.compile(r"\d{1,4}")
+"""Such as the size of a page, which a tool may limit."""
 
 
 def find_argument_fix(failure: Attempt, later: Sequence[Attempt]) -> Fix | None:
@@ -69,21 +71,23 @@ def _find_change(failure: Attempt, retry: Attempt) -> Fix | None:
 
     replaced = [(before[name], after[name]) for name in names if name in before and name in after]
     others = [(old, new) for old, new in replaced if not _is_respelled(old, new)]
-    # Another ID, day or amount is another case, and so is another name for one that wasn't found.
-    if any(re.search(r"\d", old) and re.search(r"\d", new) for old, new in others):
-        return None
     is_named = all(name.rpartition(".")[2].lower() in str(failure.error).lower() for name in names)
+    is_size = failure.is_read_only and is_named and all(_SIZE.fullmatch(value) for value in values)
+    # Another ID, day or amount is another case, and so is another name for one that wasn't found.
+    if not is_size and any(re.search(r"\d", old) and re.search(r"\d", new) for old, new in others):
+        return None
     if others and (is_absence(str(failure.error)) or (len(others) == len(before) and not is_named)):
         return None
 
     failed = ", ".join(f"{name}={before[name]}" for name in names if name in before)
     changes = (f"with `{name}={after[name]}`" if name in after else f"without `{name}`" for name in names)
     new_names = [name for name in names if name in after and not _is_respelled(before.get(name, ""), after[name])]
+    novelty = "" if is_size else " ".join(after[name] for name in new_names)
     return Fix(
         f"`{failure.tool}({failed})`" if failed else f"`{failure.tool}`",
         f"it worked {' and '.join(changes)}",
         _read_form(retry, names),
-        " ".join(after[name] for name in new_names),
+        novelty,
         (retry,),
     )
 

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from engine.memory.lessons.attempts import AFTER, Attempt, Fix
 from engine.memory.lessons.signatures import list_quoted_names
-from memql.text.call_outcomes import is_verdict
+from memql.text.call_outcomes import find_unavailable_program, is_verdict
 from memql.text.shell_commands import changes_files, find_goal, is_edit, is_inspection, is_retry
 
 _MAX_COMMAND_CHARACTERS = 200
@@ -26,12 +26,14 @@ def find_command_fix(failure: Attempt, later: Sequence[Attempt]) -> Fix | None:
             continue
         if _repeats_error(failure, retry):
             return None  # If that one is mended, it gets the lesson.
-        if retry.signature.program:
+        # A pipe hides this failure from the exit code.
+        if any(map(find_unavailable_program, retry.result.splitlines())):
             continue
 
         between = [each for each in later[:index] if not each.is_read_only and each.error is None]
-        if step == goal:
-            return _find_preparation(failure, goal, between, retry)
+        # No option brings a missing program.
+        if step == goal or (failure.signature.program and _read_start(step) == _read_start(goal)):
+            return _find_preparation(failure, goal, between, retry, step)
         return _find_change(failure, goal, between, retry, step)
     return None
 
@@ -54,7 +56,7 @@ def _find_retry(failure: Attempt, goal: str, attempt: Attempt) -> str | None:
     for step in reversed(attempt.steps):
         if changes_files(step) or not find_goal(step) or len(step) > _MAX_COMMAND_CHARACTERS:
             continue
-        if is_retry(step, goal):
+        if is_retry(step, goal) or step.startswith(f"{goal} -"):
             return step
         # An interpreter accepts a file of tests in silence, without running any.
         if failure.signature.program and (attempt.result or "").strip() and _replaces_program(step, goal):
@@ -84,8 +86,6 @@ def _repeats_error(failure: Attempt, retry: Attempt) -> bool:
 
 def _find_change(failure: Attempt, goal: str, between: Sequence[Attempt], retry: Attempt, step: str) -> Fix | None:
     is_missing = failure.signature.program is not None
-    # Another error may have come even earlier than the first.
-    has_run = retry.has_succeeded or is_verdict(retry.error or "")
     preparations = [each for attempt in (*between, retry) for each in _list_preparations(attempt, failure, step)]
     if is_missing:  # No edit brings a program, but an installation does.
         preparations = [each for each in preparations if str(failure.signature.program) in each.split()]
@@ -93,26 +93,22 @@ def _find_change(failure: Attempt, goal: str, between: Sequence[Attempt], retry:
         return None
     if preparations:
         return _find_preparation(failure, goal, between, retry, step) if is_missing else None
-    if not has_run or _read_form(step) == _read_form(goal):
+    if not _has_run(retry) or _read_form(step) == _read_form(goal):
         return None
 
     novelty = " ".join(word for word in step.split() if word not in goal.split())
-    form = _read_form(step)
-    if is_missing:
-        form = re.split(r" -(?!m )", form)[0]
-    outcome = f"`{step}` {'worked' if retry.has_succeeded else 'ran'} instead"
+    form = _read_start(step) if is_missing else _read_form(step)
+    outcome = f"`{step}` {'worked' if _has_worked(retry, step) else 'ran'} instead"
     return Fix(f"`{goal}`", outcome, form, novelty, (retry,))
 
 
-def _find_preparation(
-    failure: Attempt, goal: str, between: Sequence[Attempt], retry: Attempt, step: str | None = None
-) -> Fix | None:
+def _find_preparation(failure: Attempt, goal: str, between: Sequence[Attempt], retry: Attempt, step: str) -> Fix | None:
     """Return the one command after which the same step got further. Among several, or beside edits, only one that
     names what the error names can be told to be the cause."""
-    steps = {attempt: _list_preparations(attempt, failure, step or goal) for attempt in (*between, retry)}
+    steps = {attempt: _list_preparations(attempt, failure, step) for attempt in (*between, retry)}
     steps = {attempt: own for attempt, own in steps.items() if own or attempt.command is None}
     has_edit = any(attempt.command is None or any(map(is_edit, own)) for attempt, own in steps.items())
-    if len(steps) > 1 or has_edit or not retry.has_succeeded:
+    if len(steps) > 1 or has_edit or not _has_run(retry):
         names = [*list_quoted_names(failure.error or ""), *filter(None, [failure.signature.program])]
         steps = {attempt: [each for each in own if _prepares(each, names)] for attempt, own in steps.items()}
         steps = {attempt: own for attempt, own in steps.items() if own}
@@ -123,8 +119,18 @@ def _find_preparation(
     command = " && ".join(own)
     if len(command) > _MAX_COMMAND_CHARACTERS:
         return None
-    outcome = f"it {'worked' if retry.has_succeeded else 'got past that error'} after `{command}`"
+    outcome = f"it {'worked' if _has_worked(retry, step) else 'got past that error'} after `{command}`"
     return Fix(f"`{goal}`", outcome, _read_preparation_form(own[0]), command, tuple(dict.fromkeys((source, retry))))
+
+
+def _has_run(retry: Attempt) -> bool:
+    """Any other error may have come even earlier than the first."""
+    return retry.has_succeeded or is_verdict(retry.error or "")
+
+
+def _has_worked(retry: Attempt, step: str) -> bool:
+    """The exit code is that of the last step."""
+    return retry.has_succeeded and retry.steps[-1] == step
 
 
 def _list_preparations(attempt: Attempt, failure: Attempt, retried: str) -> list[str]:
@@ -149,6 +155,11 @@ def _read_form(step: str) -> str:
     program = (find_goal(step) or step.split())[0]
     words = (word for word in step.split() if word == program or not _FILE.fullmatch(word))
     return " ".join(word.removeprefix("./") for word in words)
+
+
+def _read_start(step: str) -> str:
+    """Return a step's form up to its first option, such as `python -m pytest`."""
+    return re.split(r" -(?!m )", _read_form(step))[0]
 
 
 def _read_preparation_form(step: str) -> str:
