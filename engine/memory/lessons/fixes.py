@@ -11,7 +11,7 @@ from memql.text.call_outcomes import is_verdict
 MAX_DISTANCE = 8
 """Calls after a failure among which its retry must be."""
 _QUOTED_CHARACTERS = 120
-_SHELL_PREFIX = re.compile(rf"^\w*sh: (?:(?:line )?{GAP}: )?")
+_SHELL_PREFIX = re.compile(rf"^\w*sh: (?:(?:\w+ )?{GAP}: )?")
 _SENTENCE_END = re.compile(r"(?<=[\w'\"…][.!?;]) ")
 
 
@@ -58,7 +58,7 @@ def list_outcomes(attempts: Sequence[Attempt], tool: str, signature: Signature, 
 
 
 def _lacks_program(attempt: Attempt, form: str) -> bool:
-    return attempt.signature.program in (word.rpartition("/")[2] for word in form.split())
+    return attempt.signature.program in {word.rpartition("/")[2] for word in form.split()}
 
 
 def _is_dictated(fix: Fix, failure: Attempt, earlier: Sequence[Attempt]) -> bool:

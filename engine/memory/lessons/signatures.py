@@ -40,7 +40,7 @@ class Signature:
 def generalize_error(error: str, values: Iterable[str] = ()) -> str:
     """Return an error without the `values` of its call's arguments, and without addresses, folders and numbers.
 
-    >>> generalize_error("/opt/app/db.py: order A-10293 has 2 open claims")
+    >>> generalize_error("src/app/db.py: order A-10293 has 2 open claims")
     'db.py: order … has … open claims'
     """
     error = ADDRESS.sub(GAP, " ".join(error.split()))

@@ -104,7 +104,7 @@ def test_a_lesson_has_only_the_start_of_an_error():
     [
         ("bash: line 1: tox: command not found", "/usr/bin/python3: No module named tox", True),
         ("bash: tox: command not found", "bash: nox: command not found", False),
-        ("error: port 8080 of /srv/a/app.ini is in use", "error: port 9000 of /opt/app.ini is in use", True),
+        ("error: port 8080 of conf/a/app.ini is in use", "error: port 9000 of ../app.ini is in use", True),
         ("ImportError: the module 'yaml' is not installed", "ImportError: the module 'toml' is not installed", False),
         ("error: disk is full", "error: access is denied", False),
     ],

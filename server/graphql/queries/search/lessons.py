@@ -52,7 +52,7 @@ async def read_lessons(
 ) -> Any:
     context = info.context
     search = SearchInput(text="", where=where, at_least=at_least, wait_for_memories=wait_for_memories)
-    call_arguments = parse_json(arguments) if isinstance(arguments, str) else arguments
+    call_arguments = parse_json(arguments)
 
     def read(builder: ResponseBuilder) -> PromptContext:
         if max_tokens < 1:
