@@ -120,6 +120,12 @@ LESSONS = _query(
     "lessons(tool: $tool, arguments: $arguments, result: $result, maxTokens: $maxTokens, where: $where, "
     f"waitForMemories: $waitForMemories) {{ {_CONTEXT} }}",
 )
+RECAP = _query(
+    "Recap",
+    "$conversation: String!, $question: String!, $maxTokens: Int!, $waitForMemories: Boolean",
+    "recap(conversation: $conversation, question: $question, maxTokens: $maxTokens, waitForMemories: $waitForMemories) "
+    f"{{ {_CONTEXT} stateText lines {{ label id text reason origin query itemIds signals {{ name share }} }} }}",
+)
 ANSWERS = _query(
     "Answers",
     "$outdated: Boolean, $reliedOn: [ID!], $last: Int!, $before: String",
@@ -202,6 +208,7 @@ RECEIVED_GRANTS = Document(
     "query ReceivedGrants { result: grants(received: true, awaitsAcceptance: false, first: 0) { totalCount } }",
 )
 MODEL_BACKLOG = Document("ModelBacklog", "query ModelBacklog { result: operations { modelBacklog { notice } } }")
+READS_CALLS = Document("ReadsCalls", "query ReadsCalls { result: catalog { settings { readCalls } } }")
 RETENTION_TEMPLATES = Document(
     "RetentionTemplates",
     "query RetentionTemplates { result: retentionTemplates { name description query parameters { name default } } }",

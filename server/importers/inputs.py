@@ -13,6 +13,7 @@ from server.importers.archives import SIGNATURES, ArchiveReader
 from server.importers.documents.file_types import find_unsupported_format, recognize_document
 from server.importers.formats import FORMATS, TENANT_EXPORT, assume_format, recognize_format
 from server.importers.lines import (
+    EventLine,
     Line,
     Location,
     Notice,
@@ -66,10 +67,12 @@ class InputFile:
             return self._finished_bytes + (self._file.tell() if self._file else 0)
         return self._finished_bytes
 
-    def read_lines(self) -> Iterator[Line]:
-        """Yield the lines, checked as the server would."""
+    def read_lines(self, *, keeps_calls: bool = False) -> Iterator[Line]:
+        """Yield the lines, checked as the server would. `keeps_calls` says that the tenant reads calls of tools."""
         for record in self._read_records():
             match record:
+                case Skipped(call=EventLine() as call) if keeps_calls:
+                    yield add_time_zone(call, self.options.zone) if self.options.zone else call
                 case Skipped():
                     self.skipped.add(record)
                 case Notice(text):

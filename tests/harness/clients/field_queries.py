@@ -281,6 +281,7 @@ QUERIES: Mapping[str, Sequence[str]] = {
         for argument in ("profile: true", 'profileOf: {id: "%ada"}', 'profileOf: {id: "%private-ada"}')
     ],
     "lessons": ['{ lessons(tool: "bash", result: "sh: tea: not found") { text givenItems { id } notices } }'],
+    "recap": ['{ recap(conversation: "town", question: "tea") { text givenItems { id } lines { id text } } }'],
     "profile": [f"{{ profile {{ {PROFILE} }} }}"],
     "expectedHits": [
         f'{{ expectedHits(input: {{text: "{text}"{rest}}}, items: [{{id: "%{name}"}}]) {{ '

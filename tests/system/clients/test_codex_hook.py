@@ -6,7 +6,7 @@ import pytest
 
 import memql
 from memql.adapters.coding_agents import HookEvent, name_project
-from tests.harness.clients.hook_agent import Agent
+from tests.harness.clients.hook_agent import Agent, stop_reading_calls
 from tests.harness.program_messages import SCHEDULED
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 
@@ -63,6 +63,7 @@ def test_exit_codes_come_from_the_transcript(db, codex, transcript):
         codex.send("PostToolUse", tool_use_id=call_id, **fields)
         return [event.text for event in read_events(db, "s1/commands")]
 
+    stop_reading_calls(db)
     failure = "The command `make migrate` failed with `Error: no database`"
     assert run("c1", "make migrate", "Error: no database\n", 2) == [f"{failure}."]
     assert run("c2", "make migrate", "", None) == [f"{failure}."]
@@ -78,9 +79,10 @@ def test_the_prompt_of_a_review_is_not_the_persons(transcript, source, is_record
 
 
 @pytest.mark.parametrize("path", [None, "missing.jsonl"])
-def test_a_command_without_a_transcript_is_ignored(path):
+def test_a_command_without_a_transcript_has_no_outcome(path):
     fields = {"hook_event_name": "PostToolUse", "turn_id": "t1", "transcript_path": path, "tool_name": "Bash"}
-    assert HookEvent.parse(fields | {"tool_input": {"command": "make"}, "tool_response": "Error: no rule"}) is None
+    event = HookEvent.parse(fields | {"tool_input": {"command": "make"}, "tool_response": "Error: no rule"})
+    assert (event.accounts, event.call.output, event.call.is_error) == ([], None, False)
 
 
 def test_codex_keeps_its_project_if_claude_code_started_it(tmp_path, transcript, monkeypatch):
