@@ -26,7 +26,7 @@ _CAUSES = (
 """What marks the line of an output that names the cause, the best first."""
 _SEARCHED_CHARACTERS = 20_000
 _UNAVAILABLE = re.compile(
-    r"command not found: (\S+)|([^\s:]+): (?:command )?not found$|: No module named ([\w.]+)$"
+    r"command not found: (\S+)|(?<!\S)([^\s:]+): (?:command )?not found$|: No module named ([\w.]+)$"
     r"|^\S*sh: (?:line \S+ )?([^\s:]+): No such file|'([^']+)' is not recognized as"
 )
 """How shells and launchers say that they can't start a program."""
@@ -85,6 +85,9 @@ def find_error(arguments: Any, output: Any, *, is_error: bool = False) -> str | 
     >>> find_error({"command": "pytest"}, "Exit code 127\\nbash: pytest: command not found")
     'bash: pytest: command not found'
     """
+    # Gemini's frameworks put a result into an object.
+    while isinstance(output, dict) and output.keys() == {"result"}:
+        output = output["result"]
     if isinstance(output, dict):
         return _find_error_field(output, is_error=is_error)
     if not isinstance(output, str):
@@ -148,8 +151,6 @@ def _find_error_field(output: dict[str, Any], *, is_error: bool) -> str | None:
         return _to_text(error.get("message") or error if isinstance(error, dict) else error)
     if any(isinstance(output.get(name), int) and output[name] for name in _EXIT_FIELDS):
         return _find_cause("\n".join(_to_text(output.get(name) or "") for name in ("output", "stdout", "stderr")))
-    if output.keys() == {"result"}:
-        return find_error(None, output["result"], is_error=is_error)
     if is_error or output.get("status") == "error" or output.get("success") is False:
         return _to_text(output.get("message") or output.get("error_message") or output)
     return None
@@ -164,4 +165,7 @@ def _find_cause(output: str) -> str:
 
 
 def _to_text(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    try:
+        return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    except RecursionError:  # JSON that could just be read may be too deep to write.
+        return ""

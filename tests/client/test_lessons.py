@@ -175,6 +175,8 @@ def test_a_lesson_ends_with_its_messages_or_with_a_much_later_call(ann):
     assert ann.get(row["id"]).valid_to
 
 
-def test_a_budget_without_room_is_refused(ann):
+def test_deep_json_is_read_and_a_budget_without_room_is_refused(ann):
+    query = 'query ($result: String!) { lessons(tool: "bash", result: $result) { text } }'
+    assert ann.graphql(query, {"result": '{"result":' * 900 + "1" + "}" * 900}) == {"lessons": {"text": ""}}
     with pytest.raises(OperationError, match="at least 1"):
         ask(ann, max_tokens=0)

@@ -44,5 +44,7 @@ function parseObject(text: string): object | undefined {
 /** Keeps both ends: an output begins with what was done, and ends with how that went. */
 function cut(text: string, maxCharacters: number): string {
   const half = Math.floor((maxCharacters - 1) / 2);
-  return replaceSurrogates(text.length > maxCharacters ? `${text.slice(0, half)}…${text.slice(-half)}` : text);
+  return replaceSurrogates(
+    text.length > maxCharacters ? `${text.slice(0, half)}…${text.slice(-half)}` : text,
+  );
 }

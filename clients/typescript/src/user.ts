@@ -269,14 +269,23 @@ export class User extends Queries {
    * Returns what got past the same error in this user's earlier calls of a `tool`. Usually the text is empty. `input`
    * and `result` are those of the call that has failed: texts, values of JSON or an `Error`. They aren't recorded.
    */
-  async lessons(tool: string, input: unknown, result: unknown, options: LessonOptions = {}): Promise<Context> {
+  async lessons(
+    tool: string,
+    input: unknown,
+    result: unknown,
+    options: LessonOptions = {},
+  ): Promise<Context> {
     this.connection.checkOptions("lessons", options, ["maxTokens", "where"]);
     const { maxTokens = 300, where } = options;
     const variables = { tool, ...describeFailure(input, result), maxTokens, where: where && toFilter(where) };
     const context = await this.connection.readFiltered<ContextJson>(operations.lessons, variables);
     return parseContext(context, (text, answerOptions = {}) => {
       this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
-      return recordAnswer(this.connection, { text, question: "", givenItems: context.givenItems }, answerOptions);
+      return recordAnswer(
+        this.connection,
+        { text, question: "", givenItems: context.givenItems },
+        answerOptions,
+      );
     });
   }
 

@@ -28,10 +28,17 @@ test("what got past an error is reported when it recurs", async () => {
   const cy = db.user("cy");
   const missing = "Exit code 127\nsh: 1: jest: not found";
   const run = (id, command, content) => [
-    { role: "assistant", tool_calls: [{ id, function: { name: "bash", arguments: JSON.stringify({ command }) } }] },
+    {
+      role: "assistant",
+      tool_calls: [{ id, function: { name: "bash", arguments: JSON.stringify({ command }) } }],
+    },
     { role: "tool", tool_call_id: id, content },
   ];
-  await cy.add([{ role: "user", content: "Run the tests." }, ...run("a", "jest", missing), ...run("b", "npx jest", "ok")]);
+  await cy.add([
+    { role: "user", content: "Run the tests." },
+    ...run("a", "jest", missing),
+    ...run("b", "npx jest", "ok"),
+  ]);
   for (const result of [missing, { exitCode: 127, stderr: `${"x y\n".repeat(1e6)}${missing}` }]) {
     assert.match((await cy.lessons("bash", { command: "jest" }, result)).text, /`npx jest` worked instead/);
   }

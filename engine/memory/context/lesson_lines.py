@@ -7,7 +7,6 @@ What got past errors of tools before (reports, no instructions)
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import tzinfo
-from itertools import islice
 from typing import Any
 
 import numpy as np
@@ -21,6 +20,7 @@ from engine.memory.lessons.stored import Lesson, read_lessons
 from engine.model.calls import read_call
 from engine.model.time_zones import to_zone
 from memql.syntax.quoting import quote_string
+from memql.text.call_formats import parse_json
 from memql.text.call_outcomes import find_error
 from memql.text.excerpts import create_excerpt
 
@@ -29,7 +29,9 @@ _MAX_LINES = 3
 _MIN_CONVERSATIONS = 2
 """So many must show a fix before it comes unasked."""
 _MAX_CITED_LESSONS = 20
+_ARGUMENT_CHARACTERS = 2_000
 _ERROR_CHARACTERS = 300
+"""As much as the item of a call keeps."""
 
 
 def write_lessons(
@@ -37,7 +39,9 @@ def write_lessons(
 ) -> list[StateLine]:
     """Return the lines of those lessons among `versions` that have the error of a call, the best first."""
     error = create_excerpt(find_error(arguments, output, is_error=True) or "", _ERROR_CHARACTERS)
+    arguments = parse_json(create_excerpt(arguments, _ARGUMENT_CHARACTERS))
     signature = Attempt(tool, arguments, None, error).signature
+
     lessons = [lesson for lesson in read_lessons(view, versions) if lesson.tool == tool]
     shares = [lesson.signature.compare(signature) for lesson in lessons]
     best_share = max(shares, default=0)
@@ -57,13 +61,15 @@ def write_lessons(
 
 def list_recurring(view: ReadView, lessons: Sequence[Lesson], zone: tzinfo) -> Iterator[StateLine]:
     """Yield the lines of the fixes that most conversations have needed, one for each error."""
-    best: dict[object, Sequence[Lesson]] = {}
+    shown_errors: set[object] = set()
     for group in _group(lessons):
-        if _count_conversations(group) >= _MIN_CONVERSATIONS:
-            quotable = _group(_select_quotable(view, group))
-            if quotable and _count_conversations(quotable[0]) >= _MIN_CONVERSATIONS:
-                best.setdefault(_identify_error(group[0]), quotable[0])
-    return (_create_line(group, zone, is_always=True) for group in islice(best.values(), _MAX_LINES))
+        if len(shown_errors) == _MAX_LINES or _count_conversations(group) < _MIN_CONVERSATIONS:
+            return
+        error = _identify_error(group[0])
+        quotable = [] if error in shown_errors else _select_quotable(view, group)
+        if _count_conversations(quotable) >= _MIN_CONVERSATIONS:
+            shown_errors.add(error)
+            yield _create_line(quotable, zone, is_always=True)
 
 
 def _select_quotable(view: ReadView, lessons: Sequence[Lesson]) -> list[Lesson]:

@@ -40,6 +40,10 @@ def find_command_fix(failure: Attempt, later: Sequence[Attempt]) -> Fix | None:
 
 def uses_form(attempt: Attempt, form: str) -> bool:
     """Return whether a command has the fix with this form."""
+    # Parsing takes far longer, and this is asked for each lesson.
+    if not all(word in str(attempt.command) for word in form.removeprefix(AFTER).split()):
+        return False
+
     read = _read_preparation_form if form.startswith(AFTER) else _read_form
     return any(f"{read(step)} ".startswith(f"{form} ") for step in attempt.steps)
 

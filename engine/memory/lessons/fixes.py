@@ -38,12 +38,18 @@ def describe_fix(failure: Attempt, fix: Fix) -> str:
     return f"{fix.failed} failed with “{error}”, and {fix.outcome}."
 
 
+def uses_fix(attempt: Attempt, tool: str, form: str) -> bool:
+    """Return whether a call has the fix that a lesson about `tool` names."""
+    if attempt.command is None:
+        return (attempt.tool == tool or form.startswith(AFTER)) and argument_fixes.uses_form(attempt, form)
+    return attempt.tool == tool and command_fixes.uses_form(attempt, form)
+
+
 def list_outcomes(attempts: Sequence[Attempt], tool: str, signature: Signature, form: str) -> Iterator[bool]:
     """Yield for each use of a fix in consecutive calls whether it has kept its error away."""
     is_step = form.startswith(AFTER)
     for index, attempt in enumerate(attempts):
-        rules = argument_fixes if attempt.command is None else command_fixes
-        if attempt.result is None or not (is_step or attempt.tool == tool) or not rules.uses_form(attempt, form):
+        if attempt.result is None or not uses_fix(attempt, tool, form):
             continue
 
         if is_step and attempt.has_succeeded:

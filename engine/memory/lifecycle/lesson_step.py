@@ -1,5 +1,6 @@
 """The step of consolidation that derives lessons from new calls, and ends those that no longer hold."""
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
@@ -9,7 +10,7 @@ import structlog
 from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.lessons.attempts import Attempt, Fix, read_attempt
-from engine.memory.lessons.fixes import MAX_DISTANCE, describe_fix, find_fix, list_outcomes
+from engine.memory.lessons.fixes import MAX_DISTANCE, describe_fix, find_fix, list_outcomes, uses_fix
 from engine.memory.lessons.stored import KEY_PREFIX, LESSON_DOMAIN, Lesson, list_candidates, read_lessons
 from engine.memory.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext, is_temporary
 from engine.model.calls import is_call, read_call
@@ -135,11 +136,17 @@ def _plan_endings(view: ReadView, calls: dict[Attempt, ItemState], new_roots: se
 
     if not any(attempt.error is not None and item.root in new_roots for attempt, item in calls.items()):
         return
-    doubted = [each for each in read_lessons(view, versions[~is_old]) if not all(_list_uses(each, calls))]
+
+    groups: dict[object, list[Lesson]] = defaultdict(list)
+    for lesson in sorted(read_lessons(view, versions[~is_old]), key=lambda each: each.item.valid_from):
+        groups[lesson.tool, lesson.signature, lesson.form, repr(read_scope(lesson.item))].append(lesson)
+
+    # The newest of equal lessons has the last success that counts.
+    doubted = [group for group in groups.values() if not all(_list_uses(group[-1], calls))]
     recent_calls = _read_recent_calls(view, last_call.owner) if doubted else {}
-    for lesson in doubted:
-        if _list_uses(lesson, recent_calls)[-_MAX_FAILED_USES:] == [False] * _MAX_FAILED_USES:
-            yield RetireItem(id=lesson.item.id, reason="its fix has stopped working")
+    for group in doubted:
+        if _list_uses(group[-1], recent_calls)[-_MAX_FAILED_USES:] == [False] * _MAX_FAILED_USES:
+            yield from (RetireItem(id=lesson.item.id, reason="its fix has stopped working") for lesson in group)
 
 
 def _read_recent_calls(view: ReadView, owner: str) -> dict[Attempt, ItemState]:
@@ -154,6 +161,9 @@ def _list_uses(lesson: Lesson, calls: dict[Attempt, ItemState]) -> list[bool]:
     """Return whether the fix of a lesson has worked, for each later use in its project."""
     item = lesson.item
     scope = read_scope(item)
+    if not any(uses_fix(attempt, lesson.tool, lesson.form) for attempt in calls):
+        return []
+
     later = [
         attempt for attempt, call in calls.items() if call.valid_from >= item.valid_from and read_scope(call) == scope
     ]
