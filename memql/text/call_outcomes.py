@@ -30,6 +30,7 @@ _UNAVAILABLE = re.compile(
     r"|^\S*sh: (?:line \S+ )?([^\s:]+): No such file|'([^']+)' is not recognized as"
 )
 """How shells and launchers say that they can't start a program."""
+_SHELL_PREFIX = re.compile(r"^(?:ba|da|k|z)?sh: (?:(?:line )?[\d…]+: )?")
 _VERDICT = re.compile(
     r"\d+ (?:passed|failing|failures?)\b|\d+ failed(?:,| in |$)|^(?:--- )?FAIL(?:ED)?\b|\bAssertion|\bfailures=\d"
 )
@@ -109,6 +110,11 @@ def find_unavailable_program(error: str) -> str | None:
     """
     match = _UNAVAILABLE.search(error)
     return next(filter(None, match.groups())) if match else None
+
+
+def remove_shell_prefix(error: str) -> str:
+    """Return an error without the shell's name and the number of its line, which may have been left out."""
+    return _SHELL_PREFIX.sub("", error)
 
 
 def is_verdict(error: str) -> bool:

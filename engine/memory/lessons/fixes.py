@@ -6,12 +6,11 @@ from collections.abc import Iterator, Sequence
 from engine.memory.lessons import argument_fixes, command_fixes
 from engine.memory.lessons.attempts import AFTER, Attempt, Fix
 from engine.memory.lessons.signatures import ADDRESS, GAP, IDENTIFIER, Signature
-from memql.text.call_outcomes import is_verdict
+from memql.text.call_outcomes import is_verdict, remove_shell_prefix
 
 MAX_DISTANCE = 8
 """Calls after a failure among which its retry must be."""
 _QUOTED_CHARACTERS = 120
-_SHELL_PREFIX = re.compile(rf"^\w*sh: (?:(?:\w+ )?{GAP}: )?")
 _SENTENCE_END = re.compile(r"(?<=[\w'\"…][.!?;]) ")
 
 
@@ -32,7 +31,7 @@ def find_fix(attempts: Sequence[Attempt], index: int) -> Fix | None:
 
 def describe_fix(failure: Attempt, fix: Fix) -> str:
     """Return the text of a lesson. It has only the start of the error, since a tool may say anything in the rest."""
-    error = _SENTENCE_END.split(_SHELL_PREFIX.sub("", failure.general_error))[0].rstrip(".").replace("”", '"')
+    error = _SENTENCE_END.split(remove_shell_prefix(failure.general_error))[0].rstrip(".").replace("”", '"')
     if len(error) > _QUOTED_CHARACTERS:
         error = error[:_QUOTED_CHARACTERS].rpartition(" ")[0] + GAP
     return f"{fix.failed} failed with “{error}”, and {fix.outcome}."
