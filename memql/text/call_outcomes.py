@@ -26,11 +26,14 @@ _CAUSES = (
 """What marks the line of an output that names the cause, the best first."""
 _SEARCHED_CHARACTERS = 20_000
 _UNAVAILABLE = re.compile(
-    r"command not found: (\S+)|([^\s:]+): (?:command )?not found$|: No module named ([\w.]+)$"
+    r"command not found: (\S+)|(?<!\S)([^\s:]+): (?:command )?not found$|: No module named ([\w.]+)$"
     r"|^\S*sh: (?:line \S+ )?([^\s:]+): No such file|'([^']+)' is not recognized as"
 )
 """How shells and launchers say that they can't start a program."""
-_VERDICT = re.compile(r"\d+ (?:failed|passed|failing)\b|^(?:--- )?FAIL(?:ED)?\b|\bAssertion|\b(?:failures|errors)=\d")
+_SHELL_PREFIX = re.compile(r"^(?:ba|da|k|z)?sh: (?:(?:line )?[\d…]+: )?")
+_VERDICT = re.compile(
+    r"\d+ (?:passed|failing|failures?)\b|\d+ failed(?:,| in |$)|^(?:--- )?FAIL(?:ED)?\b|\bAssertion|\bfailures=\d"
+)
 _ABSENCE = re.compile(r"(?i)not found|no such|not exist")
 
 _OWN_TOOLS = {
@@ -83,6 +86,9 @@ def find_error(arguments: Any, output: Any, *, is_error: bool = False) -> str | 
     >>> find_error({"command": "pytest"}, "Exit code 127\\nbash: pytest: command not found")
     'bash: pytest: command not found'
     """
+    # Gemini's frameworks put a result into an object.
+    while isinstance(output, dict) and output.keys() == {"result"}:
+        output = output["result"]
     if isinstance(output, dict):
         return _find_error_field(output, is_error=is_error)
     if not isinstance(output, str):
@@ -104,6 +110,11 @@ def find_unavailable_program(error: str) -> str | None:
     """
     match = _UNAVAILABLE.search(error)
     return next(filter(None, match.groups())) if match else None
+
+
+def remove_shell_prefix(error: str) -> str:
+    """Return an error without the shell's name and the number of its line, which may have been left out."""
+    return _SHELL_PREFIX.sub("", error)
 
 
 def is_verdict(error: str) -> bool:
@@ -146,8 +157,6 @@ def _find_error_field(output: dict[str, Any], *, is_error: bool) -> str | None:
         return _to_text(error.get("message") or error if isinstance(error, dict) else error)
     if any(isinstance(output.get(name), int) and output[name] for name in _EXIT_FIELDS):
         return _find_cause("\n".join(_to_text(output.get(name) or "") for name in ("output", "stdout", "stderr")))
-    if output.keys() == {"result"}:
-        return find_error(None, output["result"], is_error=is_error)
     if is_error or output.get("status") == "error" or output.get("success") is False:
         return _to_text(output.get("message") or output.get("error_message") or output)
     return None
@@ -162,4 +171,7 @@ def _find_cause(output: str) -> str:
 
 
 def _to_text(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    try:
+        return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    except RecursionError:  # JSON that could just be read may be too deep to write.
+        return ""

@@ -6,12 +6,11 @@ from collections.abc import Iterator, Sequence
 from engine.memory.lessons import argument_fixes, command_fixes
 from engine.memory.lessons.attempts import AFTER, Attempt, Fix
 from engine.memory.lessons.signatures import ADDRESS, GAP, IDENTIFIER, Signature
-from memql.text.call_outcomes import is_verdict
+from memql.text.call_outcomes import is_verdict, remove_shell_prefix
 
 MAX_DISTANCE = 8
 """Calls after a failure among which its retry must be."""
 _QUOTED_CHARACTERS = 120
-_SHELL_PREFIX = re.compile(rf"^\w*sh: (?:(?:line )?{GAP}: )?")
 _SENTENCE_END = re.compile(r"(?<=[\w'\"…][.!?;]) ")
 
 
@@ -32,18 +31,24 @@ def find_fix(attempts: Sequence[Attempt], index: int) -> Fix | None:
 
 def describe_fix(failure: Attempt, fix: Fix) -> str:
     """Return the text of a lesson. It has only the start of the error, since a tool may say anything in the rest."""
-    error = _SENTENCE_END.split(_SHELL_PREFIX.sub("", failure.general_error))[0].rstrip(".").replace("”", '"')
+    error = _SENTENCE_END.split(remove_shell_prefix(failure.general_error))[0].rstrip(".").replace("”", '"')
     if len(error) > _QUOTED_CHARACTERS:
         error = error[:_QUOTED_CHARACTERS].rpartition(" ")[0] + GAP
     return f"{fix.failed} failed with “{error}”, and {fix.outcome}."
+
+
+def uses_fix(attempt: Attempt, tool: str, form: str) -> bool:
+    """Return whether a call has the fix that a lesson about `tool` names."""
+    if attempt.command is None:
+        return (attempt.tool == tool or form.startswith(AFTER)) and argument_fixes.uses_form(attempt, form)
+    return attempt.tool == tool and command_fixes.uses_form(attempt, form)
 
 
 def list_outcomes(attempts: Sequence[Attempt], tool: str, signature: Signature, form: str) -> Iterator[bool]:
     """Yield for each use of a fix in consecutive calls whether it has kept its error away."""
     is_step = form.startswith(AFTER)
     for index, attempt in enumerate(attempts):
-        rules = argument_fixes if attempt.command is None else command_fixes
-        if attempt.result is None or not (is_step or attempt.tool == tool) or not rules.uses_form(attempt, form):
+        if attempt.result is None or not uses_fix(attempt, tool, form):
             continue
 
         if is_step and attempt.has_succeeded:
@@ -58,7 +63,7 @@ def list_outcomes(attempts: Sequence[Attempt], tool: str, signature: Signature, 
 
 
 def _lacks_program(attempt: Attempt, form: str) -> bool:
-    return attempt.signature.program in (word.rpartition("/")[2] for word in form.split())
+    return attempt.signature.program in {word.rpartition("/")[2] for word in form.split()}
 
 
 def _is_dictated(fix: Fix, failure: Attempt, earlier: Sequence[Attempt]) -> bool:
