@@ -73,7 +73,9 @@ def test_a_later_session_gets_results_and_lessons(db, user, claude, cache):
     assert not find_in_files(cache, "migrate")
 
     claude.fields["session_id"] = "s2"
-    assert "7c41e9" in json.dumps(claude.send("UserPromptSubmit", prompt="Which revision did you reach with make migrate?"))
+    assert "7c41e9" in json.dumps(
+        claude.send("UserPromptSubmit", prompt="Which revision did you reach with make migrate?")
+    )
     assert "docker compose up -d" in json.dumps(run(claude, "make migrate", ERROR, fails=True))
 
 
