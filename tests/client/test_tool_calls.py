@@ -169,6 +169,14 @@ def test_what_is_kept_out_of_memory_has_no_calls(user):
     assert list_calls(user, "tool") == [("refund",)]
 
 
+def test_question_that_was_taken_back_hides_no_later_call(user):
+    user.add(QUESTION | {"consolidate": False})
+    user.conversation().pop()
+    user.add(to_turn("Please refund the toaster.", REFUND))
+
+    assert list_calls(user, "tool") == [("refund",)]
+
+
 def test_own_tools_of_the_memory_are_skipped(user):
     user.add("I keep bees in Ghent.", conversation="earlier")
     tools = user.tools(prefix="kb_")

@@ -20,17 +20,18 @@ class Turn:
 
     question: ItemState | None = None
     is_off_record: bool = False
-    is_answered: bool = True
+    has_open_secret: bool = False
+    """Whether a message that is kept out of memory has no reply yet."""
 
     def after(self, event: ItemState) -> "Turn":
         """Return the turn that holds once this event has come."""
         if not is_from_person(event):
-            return replace(self, is_off_record=self.is_off_record or is_kept_out(event), is_answered=True)
+            return replace(self, is_off_record=self.is_off_record or is_kept_out(event), has_open_secret=False)
 
-        # One reply may answer several messages, and repeat any of them.
-        follows_hidden = self.is_off_record and not self.is_answered
-        is_hidden = follows_hidden or is_kept_out(event) or event.retired or event.erased
-        return Turn(event, is_hidden, is_answered=False)
+        # One reply may answer several messages, and repeat any of them. It doesn't answer one that was withdrawn.
+        is_gone = event.retired or event.erased
+        has_open_secret = self.has_open_secret or (is_kept_out(event) and not is_gone)
+        return Turn(event, has_open_secret or is_gone, has_open_secret)
 
 
 def find_turn_before(view: ReadView, event: ItemState) -> Turn:
