@@ -124,5 +124,5 @@ def test_own_tool_keeps_the_name_of_a_later_built_in_one(memql_db):
     """)
     with open_http(memql_db) as http:
         ann = create_holder(memql_db, http, "ann")
-        assert json.loads(ann.call_tool("lessons", name="oboe"))["result"]["structuredContent"] == {"result": 4}
+        assert json.loads(ann.call_tool("lessons", name="oboe"))["result"]["structuredContent"]["result"] == 4
         assert "Nothing was found." in ann.call_tool("lessons_2", **FAILURE)

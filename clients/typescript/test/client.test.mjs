@@ -356,6 +356,14 @@ test("analytics count what was just added and searched", async () => {
   await assert.rejects(kim.analytics({ utcOffset: 1 }), InvalidInputError);
 });
 
+test("the settings for calls are read and changed", async () => {
+  assert.deepEqual(await db.callSettings(), { read: true, unreadTools: [] });
+  await db.setCallSettings({ unreadTools: ["get_salary"] });
+  assert.deepEqual(await db.callSettings(), { read: true, unreadTools: ["get_salary"] });
+  await assert.rejects(db.setCallSettings({ unreadTools: [""] }), InvalidInputError);
+  await db.setCallSettings({ read: true, unreadTools: [] });
+});
+
 test("a ready retention rule is previewed and added", async () => {
   const old = "REMEMBER (:Memory {text: 'It rained'}) VALID datetime('1950-01-01T00:00:00Z')";
   await db.user("kim-retention").execute(old);
