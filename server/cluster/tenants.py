@@ -272,6 +272,8 @@ class ClusterTenants:
                     entry for batch in walk_batches(db) for entry in batch if not isinstance(entry, RecordDamage)
                 )
                 newest = max((read_record_version(stored) for stored, _ in entries), default=0)
+            if newest > version.formats.records:
+                version.advance(without_nodes=True)  # A new cluster may be filled before its first node starts.
             if refusal := version.check_record(newest):
                 return refusal
         return None

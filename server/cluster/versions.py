@@ -93,9 +93,9 @@ class ClusterVersion:
         operations = registration, announcement, Put(self._keys.last_join, node.encode())
         return self._etcd.transact((_is_unchanged(self._keys.format, observed),), operations).succeeded
 
-    def advance(self) -> None:
+    def advance(self, *, without_nodes: bool = False) -> None:
         """Raise the version to the newest that all nodes know. One that is down counts until it is removed, since it
-        may come back with the release that it had."""
+        may come back with the release that it had. With `without_nodes`, a cluster that has none gets the newest."""
         if self.number >= self.newest:
             return
         keys = self._keys
@@ -111,7 +111,7 @@ class ClusterVersion:
         nodes = {pair.key.removeprefix(keys.nodes) for pair in running}
         nodes |= {pair.key.removeprefix(keys.reports) for pair in reports}
         known = {pair.key.removeprefix(keys.known_versions): int(pair.value, 16) for pair in announcements}
-        common = min((known.get(node, 0) for node in nodes), default=0)
+        common = min((known.get(node, 0) for node in nodes), default=self.newest if without_nodes else 0)
         if common <= _decode_version(current):
             return
 

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from engine.database.backup.storage import DirectoryStorage
 from engine.model.catalog_commands import ConfigureTenant
 from engine.model.commands import Principal, Remember
 from engine.model.record_format import RECORD_VERSION
@@ -16,6 +17,7 @@ from memql.errors import Refusal
 from server.cluster.etcd import Delete, Get, Put
 from server.cluster.keys import encode_number
 from server.cluster.membership import Membership
+from server.cluster.tenants import ClusterTenants
 from server.cluster.versions import CLUSTER_VERSIONS, ClusterVersion, Formats
 from server.cluster.webhooks import ClusterWebhooks
 from server.config.cluster_settings import ClusterSettings
@@ -138,6 +140,7 @@ def test_node_accepts_a_new_record_before_its_next_update(etcd):
 def test_records_that_some_node_cannot_read_are_not_restored(etcd, tmp_path):
     node = ManualNode("a", tmp_path, etcd, CLOCK, ClusterSettings())
     node.membership.version = ClusterVersion(etcd, KEYS, NEW)
+    start(etcd, "b", OLD)
     unpack(FOLDER / "partitions-1.tar.xz", tmp_path / "restored")
     with closing(node.registry):
         refusal = node.tenants.add("shop", tmp_path / "restored" / "default")
@@ -162,3 +165,11 @@ def test_new_tenant_reads_calls_unless_a_node_could_not_read_its_records(etcd, t
         result = tenant.write_sync(ConfigureTenant(read_calls=True), admin)
         codes = [problem.code for problem in result.problems] if isinstance(result, Refusal) else []
         assert codes == (["CLUSTER_VERSION"] if has_old_node else [])
+
+
+def test_new_tenant_is_restored_into_a_cluster_before_its_first_node_starts(etcd, tmp_path):
+    membership = Membership(etcd, KEYS, CLOCK, "restore", "", 60)
+    tenants = ClusterTenants(etcd, KEYS, membership, CLOCK, DirectoryStorage(tmp_path / "archive"), ClusterSettings())
+    unpack(FOLDER / "earlier_formats" / "record-10-calls" / "tenant.tar.xz", tmp_path / "restored")
+    assert tenants.add("shop", tmp_path / "restored" / "default") is None
+    assert (membership.version.number, tenants.names()) == (4, ["shop"])

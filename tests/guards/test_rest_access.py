@@ -22,7 +22,7 @@ EVENT_IDS = {}
 def add_secret(user):
     """Give the user a memory, a task, calls and a lesson with the secret."""
     messages = [{"role": "user", "content": f"I am allergic to {SECRET} fur. I have to wash the {SECRET} on Friday."}]
-    for soap, result in (("lye", "Error: no such soap"), (SECRET, "washed")):
+    for soap, result in (("lye", "Error: unsuitable soap"), (SECRET, "washed")):
         call = {"type": "tool_use", "id": soap, "name": "wash", "input": {"tub": "T-12", "soap": soap}}
         messages.append({"role": "assistant", "content": [call]})
         messages.append({"role": "tool", "tool_call_id": soap, "content": result})
@@ -47,7 +47,7 @@ def create_request(route, user, memory_id):
         "list_memories": {}, "update": {"id": item_id, "text": "Likes tea"}, "pin": {"id": item_id},
         "unpin": {"id": item_id}, "list_pinned": {}, "list_changes": {"ids": [EVENT_IDS.get(item_id, "evt_none")]},
         "get_recap": {},
-        "get_lessons": {"tool": "wash", "arguments": {"soap": "lye"}, "result": "Error: no such soap"},
+        "get_lessons": {"tool": "wash", "arguments": {"soap": "lye"}, "result": "Error: unsuitable soap"},
         "undo": {"id": f"{EVENT_IDS.get(item_id)}.forgotten.{item_id}"},
     }  # fmt: skip
     named = {"user_id": user} if user is not None else {}
