@@ -7,6 +7,7 @@ from typing import Any, TypeAlias
 from mcp.server.mcpserver.exceptions import ToolError
 from mcp.types import CallToolResult, Tool, ToolAnnotations
 
+from memql.client.tool_definitions import name_types_tool
 from memql.errors import Reason, Refusal
 from server.graphql_calls import build_mutation, parse_refusal
 from server.mcp.idempotency_keys import add_idempotency_key
@@ -41,6 +42,10 @@ class OwnTools:
             )
             for tool in tools
         ]
+
+    async def name_types_tool(self) -> str:
+        """Return the name that these leave to the built-in tool for the types."""
+        return name_types_tool(await self.list_names())
 
     async def list_names(self) -> list[str]:
         return [tool.name for tool in await self.list_tools()]
