@@ -155,7 +155,7 @@ class Database(Queries):
         return CallSettings.parse(data["result"]["settings"])
 
     def set_call_settings(self, *, read: bool | None = None, unread_tools: Sequence[str] | None = None) -> None:
-        """Say whether the tenant reads the calls of tools in new messages, and which tools it leaves out.
+        """Say whether to `read` the calls of tools in the tenant's new messages, and which tools to leave out.
 
         >>> db.set_call_settings(read=True, unread_tools=["get_salary"])
 

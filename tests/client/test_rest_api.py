@@ -140,9 +140,9 @@ def test_a_body_must_be_a_json_object(service):
 def test_the_description_needs_no_key_and_has_only_the_own_routes(memql_db):
     paths = httpx.get(f"{memql_db.url}/openapi.json", trust_env=False, timeout=MAX_SECONDS).json()["paths"]
     assert [operation["operationId"] for each in paths.values() for operation in each.values()] == [
-        "add_messages", "get_context", "record_answer", "search", "remember", "list_memories", "update", "pin",
-        "unpin", "list_pinned", "list_changes", "undo", "get_profile", "list_tasks", "forget", "erase_user",
-        "put_document", "query",
+        "add_messages", "get_context", "get_recap", "get_lessons", "record_answer", "search", "remember",
+        "list_memories", "update", "pin", "unpin", "list_pinned", "list_changes", "undo", "get_profile", "list_tasks",
+        "forget", "erase_user", "put_document", "query",
     ]  # fmt: skip
 
 

@@ -109,8 +109,8 @@ export class Database extends Queries {
   }
 
   /**
-   * Says whether the tenant reads the calls of tools in new messages, and which tools it leaves out. It needs an
-   * administrator. `unreadTools` replaces the list, and what you leave out stays as it is.
+   * Changes the `settings` that you give: whether to `read` the calls of tools in new messages, and the list of
+   * `unreadTools`, which are left out. It needs an administrator.
    */
   async setCallSettings(settings: Partial<CallSettings>): Promise<void> {
     this.connection.checkOptions("setCallSettings", settings, ["read", "unreadTools"]);
