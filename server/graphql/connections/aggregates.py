@@ -157,7 +157,7 @@ class _AggregateBuilder:
                 return StreamKey()
             case GroupBy.ENTITY:
                 return MentionKey()
-            case GroupBy.AUTHOR | GroupBy.CATEGORY | GroupBy.STATUS:
+            case GroupBy.AUTHOR | GroupBy.CATEGORY | GroupBy.STATUS | GroupBy.TOOL:
                 return ExpressionKey(self._subject.property_expression(by.value))
         column, _, unit = by.value.partition(" ")
         return PeriodKey(column, unit)

@@ -19,7 +19,7 @@ from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from memql.catalog.captions import Caption, find_caption
 from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
-from server.graphql.connections import answers, grants, related
+from server.graphql.connections import answers, calls, grants, related
 from server.graphql.connections.doubts import load_doubts
 from server.graphql.connections.lineage import load_lineage
 from server.graphql.connections.profiles import load_profiles
@@ -162,14 +162,14 @@ def find_told_facts(builder: ResponseBuilder, parents: Sequence[ItemState]) -> M
 
 
 def _derived_items(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
-    roots = find_derived_items(
-        builder, [state.root for state in parents], builder.check_kinds(field.arguments.get("kinds"))
-    )
+    kinds = builder.check_kinds(field.arguments.get("kinds"))
+    except_kinds = builder.check_kinds(field.arguments.get("except_kinds"))
+    roots = find_derived_items(builder, [state.root for state in parents], kinds, except_kinds)
     items = builder.items_by_root((root for derived_roots in roots.values() for root in derived_roots), field.inner)
     return lambda state: [items[root] for root in sorted(roots.get(state.root, ()))]
 
 
-def find_derived_items(builder: ResponseBuilder, roots: Sequence[int], kinds: Sequence[str]) -> dict[int, set[int]]:
+def find_derived_items(builder: ResponseBuilder, roots: Sequence[int], kinds: Sequence[str], except_kinds: Sequence[str] = ()) -> dict[int, set[int]]:
     """Return the items of these kinds (all kinds, if empty) that were derived from each identity, also those that are
     no longer valid, but without forgotten ones."""
     view, columns = builder.view, builder.view.scope.columns
@@ -178,6 +178,8 @@ def find_derived_items(builder: ResponseBuilder, roots: Sequence[int], kinds: Se
     is_included = columns.column("died")[versions] > view.position
     if kinds:
         is_included &= isin_codes(columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in kinds])
+    if except_kinds:
+        is_included &= ~columns.are_of_kinds(versions, except_kinds)
     derived_roots: dict[int, set[int]] = {}
     for root, derived_root in zip(steps.origins[is_included].tolist(), steps.ends[is_included].tolist(), strict=True):
         derived_roots.setdefault(root, set()).add(derived_root)
@@ -212,6 +214,8 @@ def _progress(builder: ResponseBuilder, parents: Sequence[ItemState], field: Req
 FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "answers": answers.load_answers,
     "blockedBy": related.blocked_by,
+    "callEvent": calls.load_event,
+    "calls": calls.load_calls,
     "citesNothing": answers.load_cites_nothing,
     "context": related.stream_context,
     "contradictedBy": related.related_items("CONTRADICTS", "in"),
@@ -237,10 +241,12 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "profile": load_profiles,
     "progress": _progress,
     "provenance": _provenance,
+    "question": calls.load_event,
     "relationCounts": related.relation_counts,
     "relations": related.relations,
     "replyTo": _replied_events,
     "restatements": _restatements,
+    "resultEvent": calls.load_event,
     "retirement": _retirement,
     "awaitsAcceptance": grants.load_awaits_acceptance,
     "sentences": load_sentences,
@@ -258,4 +264,5 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "tasks": related.related_items("PART_OF", "in", "Task"),
     "usage": _usage,
     "uses": related.related_items("USES", "out"),
+    "writes": calls.load_writes,
 }

@@ -196,15 +196,27 @@ def incoming_page(kind: str, item_kind: str | None = None) -> FieldLoader:
 def _load_incoming_page(
     kind: str, item_kind: str | None, builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField
 ) -> ValueLookup:
-    paging, view, scope = builder.parse_paging(field.arguments, 0), builder.view, builder.view.scope
-    roots_by_parent = _related_roots(builder, parents, kind, "in", item_kind)
+    return load_pages(builder, _related_roots(builder, parents, kind, "in", item_kind), field)
+
+
+def load_pages(
+    builder: ResponseBuilder,
+    roots_by_parent: Mapping[int, Sequence[int]],
+    field: RequestedField,
+    kinds: Sequence[str] = (),
+) -> ValueLookup:
+    """Load a page of the items of each parent. Filters and aggregates know the properties of `kinds`; default: all."""
+    paging = builder.parse_paging(field.arguments, 0)
+    view = builder.view
+    scope = view.scope
+
     rows_by_root = {
         root: np.sort(scope.visible_versions(np.array(roots, np.int64))) for root, roots in roots_by_parent.items()
     }
     if where := field.arguments.get("where"):
         candidates = np.zeros(scope.count, np.bool_)
         candidates[np.concatenate([np.empty(0, np.int64), *rows_by_root.values()])] = True
-        matches = apply_filter(builder, (), where, candidates)
+        matches = apply_filter(builder, kinds, where, candidates)
         rows_by_root = {root: rows[matches[rows]] for root, rows in rows_by_root.items()}
     pages_by_root: dict[int, PageRows] = {
         root: paging.select(rows, builder.limits.page) for root, rows in rows_by_root.items()
@@ -213,7 +225,7 @@ def _load_incoming_page(
     fields = [*nested_fields(field.inner, "edges", "node"), *nested_fields(field.inner, "nodes")]
     items = dict(zip(dense_ids, builder.items(view.items(dense_ids), fields), strict=True))
     loaded_by_root: dict[int, Mapping[Path, Any]] = {
-        root: compute_aggregates(builder, (), rows, field.inner) for root, rows in rows_by_root.items()
+        root: compute_aggregates(builder, kinds, rows, field.inner) for root, rows in rows_by_root.items()
     }
 
     def page(state: ItemState) -> Any:

@@ -30,7 +30,7 @@ class GroupBy(Enum):
     STATUS = member("status", "The status of a goal or task, by its name in `Status`.")
     TAG = member("tags", "Each tag. Items without tags are in no group.")
     LABEL = member("labels", "Each label. Items without labels are in no group.")
-    STREAM = member("stream", "The stream of an event, or of a memory that quotes one, by ID.")
+    STREAM = member("stream", "The stream of an event, of a memory that quotes one or of a call, by ID.")
     ENTITY = member("entity", "Each entity that the item mentions, by ID.")
     VALID_DAY = member("valid_from day", "The day of `validFrom` in UTC, such as 2026-03-14.")
     VALID_WEEK = member("valid_from week", "The week of `validFrom`, by the date of its Monday.")
@@ -38,6 +38,7 @@ class GroupBy(Enum):
     RECORDED_DAY = member("recorded_at day", "The day of `recordedAt` in UTC.")
     RECORDED_WEEK = member("recorded_at week", "The week of `recordedAt`, by the date of its Monday.")
     RECORDED_MONTH = member("recorded_at month", "The month of `recordedAt`, by the date of its first day.")
+    TOOL = member("tool", "The tool of a call.")
 
 
 @strawberry.type(description="Aggregates of a number. Items without a value are not counted.")

@@ -211,7 +211,7 @@ class ItemFilter:
     owner: StringFilter | None = _optional("ID of the owner.")
     domain: DomainFilter | None = _optional("Domain of the item.")
     external_key: StringFilter | None = _optional("Key of the item in another system.")
-    stream: ItemReferenceInput | None = _optional("Stream of an event, or of a memory that quotes one.")
+    stream: ItemReferenceInput | None = _optional("Stream of an event, of a memory that quotes one, or of a call.")
     mentions: NameFilter | None = _optional("An entity that the item mentions: its name or an alias, ignoring case.")
     relations: RelationsFilter | None = _optional("Relations of the item, and the items at their other ends.")
     properties: list[PropertyFilter] | None = _optional("Any properties by name.")

@@ -15,12 +15,12 @@ from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import LOADED, path_of
 from server.graphql.policy.cost import Cost
 from server.graphql.types.answers import AgentAnswer
+from server.graphql.types.calls import AgentCall
 from server.graphql.types.connection import Connection, ItemConnection
 from server.graphql.types.fields import ResolverInfo, field, read_loaded_field, resolve_loaded
-from server.graphql.types.filter_inputs import Where
 from server.graphql.types.grants import AccessGrant, GrantResponse
-from server.graphql.types.nodes import ConsolidationRun, Event, Item, Stream
-from server.graphql.types.paging import After, Before, First, Last
+from server.graphql.types.nodes import ConsolidationRun, Event, Item, Stream, resolve_page
+from server.graphql.types.paging import First
 from server.graphql.types.profiles import PROFILE_COST, Profile
 from server.graphql.types.scalars import Decision, Status, Timestamp
 from server.graphql.types.version_fields import computed_field, property_field, to_response, to_text
@@ -79,15 +79,6 @@ def _to_monthly_counts(value: Any) -> "list[MonthlyCount]":
 
 _LIST_COST = Cost(weight=2, assumed_size=5)
 """The cost of relations that lead to a few items."""
-
-
-@read_as(read_loaded_field)
-def resolve_page(
-    root: Any, info: ResolverInfo, where: Where = None,
-    first: First = None, after: After = None, last: Last = None, before: Before = None,
-) -> Any:  # fmt: skip
-    """Return the page that was loaded with these arguments."""
-    return root.loaded_fields[path_of(info.path)]
 
 
 @read_as(read_loaded_field)
@@ -476,6 +467,7 @@ ITEMS: Mapping[str, type[Item]] = {
         RetentionRule,
         ConsolidationRun,
         AgentAnswer,
+        AgentCall,
         AccessGrant,
         GrantResponse,
     )

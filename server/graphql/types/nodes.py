@@ -4,6 +4,7 @@ These types refer to each other, which is why they are in one module.
 """
 
 from collections.abc import Mapping
+from enum import Enum
 from typing import TYPE_CHECKING, Annotated, Any
 
 import strawberry
@@ -16,10 +17,10 @@ from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import LOADED, Path, path_of
 from server.graphql.policy.cost import Cost
 from server.graphql.types.fields import Kinds, ResolverInfo, field, read_loaded_field, resolve_loaded, shared_field
-from server.graphql.types.filter_inputs import RelationFilter
+from server.graphql.types.filter_inputs import RelationFilter, Where
 from server.graphql.types.order_inputs import RelationOrder
 from server.graphql.types.paging import After, Before, First, Last, PageInfo
-from server.graphql.types.scalars import Direction, Domain, Position, Timestamp
+from server.graphql.types.scalars import Direction, Domain, Position, Timestamp, member
 from server.graphql.types.version_fields import (
     computed_field,
     property_field,
@@ -33,6 +34,7 @@ from server.graphql.types.version_fields import (
 
 if TYPE_CHECKING:
     from server.graphql.types.answers import AnswerList
+    from server.graphql.types.calls import AgentCallConnection
 
 _DOMAINS = {domain.value: domain for domain in Domain}
 
@@ -68,9 +70,45 @@ def resolve_lineage(root: Any, info: ResolverInfo, first: LineageSize = DEFAULT_
     return root.loaded_fields[path_of(info.path)]
 
 
+ExceptKinds = Annotated[
+    list[str] | None, strawberry.argument(description="Leaves out these kinds, such as the many calls of a question.")
+]
+
+
 @read_as(read_loaded_field)
-def resolve_derived_items(root: Any, info: ResolverInfo, kinds: Kinds = None) -> Any:
-    """Return the items that were loaded with this argument."""
+def resolve_derived_items(root: Any, info: ResolverInfo, kinds: Kinds = None, except_kinds: ExceptKinds = None) -> Any:
+    """Return the items that were loaded with these arguments."""
+    return root.loaded_fields[path_of(info.path)]
+
+
+@strawberry.enum(description="What an event is to a call of a tool.")
+class CallPart(Enum):
+    QUESTION = member("question", "The person's message for which the call was made.")
+    CALL = member("call", "The event that makes the call.")
+    RESULT = member("result", "The event that has its result.")
+
+
+PartArgument = Annotated[
+    CallPart | None, strawberry.argument(description="Only the calls to which the event is this. Default: all.")
+]
+_CallPage = Annotated["AgentCallConnection", strawberry.lazy("server.graphql.types.calls")]
+
+
+@read_as(read_loaded_field)
+def resolve_page(
+    root: Any, info: ResolverInfo, where: Where = None,
+    first: First = None, after: After = None, last: Last = None, before: Before = None,
+) -> Any:  # fmt: skip
+    """Return the page that was loaded with these arguments."""
+    return root.loaded_fields[path_of(info.path)]
+
+
+@read_as(read_loaded_field)
+def resolve_event_calls(
+    root: Any, info: ResolverInfo, part: PartArgument = None, where: Where = None,
+    first: First = None, after: After = None, last: Last = None, before: Before = None,
+) -> Any:  # fmt: skip
+    """Return the page that was loaded with these arguments."""
     return root.loaded_fields[path_of(info.path)]
 
 
@@ -347,6 +385,9 @@ class Stream(Item):
     last_event_at: Timestamp | None = strawberry.field(
         resolver=resolve_loaded, description="When its last event happened; null if it has none."
     )
+    calls: _CallPage = strawberry.field(
+        resolver=resolve_page, description="A page of the calls of tools in it, oldest first."
+    )
 
 
 @strawberry.type(description="Something that was said or done, as it was received. Events are never changed.")
@@ -373,6 +414,10 @@ class Event(Item):
         description="The events before and after it in its stream, in the order of recording, with itself between "
         "them.",
         directives=[Cost(weight=5, multipliers=["distance"], assumed_size=2 * DEFAULT_DISTANCE + 1)],
+    )
+    calls: _CallPage = strawberry.field(
+        resolver=resolve_event_calls,
+        description="A page of the calls of tools that it has asked for, makes or answers, oldest first.",
     )
 
 

@@ -36,7 +36,7 @@ PROFILE = """
     entity { id } text omittedCount sections { kind lines { text when fact { id } source { id } passage { text } } }
 """
 KIND_FIELDS = {
-    "Event": "eventStream: stream { id name owner } replyTo { id } context { id content }",
+    "Event": "eventStream: stream { id name owner } replyTo { id } context { id content } calls { totalCount }",
     "Memory": "stream { id name } similar(first: 9) { score node { id } } entities { id }",
     "Insight": "similar(first: 9) { score node { id } } supportedBy { id } contradictedBy { id }",
     "Goal": "tasks { id blockedBy { id } } blockedBy { id }",
@@ -45,9 +45,10 @@ KIND_FIELDS = {
     f"profile {{ {PROFILE} }}",
     "Fact": "predicate object subject { id name } objectEntity { id name }",
     "AgentAnswer": "outdated givenItems { label change item { id version } current { id } }",
+    "AgentCall": "tool failed asked: question { id } callEvent { id } resultEvent { id } writes { current { id } }",
     "AccessGrant": "awaitsAcceptance sharedStream { id } sharedItems { totalCount nodes { id properties } }",
     "Proposal": "command input decision results",
-    "Stream": "name externalKey metadata eventCount firstEventAt lastEventAt",
+    "Stream": "name externalKey metadata eventCount firstEventAt lastEventAt calls { totalCount }",
 }
 """Fields that only items of one kind have."""
 CONNECTION_KINDS = {"events": "Event", "memories": "Memory", "insights": "Insight", "goals": "Goal", "tasks": "Task"}

@@ -47,6 +47,7 @@ export function availableActions(item: CuratedItemFragment, caller: Caller): Act
       return ["correct", "forget", ...undo, ...erase];
     case "Proposal":
     case "AgentAnswer":
+    case "AgentCall":
     case "AccessGrant":
     case "GrantResponse":
     case "ModelClaim":

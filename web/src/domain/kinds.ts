@@ -1,4 +1,5 @@
 import type { ItemSummaryFragment } from "../api/operations";
+import { formatCall } from "./calls";
 import { CLAIM_KIND, describeStatement, readStatement } from "./claims";
 import { plainText } from "./markdown";
 import { isSection, sectionText } from "./sections";
@@ -29,6 +30,7 @@ export const KINDS: Readonly<Record<string, KindStyle>> = {
   Proposal: { plural: "Proposals", letter: "P", color: "--kind-proposal" },
   [PLAIN_KIND]: { plural: "Plain nodes", letter: "O", color: "--kind-other" },
   AgentAnswer: { plural: "Answers", singular: "Answer", letter: "A", color: "--kind-other" },
+  AgentCall: { plural: "Calls", singular: "Call", letter: "C", color: "--kind-other" },
   GrantResponse: { plural: "Responses to grants", letter: "B", color: "--kind-other" },
   AccessGrant: { plural: "Grants", letter: "H", color: "--kind-other" },
   SavedQuery: { plural: "Saved queries", letter: "Q", color: "--kind-other" },
@@ -93,6 +95,8 @@ export function storedText(item: ItemSummaryFragment): string {
     case "Event":
     case "AgentAnswer":
       return item.content ?? item.id;
+    case "AgentCall":
+      return formatCall(item);
     case "Memory":
     case "Fact":
     case "Insight":

@@ -21,9 +21,19 @@ export function Badge({
   );
 }
 
+export function AnswerBadges({ answer: { citesNothing, outdated, feedback } }: { answer: AnswerSummaryFragment }) {
+  return (
+    <>
+        {citesNothing && <Badge tone="plain">Cites nothing</Badge>}
+        {outdated && <Badge tone="attention">Outdated</Badge>}
+        {feedback && <Badge tone={feedback === "WRONG" ? "danger" : "good"}>{FEEDBACK[feedback]}</Badge>}
+    </>
+  );
+}
+
 /** An answer in a list: the question, the answer, who got it and when. `children` follow it. */
 export function AnswerRow({ answer, children }: { answer: AnswerSummaryFragment; children?: ReactNode }) {
-  const { id, question, content, recipient, author, validFrom, outdated, feedback } = answer;
+  const { id, question, content, recipient, author, validFrom } = answer;
   return (
     <li className={styles.row}>
       <div className={styles.exchange}>
@@ -38,9 +48,7 @@ export function AnswerRow({ answer, children }: { answer: AnswerSummaryFragment;
           {author && `${author} `}to <strong>{recipient}</strong>
         </span>
         <Time value={validFrom} />
-        {answer.citesNothing && <Badge tone="plain">Cites nothing</Badge>}
-        {outdated && <Badge tone="attention">Outdated</Badge>}
-        {feedback && <Badge tone={feedback === "WRONG" ? "danger" : "good"}>{FEEDBACK[feedback]}</Badge>}
+<AnswerBadges answer={answer} />
       </div>
     </li>
   );

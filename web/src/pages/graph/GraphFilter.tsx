@@ -17,6 +17,7 @@ const HIDDEN_KINDS = [
   "RetentionRule",
   "ConsolidationRun",
   "AgentAnswer",
+  "AgentCall",
   "AccessGrant",
   "GrantResponse",
 ];

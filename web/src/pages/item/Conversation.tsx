@@ -1,11 +1,14 @@
 import { useSearch } from "@tanstack/react-router";
 import { useEffect, useRef } from "react";
 import { useRead } from "../../api/hooks";
-import { StreamPlace, StreamTurns, type StreamTurnsQuery } from "../../api/operations";
+import { StreamAnswers, StreamPlace, StreamTurns, type StreamAnswerFragment, type StreamEventFragment } from "../../api/operations";
 import { usePages } from "../../api/usePages";
-import { CLAIM_KIND } from "../../domain/claims";
+import { Value } from "../../calls/Call";
+import { CallGroup } from "../../calls/CallGroup";
+import { isLong } from "../../domain/calls";
 import { itemText } from "../../domain/kinds";
 import { turnText } from "../../domain/sections";
+import { arrangeTranscript } from "../../domain/transcript";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { ItemLink } from "../../ui/Item";
@@ -14,13 +17,12 @@ import { Empty, ErrorPanel, Skeleton } from "../../ui/States";
 import styles from "./item.module.css";
 import { text } from "./text";
 import { Turn } from "./Turn";
-
-type StreamEvent = StreamTurnsQuery["events"]["nodes"][number];
+import { AnswerNote, TurnAnswer, TurnContext } from "./TurnAnswer";
 
 const PAGE_SIZE = 50;
 
-/** The events of a stream, with what was derived from each in the margin. It is read further as the reader scrolls.
- * With `event` in the address it opens there. */
+/** The events of a stream, with its calls and recorded answers, and with what was derived from each event in the margin.
+ * It is read further as the reader scrolls. With `event` in the address it opens there. */
 export function Conversation({ stream }: { stream: string }) {
   const { event } = useSearch({ from: "/item/$id" });
   const readTime = useReadTime();
@@ -41,6 +43,7 @@ export function Conversation({ stream }: { stream: string }) {
     },
   );
   const { rows, hasNextPage, hasPreviousPage, fetchNextPage, fetchPreviousPage, isFetching } = turns;
+  const answers = useAnswers(stream, hasNextPage ? rows.at(-1)?.recordedAt : undefined);
 
   // A page starts after the event of the address, so the one before it has to be read as well.
   const needsPrevious =
@@ -52,6 +55,7 @@ export function Conversation({ stream }: { stream: string }) {
   if (turns.error) return <ErrorPanel error={turns.error} onRetry={() => void turns.refetch()} />;
   if (!turns.first || needsPrevious) return <Skeleton lines={10} />;
   if (!rows.length) return <Empty title={text.emptyStream} />;
+  const entries = arrangeTranscript(rows, answers.rows, { hasEarlier: hasPreviousPage, hasLater: hasNextPage });
   return (
     <Section title={text.conversation}>
       {hasPreviousPage && (
@@ -60,25 +64,74 @@ export function Conversation({ stream }: { stream: string }) {
         </p>
       )}
       <ol className={styles.turns}>
-        {rows.map((turn) => (
-          <StreamTurn key={turn.id} turn={turn} isCurrent={turn.id === event} />
-        ))}
+        {entries.map((entry) => {
+          switch (entry.type) {
+            case "message":
+              return <StreamTurn key={entry.key} turn={entry.event} answer={entry.answer} isCurrent={entry.event.id === event} />;
+            case "calls":
+              return <TurnCalls key={entry.key} events={entry.events} currentEvent={event} />;
+            case "context":
+              return <TurnContext key={entry.key} answer={entry.answer} />;
+            case "answer":
+              return <TurnAnswer key={entry.key} answer={entry.answer} />;
+          }
+        })}
       </ol>
+      {answers.error && <ErrorPanel error={answers.error} onRetry={() => void answers.refetch()} />}
       {hasNextPage && <More isBusy={isFetching} onMore={() => void fetchNextPage()} />}
     </Section>
   );
 }
 
-function StreamTurn({ turn, isCurrent }: { turn: StreamEvent; isCurrent: boolean }) {
+/** Read the recorded answers of a stream up to a time, or all of them. */
+function useAnswers(stream: string, until: string | undefined) {
+  const answers = usePages(
+    StreamAnswers,
+    { stream, asOf: useReadTime().asOf },
+    { connection: (result) => result.answers, size: PAGE_SIZE },
+  );
+  const { rows, hasNextPage, isFetching, isError, fetchNextPage } = answers;
+
+  const isBehind = until === undefined || Date.parse(rows.at(-1)?.recordedAt ?? until) <= Date.parse(until);
+  const needsMore = hasNextPage && isBehind && !isFetching && !isError;
+  useEffect(() => {
+    if (needsMore) void fetchNextPage();
+  }, [needsMore, fetchNextPage]);
+  return answers;
+}
+
+function TurnCalls({ events, currentEvent }: { events: StreamEventFragment[]; currentEvent?: string }) {
+  const row = useRef<HTMLLIElement>(null);
+  const hasCurrent = events.some(({ id }) => id === currentEvent);
+  useEffect(() => {
+    if (hasCurrent) (row.current?.querySelector("[aria-current]") ?? row.current)?.scrollIntoView({ block: "center" });
+  }, [hasCurrent]);
+  return (
+    <li ref={row} className={styles.turn}>
+      <span className={styles.speaker}>
+        <strong>{text.tools}</strong>
+      </span>
+      <CallGroup events={events} currentEvent={currentEvent} />
+    </li>
+  );
+}
+
+interface StreamTurnProps {
+  turn: StreamEventFragment;
+  answer?: StreamAnswerFragment;
+  isCurrent: boolean;
+}
+
+function StreamTurn({ turn, answer, isCurrent }: StreamTurnProps) {
   const row = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (isCurrent) row.current?.scrollIntoView({ block: "center" });
   }, [isCurrent]);
-  const derivedItems = turn.derivedItems.filter(({ kind }) => kind !== CLAIM_KIND);
+  const { derivedItems } = turn;
   return (
     <Turn turn={turn} isCurrent={isCurrent}>
       <div ref={row} className={styles.annotated}>
-        <p>{turn.erased ? text.sourceErased : turnText(turn)}</p>
+        <div><Words turn={turn} />{answer && <AnswerNote answer={answer} />}</div>
         {derivedItems.length > 0 && (
           <ul className={styles.margin} aria-label={text.derived}>
             {derivedItems.map((item) => (
@@ -92,6 +145,20 @@ function StreamTurn({ turn, isCurrent }: { turn: StreamEvent; isCurrent: boolean
         )}
       </div>
     </Turn>
+  );
+}
+
+/** The text of an event. A call or result has no item if the tenant doesn't read it, or if it was forgotten. */
+function Words({ turn }: { turn: StreamEventFragment }) {
+  const words = turnText(turn);
+  if (turn.erased) return <p>{text.sourceErased}</p>;
+  if (!words) return <p className={styles.muted}>{text.unreadCall}</p>;
+  if (turn.role !== "tool" || !isLong(words)) return <p>{words}</p>;
+  return (
+    <details className={styles.data}>
+      <summary>{text.unreadResult(words.length)}</summary>
+      <Value value={words} />
+    </details>
   );
 }
 

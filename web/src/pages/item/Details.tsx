@@ -22,6 +22,7 @@ const SHOWN = new Set(
     ["monthly_counts", "input", "command", "question", "unknown_citations", "executed_query"],
   ].flat(),
 );
+const SHOWN_OF_CALL = new Set(["tool", "arguments", "failed", "error"]);
 
 /** The frame of every item: its times, owner and visibility, labels and further properties. */
 export function Details({ item }: { item: ShownItemFragment }) {
@@ -54,6 +55,7 @@ export function Details({ item }: { item: ShownItemFragment }) {
         <Detail name={text.labels}>{item.labels.join(", ")}</Detail>
         {Object.entries(item.properties as Record<string, unknown>)
           .filter(([name]) => !isOwnKind(item.kind) && !SHOWN.has(name))
+.filter(([name]) => item.__typename !== "AgentCall" || !SHOWN_OF_CALL.has(name))
           .map(([name, value]) => (
             <Detail key={name} name={propertyLabel(name)}>
               {propertyValue(value)}
@@ -80,7 +82,7 @@ export function Details({ item }: { item: ShownItemFragment }) {
         </Detail>
       </dl>
       <Data value={item.metadata} title={text.metadata} />
-      <Data value={item.properties} title={text.properties} />
+{item.__typename !== "AgentCall" && <Data value={item.properties} title={text.properties} />}
     </aside>
   );
 }

@@ -8,6 +8,7 @@ import { useScope } from "../../shell/session";
 import { ButtonLink } from "../../ui/Button";
 import { Page } from "../../ui/Page";
 import { AnswerDetails } from "./AnswerDetails";
+import { CallDetails } from "./CallDetails";
 import { Conversation } from "./Conversation";
 import { DerivedItems } from "./DerivedItems";
 import { Details } from "./Details";
@@ -73,7 +74,7 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
           {isSection(item) ? (
             <SectionView item={item} />
           ) : (
-            !NAMED_KINDS.has(item.__typename) && !isAnswer && <ItemText item={item} />
+            !NAMED_KINDS.has(item.__typename) && !isAnswer && item.__typename !== "AgentCall" && <ItemText item={item} />
           )}
           {isOwnKind(item.kind) && <OwnProperties item={item} showsClaims={showsClaims} />}
           {isOwnKind(item.kind) && <NodeFacts id={item.id} />}
@@ -90,6 +91,7 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
 }
 
 function nameKind(item: ShownItemFragment): string {
+  if (item.__typename === "AgentCall" && item.tool) return text.call(item.tool);
   if (isStatement(item)) return text.statement;
   return isSection(item) && item.__typename === "Memory" ? text.section : item.kind;
 }
@@ -121,6 +123,8 @@ function Body({ item }: { item: ShownItemFragment }) {
       return <Work item={item} />;
     case "AgentAnswer":
       return <AnswerDetails answer={item} />;
+    case "AgentCall":
+      return <CallDetails call={item} />;
     case "ConsolidationRun":
       return null;
     default:

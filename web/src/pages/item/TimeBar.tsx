@@ -6,7 +6,7 @@ import { text } from "./text";
 
 /** When an item was true in the world, and when this was known, on one scale. */
 export function TimeBar({ item }: { item: ShownItemFragment }) {
-  const isEvent = item.__typename === "Event" || item.__typename === "AgentAnswer";
+  const isEvent = ["Event", "AgentAnswer", "AgentCall"].includes(item.__typename);
   // Nothing is known about a forgotten item, so it isn't shown as still true.
   const valid: Period = {
     from: item.validFrom,

@@ -130,6 +130,23 @@ export const text = {
   later: "Later events",
   emptyStream: "This stream has no events.",
   wholeStream: "Read the whole stream",
+  context: "Context",
+  sources: (count: number, cited: number) =>
+    `${count === 1 ? "One source" : `${count.toLocaleString()} sources`}, ${cited ? cited.toLocaleString() : "none"} cited`,
+  cited: "Cited",
+  recordedAnswer: "Recorded answer",
+  // Calls
+  tools: "Tools",
+  call: (tool: string) => `Call of ${tool}`,
+  unreadCall: "A call or another message without words",
+  unreadResult: (characters: number) => `Result of a tool, ${characters.toLocaleString()} characters`,
+  madeFor: "Made for",
+  madeUnasked: "Made without a person's message",
+  inConversation: "Show it in the conversation",
+  itsEvent: "Its event",
+  arguments: "Arguments",
+  resultHint: "This is what the tool returned then. Secrets are masked, and a long result is shortened.",
+  wrote: "What it changed",
   // Entities
   aliases: "Also called",
   profile: "Profile",

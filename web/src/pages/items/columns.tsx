@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import type { ItemListQuery } from "../../api/operations";
+import { CallState } from "../../calls/Call";
 import { titleProperty, typeName } from "../../domain/kinds";
 import { propertyLabel, propertyNames } from "../../domain/properties";
 import { DoubtMark } from "../../ui/DoubtMark";
@@ -75,7 +76,7 @@ const STREAM: Column = {
   width: 130,
   cell: (item) => {
     if (item.__typename === "Event") return item.eventStream.name;
-    return item.__typename === "Memory" ? item.stream?.name : null;
+    return "stream" in item ? item.stream?.name : null;
   },
 };
 const CONFIDENCE: Column = {
@@ -251,6 +252,16 @@ const LISTS: Readonly<Record<string, ListStyle>> = {
         cell: only("Proposal", (item) => (item.decision ? text.decisions[item.decision] : text.undecided)),
       },
       RECORDED,
+    ],
+  },
+  AgentCall: {
+    sort: "-VALID_FROM",
+    columns: [
+      mainColumn(text.columns.call, ".tool"),
+      { title: text.columns.status, width: 150, cell: only("AgentCall", (item) => <CallState call={item} />) },
+      { title: text.columns.user, width: 120, cell: (item) => item.owner },
+      STREAM,
+      WHEN,
     ],
   },
   ConsolidationRun: {

@@ -38,6 +38,8 @@ export const text = {
   forgotten: "forgotten",
   more: (count: number) => ` and ${String(count)} more`,
   columns: {
+    call: "Call",
+    user: "User",
     text: "Text",
     item: "Item",
     kind: "Kind",

@@ -15,6 +15,7 @@ import { Button } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { TextField } from "../../ui/Field";
 import { ErrorPanel, Loaded } from "../../ui/States";
+import { CallsForm } from "./CallsForm";
 import { findDaysProblem } from "./days";
 import { LabelsForm } from "./LabelsForm";
 import styles from "./operate.module.css";
@@ -35,6 +36,7 @@ export function MemoryPanel() {
         <div className={styles.form}>
           <PeriodsForm settings={catalog.settings} />
           <LabelsForm settings={catalog.settings} />
+          <CallsForm settings={catalog.settings} />
           <Instructions
             instructions={memories.nodes.filter((each) => each.domain === "AGENT" && !each.validTo)}
           />

@@ -225,6 +225,13 @@ export const text = {
     apply: "Apply",
     cancel: "Cancel",
   },
+  calls: {
+    title: "Calls of tools",
+    hint: "Contexts can quote what an agent's tools have returned. Calls that were recorded while they were left out are read only by `memql consolidate`.",
+    readCalls: "Read the calls of tools, and their results",
+    unreadTools: { label: "Tools to leave out", hint: "Their exact names, with commas between them." },
+    apply: "Apply to calls",
+  },
   saveSettings: "Save",
   settingsSaved: "Saved.",
   instructions: "Instructions for the language model",

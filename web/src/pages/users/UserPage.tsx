@@ -19,6 +19,7 @@ import { ContextPreview } from "./ContextPreview";
 import { FactLine, QuotationLines, Sentence } from "./FactLine";
 import { Notes, PinnedLines } from "./PinnedLines";
 import { UserName } from "./TrackedLine";
+import { Calls, Lessons } from "./UserCalls";
 import { useRights } from "./useRights";
 import { Doubts, UserRecords } from "./UserRecords";
 import { Amounts, Threads } from "./UserInsights";
@@ -61,6 +62,8 @@ export function UserPage({ user }: { user: string }) {
                     <Work user={user} kind="Task" />
                     <Work user={user} kind="Goal" />
                     <Amounts user={user} />
+<Calls user={user} />
+<Lessons user={user} />
                   </div>
                   <div className={styles.column}>
                     {userNodeIds.map((id) => (

@@ -94,6 +94,8 @@ export const text = {
   noAmounts: "none",
   periodStates: { over: "over", met: "reached" },
   amounts: "Recent amounts",
+  calls: "Calls of tools",
+  lessons: "Lessons from failed calls",
   threads: "Threads",
   lastSaid: "last said",
 
