@@ -44,6 +44,7 @@ _NOTES = {
     ("Fact", "text"): "the whole fact as a sentence",
     ("Fact", "subject"): "an ID; for the name, follow SUBJECT",
     ("Fact", "negated"): "true if the fact denies it, else usually null",
+    ("AgentCall", "failed"): "null if the call has no result",
     ("Memory", "text"): "what was said or noted",
 }
 """The chain formats the structured schema itself, so what a model must know is written after the types."""

@@ -1,13 +1,14 @@
 """Load the fields of calls, and the calls of streams and events."""
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 import numpy as np
 
 from engine.database.read.read_view import ReadView
 from engine.model.calls import is_call
-from engine.model.state import ItemState
+from engine.model.state import ItemState, RelationState
 from memql.catalog.catalog import CALL_KIND, CALL_WROTE
 from server.graphql.connections.related import load_pages
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
@@ -90,34 +91,67 @@ def load_event(builder: ResponseBuilder, parents: Sequence[ItemState], field: Re
 
 
 def load_writes(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
+    """Load the nodes that each call has written, with their versions before and after it."""
     view = builder.view
     steps = view.expand(sorted({state.root for state in parents}), "out", [CALL_WROTE])
-    written: dict[int, list[tuple[int, int]]] = defaultdict(list)
-    for relation in view.relations(np.sort(steps.rows).tolist()):
-        version = relation.properties.get("written_version")
-        if isinstance(version, int):
-            written[relation.source].append((relation.target, version))
+    writes = list(_read_writes(view, view.relations(np.sort(steps.rows).tolist())))
 
-    keys = [key for own in written.values() for key in own]
-    current = builder.items_by_root((root for root, _ in keys), nested_fields(field.inner, "current"))
-    after = _load_versions(builder, keys, nested_fields(field.inner, "after"))
-    before = _load_versions(builder, [(root, n - 1) for root, n in keys], nested_fields(field.inner, "before"))
-    return lambda state: [
-        CallWrite(current=current[root], before=before.get((root, version - 1)), after=after.get((root, version)))
-        for root, version in written.get(state.root, ())
-    ]
+    current = builder.items_by_root((each.node for each in writes), nested_fields(field.inner, "current"))
+    before = _load_versions(builder, [each.before for each in writes], nested_fields(field.inner, "before"))
+    after = _load_versions(builder, [each.after for each in writes], nested_fields(field.inner, "after"))
+
+    by_call: dict[int, list[CallWrite]] = defaultdict(list)
+    for each in writes:
+        by_call[each.call].append(
+            CallWrite(
+                current=current[each.node],
+                before=before.get(each.before),
+                after=after.get(each.after),
+                deleted=each.after is None,
+            )
+        )
+    return lambda state: by_call[state.root]
+
+
+class _Write(NamedTuple):
+    """The roots of a call and a node, and the dense IDs of the node's versions."""
+
+    call: int
+    node: int
+    before: int | None
+    after: int | None
+
+
+def _read_writes(view: ReadView, relations: Sequence[RelationState]) -> Iterator[_Write]:
+    columns = view.scope.columns
+    nodes = np.unique(np.array([relation.target for relation in relations], np.int64))
+    _, dense_ids = columns.versions(nodes, view.position)
+    keys = zip(columns.column("root")[dense_ids].tolist(), columns.column("version")[dense_ids].tolist(), strict=True)
+    versions = dict(zip(keys, dense_ids.tolist(), strict=True))
+
+    all_writes = view.relations(np.sort(view.expand(nodes, "in", [CALL_WROTE]).rows).tolist())
+    last_calls = {(each.target, each.properties.get("written_version")): each.source for each in all_writes}
+
+    for relation in relations:
+        node = relation.target
+        number = relation.properties.get("written_version")
+        if not isinstance(number, int) or (written := versions.get((node, number))) is None:
+            continue
+
+        # A deletion makes no version, so it names the one that it has ended. An earlier call may have written that.
+        end = columns.column("died")[written]
+        successor = versions.get((node, number + 1))
+        is_replaced = successor is not None and columns.column("born")[successor] == end
+        if end <= relation.born and not is_replaced and last_calls.get((node, number)) == relation.source:
+            yield _Write(relation.source, node, written, None)
+        else:
+            yield _Write(relation.source, node, versions.get((node, number - 1)), written)
 
 
 def _load_versions(
-    builder: ResponseBuilder, keys: Sequence[tuple[int, int]], fields: Sequence[RequestedField]
-) -> Mapping[tuple[int, int], Item]:
-    """Return the versions that the caller may see, by root and number."""
+    builder: ResponseBuilder, dense_ids: Sequence[int | None], fields: Sequence[RequestedField]
+) -> Mapping[int | None, Item]:
+    """Return the versions that the caller may see."""
     scope = builder.view.scope
-    _, dense_ids = scope.columns.versions(np.unique(np.array([root for root, _ in keys], np.int64)), scope.position)
-    dense_ids = dense_ids[scope.accessible_mask[dense_ids]]
-
-    roots = scope.columns.column("root")[dense_ids].tolist()
-    numbers = scope.columns.column("version")[dense_ids].tolist()
-    versions = dict(zip(zip(roots, numbers, strict=True), dense_ids.tolist(), strict=True))
-    found = {key: versions[key] for key in keys if key in versions}
-    return dict(zip(found, builder.items(builder.view.items(list(found.values())), fields), strict=True))
+    accessible = sorted({dense for dense in dense_ids if dense is not None and scope.accessible_mask[dense]})
+    return dict(zip(accessible, builder.items(builder.view.items(accessible), fields), strict=True))

@@ -15,6 +15,7 @@ class CallWrite:
     current: Item = field("The node in its last version, also if it was deleted.")
     before: Item | None = field("The version before the call; null if the call created it, or you may not see that.")
     after: Item | None = field("The version that the call wrote; null if it deleted the node, or you may not see that.")
+    deleted: bool = field("Whether the call deleted the node.")
 
 
 @strawberry.type(

@@ -21,7 +21,7 @@ import memql
 from server.cli import demo
 from server.cli.demo import quote_word
 from server.cli.demo_dates import move_to_present
-from server.cli.demo_shop import find_outdated_answer, load_shop
+from server.cli.demo_shop import RETURNS_CONVERSATION, find_outdated_answer, load_shop
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.importers.lines import EventLine, Location
@@ -154,7 +154,8 @@ def test_an_interrupted_start_is_completed_by_the_next(tmp_path: Path) -> None:
         before = list(db.query(count))
         (shop / "chats.jsonl").write_text(chats, "utf-8")
         assert load_shop(db, shop, datetime.now(UTC) + timedelta(days=1))
-        assert list(db.query(count)) == before
+        last_turn = db.user("jonas").conversation(RETURNS_CONVERSATION).messages()
+        assert [row["count"] for row in db.query(count)] == [before[0]["count"] + len(last_turn)]
         assert not load_shop(db, shop, datetime.now(UTC))
 
 

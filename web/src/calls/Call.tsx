@@ -12,7 +12,11 @@ import { text } from "./text";
 /** A call in a list: what was asked of the tool, what came back, and what it has changed. */
 export function Call({ call, isCurrent }: { call: ShownCallFragment; isCurrent?: boolean }) {
   return (
-    <li className={styles.call} data-failed={call.failed ? "" : undefined} aria-current={isCurrent || undefined}>
+    <li
+      className={styles.call}
+      data-failed={call.failed ? "" : undefined}
+      aria-current={isCurrent || undefined}
+    >
       <p className={styles.head}>
         <Link to="/item/$id" params={{ id: call.id }}>
           <code>{formatCall(call)}</code>
@@ -57,12 +61,12 @@ export function Value({ value }: { value: string }) {
 
 /** The nodes that a call has written, with their values before and after it. */
 export function Writes({ writes }: Pick<ShownCallFragment, "writes">) {
-  return writes.map(({ current, before, after }) => (
+  return writes.map(({ current, before, after, deleted }) => (
     <div key={current.id} className={styles.write}>
       <p>
-        {!after ? text.deleted : before ? text.changed : text.created} <ItemLink item={current} />
+        {deleted ? text.deleted : after?.version === 1 ? text.created : text.changed} <ItemLink item={current} />
       </p>
-      {after && <Differences differences={findDifferences(before?.properties ?? {}, after.properties)} />}
+      {after && (before !== null || after.version === 1) && <Differences differences={findDifferences(before?.properties ?? {}, after.properties)} />}
     </div>
   ));
 }

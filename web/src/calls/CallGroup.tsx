@@ -53,7 +53,12 @@ export function CallGroup({ events, currentEvent }: CallGroupProps) {
           : events
               .filter((event) => (shown === "failed" ? event.failed : event.made).totalCount > 0)
               .map((event) => (
-                <MadeCalls key={event.id} event={event} onlyFailed={shown === "failed"} currentEvent={currentEvent} />
+                <MadeCalls
+                  key={event.id}
+                  event={event}
+                  onlyFailed={shown === "failed"}
+                  currentEvent={currentEvent}
+                />
               ))}
       </ol>
     </div>
@@ -75,7 +80,9 @@ function MadeCalls({ event, onlyFailed, currentEvent }: MadeCallsProps) {
     { event: event.id, where, ...useReadTime() },
     { connection: (result) => result.event?.calls, size: PAGE_SIZE, isEnabled: !isComplete },
   );
-  const calls = (pages.first ? pages.rows : event.made.nodes).filter((call) => call.failed === true || !onlyFailed);
+  const calls = (pages.first ? pages.rows : event.made.nodes).filter(
+    (call) => call.failed === true || !onlyFailed,
+  );
   return (
     <>
       {calls.map((call) => (

@@ -40,7 +40,12 @@ test("the result of a call that was not read stays a message", () => {
 
 test("an answer to a repeated question belongs to the nearest one", () => {
   const events = [event(1, "user", "When?"), event(60, "user", "When?")];
-  expect(describe(events, [answer(59, "When?", "Today.")])).toEqual(["e1", "e60", "context a59", "answer a59"]);
+  expect(describe(events, [answer(59, "When?", "Today.")])).toEqual([
+    "e1",
+    "e60",
+    "context a59",
+    "answer a59",
+  ]);
 });
 
 test("an answer without its words in a message is placed by its time, once that part was read", () => {

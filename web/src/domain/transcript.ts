@@ -64,8 +64,9 @@ function findTurn(turns: readonly TranscriptEvent[][], answer: TranscriptAnswer,
     .map((turn, index) => ({
       index,
       matches:
-        Number(turn.some((event) => event.role === "user" && event.content?.trim() === answer.question?.trim())) +
-        Number(turn.some((event) => isMessageOf(event, answer))),
+        Number(
+          turn.some((event) => event.role === "user" && event.content?.trim() === answer.question?.trim()),
+        ) + Number(turn.some((event) => isMessageOf(event, answer))),
       distance: Math.min(...turn.map((event) => Math.abs(Date.parse(event.recordedAt) - time))),
     }))
     .filter(({ matches }) => matches > 0)
@@ -95,10 +96,15 @@ function arrangeTurn<Event extends TranscriptEvent, Answer extends TranscriptAns
 
     const last = entries.at(-1);
     if (hasCalls && last?.type === "calls") last.events.push(event);
-    else if (event.made.totalCount) entries.push({ type: "calls", key: `calls ${event.id}`, events: [event] });
+    else if (event.made.totalCount)
+      entries.push({ type: "calls", key: `calls ${event.id}`, events: [event] });
   }
 
-  const contexts = answers.map((answer) => ({ type: "context" as const, key: `context ${answer.id}`, answer }));
+  const contexts = answers.map((answer) => ({
+    type: "context" as const,
+    key: `context ${answer.id}`,
+    answer,
+  }));
   entries.splice(turn[0]?.role === "user" ? 1 : 0, 0, ...contexts);
   if (isComplete) for (const answer of unsaid) entries.push({ type: "answer", key: answer.id, answer });
   return entries;

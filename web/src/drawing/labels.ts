@@ -5,7 +5,17 @@ export const mainLabel = (kind: string, firstLabel: unknown) =>
   kind !== PLAIN_KIND ? kind : typeof firstLabel === "string" ? firstLabel : "";
 
 /** Kinds whose captions are sentences. */
-const CARD_KINDS = ["Event", "Memory", "Fact", "Insight", "Goal", "Task", "Proposal", "AgentAnswer", "AgentCall"];
+const CARD_KINDS = [
+  "Event",
+  "Memory",
+  "Fact",
+  "Insight",
+  "Goal",
+  "Task",
+  "Proposal",
+  "AgentAnswer",
+  "AgentCall",
+];
 /** Nodes up to which they are circles. Cards need less space, so more of them can be read. */
 export const MAX_CIRCLES = 16;
 

@@ -21,12 +21,16 @@ export function Badge({
   );
 }
 
-export function AnswerBadges({ answer: { citesNothing, outdated, feedback } }: { answer: AnswerSummaryFragment }) {
+export function AnswerBadges({
+  answer: { citesNothing, outdated, feedback },
+}: {
+  answer: AnswerSummaryFragment;
+}) {
   return (
     <>
-        {citesNothing && <Badge tone="plain">Cites nothing</Badge>}
-        {outdated && <Badge tone="attention">Outdated</Badge>}
-        {feedback && <Badge tone={feedback === "WRONG" ? "danger" : "good"}>{FEEDBACK[feedback]}</Badge>}
+      {citesNothing && <Badge tone="plain">Cites nothing</Badge>}
+      {outdated && <Badge tone="attention">Outdated</Badge>}
+      {feedback && <Badge tone={feedback === "WRONG" ? "danger" : "good"}>{FEEDBACK[feedback]}</Badge>}
     </>
   );
 }
@@ -48,7 +52,7 @@ export function AnswerRow({ answer, children }: { answer: AnswerSummaryFragment;
           {author && `${author} `}to <strong>{recipient}</strong>
         </span>
         <Time value={validFrom} />
-<AnswerBadges answer={answer} />
+        <AnswerBadges answer={answer} />
       </div>
     </li>
   );

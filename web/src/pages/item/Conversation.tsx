@@ -1,7 +1,13 @@
 import { useSearch } from "@tanstack/react-router";
 import { useEffect, useRef } from "react";
 import { useRead } from "../../api/hooks";
-import { StreamAnswers, StreamPlace, StreamTurns, type StreamAnswerFragment, type StreamEventFragment } from "../../api/operations";
+import {
+  StreamAnswers,
+  StreamPlace,
+  StreamTurns,
+  type StreamAnswerFragment,
+  type StreamEventFragment,
+} from "../../api/operations";
 import { usePages } from "../../api/usePages";
 import { Value } from "../../calls/Call";
 import { CallGroup } from "../../calls/CallGroup";
@@ -55,7 +61,10 @@ export function Conversation({ stream }: { stream: string }) {
   if (turns.error) return <ErrorPanel error={turns.error} onRetry={() => void turns.refetch()} />;
   if (!turns.first || needsPrevious) return <Skeleton lines={10} />;
   if (!rows.length) return <Empty title={text.emptyStream} />;
-  const entries = arrangeTranscript(rows, answers.rows, { hasEarlier: hasPreviousPage, hasLater: hasNextPage });
+  const entries = arrangeTranscript(rows, answers.rows, {
+    hasEarlier: hasPreviousPage,
+    hasLater: hasNextPage,
+  });
   return (
     <Section title={text.conversation}>
       {hasPreviousPage && (
@@ -67,7 +76,14 @@ export function Conversation({ stream }: { stream: string }) {
         {entries.map((entry) => {
           switch (entry.type) {
             case "message":
-              return <StreamTurn key={entry.key} turn={entry.event} answer={entry.answer} isCurrent={entry.event.id === event} />;
+              return (
+                <StreamTurn
+                  key={entry.key}
+                  turn={entry.event}
+                  answer={entry.answer}
+                  isCurrent={entry.event.id === event}
+                />
+              );
             case "calls":
               return <TurnCalls key={entry.key} events={entry.events} currentEvent={event} />;
             case "context":
@@ -104,7 +120,8 @@ function TurnCalls({ events, currentEvent }: { events: StreamEventFragment[]; cu
   const row = useRef<HTMLLIElement>(null);
   const hasCurrent = events.some(({ id }) => id === currentEvent);
   useEffect(() => {
-    if (hasCurrent) (row.current?.querySelector("[aria-current]") ?? row.current)?.scrollIntoView({ block: "center" });
+    if (hasCurrent)
+      (row.current?.querySelector("[aria-current]") ?? row.current)?.scrollIntoView({ block: "center" });
   }, [hasCurrent]);
   return (
     <li ref={row} className={styles.turn}>
@@ -131,7 +148,10 @@ function StreamTurn({ turn, answer, isCurrent }: StreamTurnProps) {
   return (
     <Turn turn={turn} isCurrent={isCurrent}>
       <div ref={row} className={styles.annotated}>
-        <div><Words turn={turn} />{answer && <AnswerNote answer={answer} />}</div>
+        <div>
+          <Words turn={turn} />
+          {answer && <AnswerNote answer={answer} />}
+        </div>
         {derivedItems.length > 0 && (
           <ul className={styles.margin} aria-label={text.derived}>
             {derivedItems.map((item) => (

@@ -55,7 +55,7 @@ export function Details({ item }: { item: ShownItemFragment }) {
         <Detail name={text.labels}>{item.labels.join(", ")}</Detail>
         {Object.entries(item.properties as Record<string, unknown>)
           .filter(([name]) => !isOwnKind(item.kind) && !SHOWN.has(name))
-.filter(([name]) => item.__typename !== "AgentCall" || !SHOWN_OF_CALL.has(name))
+          .filter(([name]) => item.__typename !== "AgentCall" || !SHOWN_OF_CALL.has(name))
           .map(([name, value]) => (
             <Detail key={name} name={propertyLabel(name)}>
               {propertyValue(value)}
@@ -82,7 +82,7 @@ export function Details({ item }: { item: ShownItemFragment }) {
         </Detail>
       </dl>
       <Data value={item.metadata} title={text.metadata} />
-{item.__typename !== "AgentCall" && <Data value={item.properties} title={text.properties} />}
+      {item.__typename !== "AgentCall" && <Data value={item.properties} title={text.properties} />}
     </aside>
   );
 }

@@ -74,7 +74,9 @@ export function ItemView({ item, partition }: { item: ShownItemFragment; partiti
           {isSection(item) ? (
             <SectionView item={item} />
           ) : (
-            !NAMED_KINDS.has(item.__typename) && !isAnswer && item.__typename !== "AgentCall" && <ItemText item={item} />
+            !NAMED_KINDS.has(item.__typename) &&
+            !isAnswer &&
+            item.__typename !== "AgentCall" && <ItemText item={item} />
           )}
           {isOwnKind(item.kind) && <OwnProperties item={item} showsClaims={showsClaims} />}
           {isOwnKind(item.kind) && <NodeFacts id={item.id} />}

@@ -258,7 +258,11 @@ const LISTS: Readonly<Record<string, ListStyle>> = {
     sort: "-VALID_FROM",
     columns: [
       mainColumn(text.columns.call, ".tool"),
-      { title: text.columns.status, width: 150, cell: only("AgentCall", (item) => <CallState call={item} />) },
+      {
+        title: text.columns.status,
+        width: 150,
+        cell: only("AgentCall", (item) => <CallState call={item} />),
+      },
       { title: text.columns.user, width: 120, cell: (item) => item.owner },
       STREAM,
       WHEN,

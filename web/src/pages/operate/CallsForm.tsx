@@ -13,7 +13,11 @@ import { splitNames } from "./splitNames";
 import { text } from "./text";
 
 /** Whether a tenant reads the calls of tools, and which tools it leaves out. */
-export function CallsForm({ settings }: { settings: { readCalls: boolean; unreadTools: readonly string[] } }) {
+export function CallsForm({
+  settings,
+}: {
+  settings: { readCalls: boolean; unreadTools: readonly string[] };
+}) {
   // Only edited values are sent, so that another administrator's change to the other one stays.
   const [edits, setEdits] = useState<{ readCalls?: boolean; unreadTools?: string }>({});
   const write = useWrite(ConfigureTenant);

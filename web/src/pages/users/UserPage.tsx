@@ -62,8 +62,8 @@ export function UserPage({ user }: { user: string }) {
                     <Work user={user} kind="Task" />
                     <Work user={user} kind="Goal" />
                     <Amounts user={user} />
-<Calls user={user} />
-<Lessons user={user} />
+                    <Calls user={user} />
+                    <Lessons user={user} />
                   </div>
                   <div className={styles.column}>
                     {userNodeIds.map((id) => (
