@@ -53,6 +53,7 @@ from server.graphql.queries.search.hits import (
     query_key_of,
 )
 from server.graphql.queries.search.inputs import DEFAULT_KINDS, Search, SearchInput
+from server.graphql.queries.search.lessons import filter_insights
 from server.graphql.queries.search.node_hits import NodeHits
 from server.graphql.queries.search.omitted_always import create_omitted_always, list_omission_notices
 from server.graphql.queries.search.prompt_views import restrict_view
@@ -166,8 +167,10 @@ async def create_prompt_context(
         request = Request(
             completed.text, question, query, max_tokens, input_.min_relevance, remarks, is_overview,
             options.now, zone, read_alone=partial(read_request, view), wants_nodes=options.profile or not input_.where,
-            recent_turns=options.recent_turns, wants_always=wants_always,
+            recent_turns=options.recent_turns, wants_always=wants_always, calls=search.calls,
         )  # fmt: skip
+        if is_overview and not input_.kinds:
+            request = replace(request, filter_insights=partial(filter_insights, builder, input_.where))
         request = _add_scope(builder, completed, request) if options.profile or options.profile_of else request
         profile = (
             _find_profile(view, options.profile_of, request.scope) if options.profile or options.profile_of else None
@@ -264,7 +267,7 @@ def _build_context(
         hits=hits,
         state_text=written.state_text,
         given_items=_list_items(written, builder.view.limits.relations_per_command // 2),
-        lines=_list_lines(written.all_lines),
+        lines=list_lines(written.all_lines),
         expected=[],
         omitted=omitted,
         omitted_count=len(unquoted),
@@ -300,7 +303,7 @@ def _list_items(written: WrittenContext, max_computed: int) -> list[ContextItem]
     ]
 
 
-def _list_lines(lines: Sequence[Line]) -> list[ContextLine]:
+def list_lines(lines: Sequence[Line]) -> list[ContextLine]:
     labels = {line.item.root: line.label for line in lines}
     return [
         ContextLine(
