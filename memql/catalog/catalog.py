@@ -692,7 +692,7 @@ class Catalog:
     @property
     def kind_names(self) -> list[str]:
         """The kinds that a filter may name."""
-        return [*self.kinds, PLAIN_KIND]
+        return list(dict.fromkeys([*self.kinds, CALL_KIND, PLAIN_KIND]))
 
     @property
     def relation_names(self) -> list[str]:
@@ -741,7 +741,7 @@ class Catalog:
 
     def gets_vectors(self, kind: str, labels: Sequence[str]) -> bool:
         """Return False for a call, and for an item of a type that does without vectors."""
-        if kind == CALL_KIND and not self.is_declared(kind):
+        if kind == CALL_KIND and not self.is_own_kind(kind):
             return False
         return self.types.labels_without_vectors.isdisjoint((kind, *labels)) or not self.is_own_kind(kind)
 
@@ -783,7 +783,12 @@ class Catalog:
         return replace(self, settings=replace(self.settings, reads_calls_by_default=reads_calls))
 
     def with_types(self, typedefs: str, types: TypeConstraints) -> "Catalog":
-        return replace(self, typedefs=typedefs, types=types, version=self.version + 1)
+        """Return a catalog with these types. One with the label of calls takes the place of the built-in kind for
+        good, since its nodes outlast it. Earlier releases allowed that label."""
+        kinds = self.kinds
+        if CALL_KIND in types.by_label and not self.is_own_kind(CALL_KIND):
+            kinds = MappingProxyType({name: kind for name, kind in kinds.items() if name != CALL_KIND})
+        return replace(self, kinds=kinds, typedefs=typedefs, types=types, version=self.version + 1)
 
     def with_partition(self, partitions: PartitionMap, partition: Partition) -> "Catalog":
         return replace(self, partitions=partitions, partition=partition, version=self.version + 1)

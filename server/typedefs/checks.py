@@ -12,7 +12,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.limits import Limits
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import Catalog, Kind
+from memql.catalog.catalog import CALL_KIND, Catalog, Kind
 from memql.errors import Problem, Reason, Refusal, over_limit
 from server.config.request_limits import RequestLimits
 from server.typedefs.computed import compute_values
@@ -68,7 +68,7 @@ def check_in_tenant(view: ReadView, types: TypeDefinitions) -> Refusal | None:
     """Return a refusal if the types contradict the kinds of a tenant, or a computed field is wrong. The view is that of
     an administrator."""
     view = assume_types(view, types)
-    problems = [problem for node in types.nodes.values() for problem in _check_kind(view.catalog, node)]
+    problems = [problem for node in types.nodes.values() for problem in _check_kind(view, node)]
     problems = problems or list(islice(_check_computed(view, types), MAX_PROBLEMS))
     return Refusal(Reason.INVALID, tuple(problems[:MAX_PROBLEMS])) if problems else None
 
@@ -78,9 +78,13 @@ def assume_types(view: ReadView, types: TypeDefinitions) -> ReadView:
     return replace(view, catalog=assume_catalog(view.own_catalog, types))
 
 
-def _check_kind(catalog: Catalog, node: NodeType) -> Iterator[Problem]:
+def _check_kind(view: ReadView, node: NodeType) -> Iterator[Problem]:
+    catalog = view.catalog
     kind: Kind | None = catalog.kinds.get(node.label)
     if kind and not kind.is_declared:
+        # Earlier releases allowed this label, and no call would be taken for a node of the type.
+        if kind.name == CALL_KIND and not view.scope.of_kinds(view.scope.accessible_mask, CALL_KIND).any():
+            return
         hint = f'keep the name of the type, and give its nodes another label: `@node(labels: ["My{kind.name}"])`'
         yield Problem(INVALID_TYPEDEFS, f"`{kind.name}` is a built-in kind", "", hint, node.span)
         return

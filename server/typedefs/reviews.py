@@ -35,7 +35,8 @@ def assume_catalog(catalog: Catalog, types: TypeDefinitions) -> Catalog:
     """Return the catalog that the tenant would have if the types were applied."""
     constraints = types.build_constraints()
     names = (catalog.plain_names or PlainNames()).union(constraints.names)
-    return replace(catalog, types=constraints, plain_names=names)
+    kinds = catalog.with_types(types.text, constraints).kinds
+    return replace(catalog, kinds=kinds, types=constraints, plain_names=names)
 
 
 def review_change(catalog: Catalog, old: TypeDefinitions | None, new: TypeDefinitions) -> Review | Refusal:

@@ -2,6 +2,7 @@
 
 import pytest
 
+from memql.client import InvalidInputError
 from tests.harness.clients.tool_turns import to_call, to_result, to_turn
 from tests.harness.partitions import open_tenant
 
@@ -10,6 +11,8 @@ pytestmark = pytest.mark.slow
 PAID = ("get_order", {"order": 7}, {"status": "paid"})
 LOCKED = ("refund", {"order": 7}, "Error: the order is locked")
 FAILED = '{properties: [{name: "failed", boolean: {eq: true}}]}'
+PHONE_TYPES = """type AgentCall @node { minutes: Int! part: CallPart }
+type CallWrite @node { text: String }  enum CallPart { START END }"""
 NOTE_TYPES = '''
 type Note @node { title: String! @unique  body: String }
 type Mutation {
@@ -58,7 +61,7 @@ def test_call_leads_to_its_events_and_back(memql_db):
     assert "AgentCall" not in {item["kind"] for event in events for item in event["derivedItems"]}
 
 
-@pytest.mark.parametrize("partitions", [0, 2])
+@pytest.mark.parametrize("partitions", [None, 2])
 def test_failures_are_counted_by_tool_and_user(memql_server, partitions):
     query = f"""{{ items(kinds: ["AgentCall"], where: {FAILED}, first: 0) {{
         aggregate {{ groups(by: [TOOL, OWNER]) {{ nodes {{ count keys {{ value }} }} }} }} }} }}"""
@@ -108,7 +111,24 @@ def test_tenant_may_have_its_own_kind_or_type_of_that_name(memql_db):
 
 
 def test_type_definitions_may_use_the_new_names(memql_db):
-    memql_db.apply_typedefs("""type AgentCall @node { minutes: Int! part: CallPart }
-        type CallWrite @node { text: String }  enum CallPart { START END }""")
-    memql_db.execute("CREATE (:AgentCall {minutes: 3})")
-    assert list(memql_db.query("MATCH (c:AgentCall) RETURN c.minutes AS minutes")) == [{"minutes": 3}]
+    memql_db.apply_typedefs(PHONE_TYPES)
+    ann = memql_db.user("ann")
+    ann.graphql("mutation { createAgentCall(input: {minutes: 3, part: END}) { __typename } }", typed=True)
+    ann.add(to_turn("Refund order 7.", LOCKED))
+    ann.memories()
+
+    assert list(ann.query("MATCH (c:AgentCall) RETURN c.minutes AS minutes")) == [{"minutes": 3}]
+    assert ann.graphql("{ agentCalls { nodes { part } } }", typed=True) == {"agentCalls": {"nodes": [{"part": "END"}]}}
+    data = ann.graphql(f"""{{ items(kinds: ["AgentCall"]) {{ nodes {{ ... on AgentCall {{ tool }} }} }}
+        events(first: 1) {{ nodes {{ calls(where: {FAILED}) {{ totalCount }}
+            derivedItems(exceptKinds: ["AgentCall"]) {{ id }} }} }} }}""")
+    assert not any(data["items"]["nodes"])
+    assert data["events"]["nodes"][0]["calls"] == {"totalCount": 0}
+    assert "Refund order 7." in ann.context("What about the refund of order 7?").text
+
+
+def test_type_cannot_take_the_label_of_existing_calls(memql_db):
+    memql_db.user("ann").add(to_turn("Refund order 7.", LOCKED))
+    memql_db.user("ann").memories()
+    with pytest.raises(InvalidInputError, match="`AgentCall` is a built-in kind"):
+        memql_db.apply_typedefs(PHONE_TYPES)

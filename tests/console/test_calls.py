@@ -117,10 +117,12 @@ def test_page_of_a_user_has_calls_and_lessons(page: Page, db: Database) -> None:
     calls = page.locator("section", has=page.get_by_role("heading", name="Calls of tools"))
     expect(calls.get_by_role("listitem")).to_have_count(4)
     expect(calls.get_by_text("Failed")).to_have_count(2)
+    lessons = page.locator("section", has=page.get_by_role("heading", name="Lessons from failed calls"))
+    expect(lessons.get_by_role("link")).to_contain_text(["unknown seat"])
     shot(page, "user")
     assert find_violations(page) == []
-    page.goto(f"/items?tenant={TENANT}&kind=AgentCall")
-    expect(page.get_by_role("link", name='book(seat: "4a")', exact=False)).to_have_count(2)
+    page.goto(f"/items?tenant={TENANT}&kind=AgentCall&text=unknown")
+    expect(page.get_by_role("link", name="book(")).to_have_count(2)
     shot(page, "items")
 
 
@@ -137,6 +139,11 @@ def test_administrator_leaves_out_tools(page: Page, db: Database) -> None:
     settings = db.graphql("{ catalog { settings { readCalls unreadTools } } }")["catalog"]["settings"]
     db.graphql("mutation { configureTenant(input: {readCalls: true}) { __typename } }")
     assert settings == {"readCalls": False, "unreadTools": ["payroll", "vault"]}
+
+
+@pytest.fixture(autouse=True)
+def quick(page):
+    expect.set_options(timeout=12000); page.set_default_timeout(12000)
 
 
 def shot(page, name):

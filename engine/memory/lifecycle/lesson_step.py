@@ -43,7 +43,7 @@ def record_lessons(context: StepContext, events: Sequence[ItemState]) -> InTurns
     """Derive and end lessons for the calls that these events make or answer. Reading them again changes nothing."""
     catalog = context.tenant.catalog
     roots = [event.root for event in events if "payload" in event.properties]
-    if not roots or not catalog.settings.reads_calls or catalog.is_declared(CALL_KIND):
+    if not roots or not catalog.settings.reads_calls or catalog.is_own_kind(CALL_KIND):
         return
 
     with context.read_view() as view:

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 import numpy as np
@@ -22,6 +23,11 @@ _PARTS = {"question": CallPart.QUESTION, "callEvent": CallPart.CALL, "resultEven
 def load_calls(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     """Load a page of calls for each stream or event."""
     view = builder.view
+    if view.catalog.is_own_kind(CALL_KIND):
+        # This tenant does without calls, and its own kind lacks the properties that a filter names.
+        unfiltered = replace(field, arguments={**field.arguments, "where": None})
+        return load_pages(builder, {state.root: () for state in parents}, unfiltered)
+
     events = [state.root for state in parents if state.kind == "Event"]
     part = field.arguments.get("part")
 
@@ -49,9 +55,9 @@ def _find_event_calls(view: ReadView, events: Sequence[int], part: CallPart | No
 
 
 def _select_calls(view: ReadView, roots: list[int]) -> list[int]:
-    """Leave out the items of a tenant's own kind with the same name."""
+    """Leave out the items that a program has given this kind in an open catalog."""
     catalog = view.catalog
-    if not (catalog.open or catalog.was_open or catalog.is_declared(CALL_KIND)):
+    if not (catalog.open or catalog.was_open):
         return roots
     return [state.root for state in view.last_known_items(roots) if is_call(state)]
 

@@ -1,5 +1,6 @@
 import type { ItemFilter, ItemOrder, ItemOrderField, Lifecycle, Status } from "../api/operations";
 import { startOfDay } from "./dates";
+import { CALL_KIND } from "./calls";
 import { SENTENCE_CATEGORIES } from "./kinds";
 
 /** Which items a list shows, as search parameters of its address. */
@@ -73,13 +74,18 @@ export function toValuesFilter(text: string): ItemFilter {
   return { valuesContain: text.trim().split(/\s+/, MAX_WORDS) };
 }
 
+/** A call has no text of its own. */
+function toCallFilters(text: string): ItemFilter[] {
+  return ["tool", "arguments", "result"].map((name) => ({ properties: [{ name, string: { containsIgnoreCase: text } }] }));
+}
+
 /** Return the filter of a list. Its days are those of the reader's zone. */
 export function toItemFilter(search: ItemSearch): ItemFilter {
   const { text, author, category, label, status, stream, from, to } = search;
   const start = startOfDay(from);
   const end = startOfDay(to, 1);
   return {
-    ...(text && { or: [{ text: { containsIgnoreCase: text } }, toValuesFilter(text)] }),
+    ...(text && { or: [{ text: { containsIgnoreCase: text } }, toValuesFilter(text), ...(search.kind === CALL_KIND ? toCallFilters(text) : [])] }),
     ...(author && { author: { eq: author } }),
     ...(category && { category: { eq: category } }),
     ...(hidesSentences(search) && {

@@ -112,7 +112,7 @@ class Call:
 def list_own_calls(view: ReadView) -> Numbers:
     """Return all versions of the principal's calls, visible or not, without reading one."""
     columns = view.scope.columns
-    if CALL_KIND not in columns.codes or not view.catalog.settings.reads_calls or view.catalog.is_declared(CALL_KIND):
+    if CALL_KIND not in columns.codes or not view.catalog.settings.reads_calls or view.catalog.is_own_kind(CALL_KIND):
         return columns.column("root")[:0]
 
     versions = columns.find_versions("owner", view.scope.principal.id, view.scope.count)

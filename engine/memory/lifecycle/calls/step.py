@@ -40,7 +40,7 @@ _SETTLED_CODES = (*GONE_SOURCE_CODES, "EXTERNAL_KEY_TAKEN", "RETIRED")
 def record_calls(context: StepContext, events: Sequence[ItemState]) -> InTurns[int]:
     """Write the calls that these events make or answer, and return their number. Those that exist stay as they are."""
     catalog = context.tenant.catalog
-    if not catalog.settings.reads_calls or catalog.is_declared(CALL_KIND):
+    if not catalog.settings.reads_calls or catalog.is_own_kind(CALL_KIND):
         return 0
     messages = {event.id: message for event in events if (message := read_call_message(event))}
     if not messages:

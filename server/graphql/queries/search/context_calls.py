@@ -42,7 +42,7 @@ def find_call_scope(builder: ResponseBuilder, input_: SearchInput) -> CallScope 
 
 def remove_calls(view: ReadView, mask: Mask) -> Mask:
     """Return a mask without anybody's calls. Quoted like messages, their results would lose their marks."""
-    if view.catalog.is_declared(CALL_KIND):
+    if view.catalog.is_own_kind(CALL_KIND):
         return mask
     columns = view.scope.columns
     code = columns.codes.get(CALL_KIND, -1)
