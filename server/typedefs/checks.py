@@ -78,15 +78,19 @@ def assume_types(view: ReadView, types: TypeDefinitions) -> ReadView:
     return replace(view, catalog=assume_catalog(view.own_catalog, types))
 
 
+def _has_calls(view: ReadView) -> bool:
+    scope = view.scope
+    return bool(scope.columns.column("stream")[: scope.count][scope.visible_of_kinds(CALL_KIND)].any())
+
+
 def _check_kind(view: ReadView, node: NodeType) -> Iterator[Problem]:
     catalog = view.catalog
     kind: Kind | None = catalog.kinds.get(node.label)
-    if kind and not kind.is_declared:
-        # Earlier releases allowed this label, and no call would be taken for a node of the type.
-        if kind.name == CALL_KIND and not view.scope.of_kinds(view.scope.accessible_mask, CALL_KIND).any():
-            return
-        hint = f'keep the name of the type, and give its nodes another label: `@node(labels: ["My{kind.name}"])`'
-        yield Problem(INVALID_TYPEDEFS, f"`{kind.name}` is a built-in kind", "", hint, node.span)
+    # A type with the label of calls has taken the place of their kind, and would take the calls for its nodes.
+    is_built_in = not kind.is_declared if kind else node.label == CALL_KIND and _has_calls(view)
+    if is_built_in:
+        hint = f'keep the name of the type, and give its nodes another label: `@node(labels: ["My{node.label}"])`'
+        yield Problem(INVALID_TYPEDEFS, f"`{node.label}` is a built-in kind", "", hint, node.span)
         return
     for field in node.properties if kind else ():
         declared = kind.properties.get(field.property) if kind else None

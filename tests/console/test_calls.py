@@ -51,13 +51,11 @@ def test_shop_shows_a_turn_from_its_message_to_its_answer(page: Page, db: Databa
     page.get_by_text("1 cited").click()
     expect(rows.nth(1).get_by_role("listitem").filter(has_text="Cited")).to_contain_text("five working days")
     assert find_violations(page) == []
-    shot(page, "conversation")
 
     registered.get_by_role("link", name="requestReturn").click()
     expect(page.get_by_role("heading", name="Call of requestReturn")).to_be_visible()
     expect(page.locator("section", has_text="What it changed").locator("ins")).to_have_text("The trip is off.")
     assert find_violations(page) == []
-    shot(page, "call")
     page.get_by_role("link", name="Show it in the conversation").click()
     expect(page.locator("li[aria-current]")).to_contain_text("number: 1048")
 
@@ -73,14 +71,14 @@ def test_results_are_text_and_long_ones_are_folded(page: Page, db: Database) -> 
     expect(page.get_by_role("main").locator("pre:visible")).to_have_count(0)
     page.get_by_text("line 0 of the log").click()
     expect(page.get_by_role("main").locator("pre:visible")).to_have_text(log)
-    shot(page, "long")
     page.set_viewport_size({"width": 390, "height": 800})
     assert find_layout_faults(page) == []
 
 
 @pytest.mark.parametrize("is_parallel", [False, True])
 def test_many_calls_are_folded(page: Page, db: Database, is_parallel: bool) -> None:
-    numbers = range(500 if is_parallel else 500)
+    """They take several pages: of one event's calls, or of events."""
+    numbers = range(210 if is_parallel else 60)
     calls = [to_call("scan", {"shelf": number}, f"c{number}") for number in numbers]
     results = [to_result("Error: jammed" if number == 57 else "fine", f"c{number}") for number in numbers]
     if is_parallel:
@@ -90,16 +88,13 @@ def test_many_calls_are_folded(page: Page, db: Database, is_parallel: bool) -> N
     key = f"shelves-{is_parallel}"
     db.user("bob").add(["Scan all.", *messages, {"role": "assistant", "content": "One jammed."}], conversation=key)
     open_conversation(page, db, "bob", key)
-    import time; t=time.time()
 
     shown = page.locator("section", has=page.get_by_role("heading", name="Conversation")).get_by_role("link", name="scan(")
     expect(page.get_by_text("One jammed.")).to_be_visible()
     expect(page.get_by_text(f"{len(numbers)} calls, 1 failed")).to_be_visible()
     expect(shown).to_have_count(3)
-    print("TIME", time.time()-t)
     page.get_by_role("button", name="Show the failed calls").click()
     expect(shown).to_have_text(["scan(shelf: 57)"])
-    shot(page, "many")
     page.get_by_role("button", name="Show all calls").click()
     expect(shown).to_have_count(100 if is_parallel else len(numbers))
     if is_parallel:
@@ -116,14 +111,13 @@ def test_page_of_a_user_has_calls_and_lessons(page: Page, db: Database) -> None:
     page.goto(f"/users?tenant={TENANT}&user=cem")
     calls = page.locator("section", has=page.get_by_role("heading", name="Calls of tools"))
     expect(calls.get_by_role("listitem")).to_have_count(4)
+    expect(calls.get_by_role("listitem").first).to_contain_text("deck: 2")
     expect(calls.get_by_text("Failed")).to_have_count(2)
     lessons = page.locator("section", has=page.get_by_role("heading", name="Lessons from failed calls"))
     expect(lessons.get_by_role("link")).to_contain_text(["unknown seat"])
-    shot(page, "user")
     assert find_violations(page) == []
     page.goto(f"/items?tenant={TENANT}&kind=AgentCall&text=unknown")
     expect(page.get_by_role("link", name="book(")).to_have_count(2)
-    shot(page, "items")
 
 
 def test_administrator_leaves_out_tools(page: Page, db: Database) -> None:
@@ -134,20 +128,7 @@ def test_administrator_leaves_out_tools(page: Page, db: Database) -> None:
     form.get_by_text("Read the calls of tools").click()
     form.get_by_role("button", name="Apply to calls").click()
     expect(form.get_by_role("status")).to_have_text("Saved.")
-    shot(page, "settings")
 
     settings = db.graphql("{ catalog { settings { readCalls unreadTools } } }")["catalog"]["settings"]
     db.graphql("mutation { configureTenant(input: {readCalls: true}) { __typename } }")
     assert settings == {"readCalls": False, "unreadTools": ["payroll", "vault"]}
-
-
-@pytest.fixture(autouse=True)
-def quick(page):
-    expect.set_options(timeout=12000); page.set_default_timeout(12000)
-
-
-def shot(page, name):
-    for scheme in ("dark", "light"):
-        page.emulate_media(color_scheme=scheme)
-        page.wait_for_timeout(300)
-        page.screenshot(path=f"/tmp/shots/{name}-{scheme}.png", full_page=True)

@@ -19,6 +19,7 @@ READERS = {
     "steering": (("guides/steering.md",), 6),
     "state": (("guides/state.md",), 2),
     "forgetting": (("guides/forgetting.md",), 1),
+    "tool calls": (("guides/tool-calls.md",), 7),
     "analytics": (("guides/analytics.md",), 2),
 }
 """The pages that one reader follows, in this order and in one program, and the number of their examples."""
