@@ -108,7 +108,8 @@ TRACKED_CATEGORIES = ("amount", "thread", "statement")
 these belong to the stream of their first source."""
 
 PAYLOAD_KINDS = ("Event", "Memory")
-"""The kinds with a `payload`: a text of the application, which is stored and returned, and used for nothing else."""
+"""The kinds with a `payload`: a text of the application, which is stored and returned. Only the attachments and
+the calls of tools in that of an event are read."""
 
 SEARCHABLE_TYPES = ("string", "string[]", "any")
 """Types of properties that a text search can use."""
@@ -773,6 +774,10 @@ class Catalog:
 
     def with_settings(self, settings: TenantSettings) -> "Catalog":
         return replace(self, settings=settings, version=self.version + 1)
+
+    def with_calls_by_default(self, reads_calls: bool) -> "Catalog":
+        """Return the catalog of a journal whose first record has this mark. The version stays: nothing is declared."""
+        return replace(self, settings=replace(self.settings, reads_calls_by_default=reads_calls))
 
     def with_types(self, typedefs: str, types: TypeConstraints) -> "Catalog":
         return replace(self, typedefs=typedefs, types=types, version=self.version + 1)
