@@ -38,7 +38,7 @@ _HIDDEN_LABELS = frozenset(
     }
 )
 _COMMON_PROPERTIES = {"valid_from": "DATETIME (when it was said or became true)", "owner": "STRING (a user's ID)"}
-_MEMORY_KINDS = frozenset({"Event", "Memory", "Fact", "Insight", "Task", "Goal", "Entity"})
+_MEMORY_KINDS = frozenset({"Event", "Memory", "Fact", "Insight", "Task", "Goal", "Entity", "AgentCall"})
 _LISTED_PROPERTIES = {"Fact": ("predicate", "tense"), "Task": ("status",), "Goal": ("status",), "Entity": ("category",)}
 _NOTES = {
     ("Fact", "text"): "the whole fact as a sentence",

@@ -13,7 +13,7 @@ LOCKED = ("refund", {"order": 7}, "Error: the order is locked")
 FAILED = '{properties: [{name: "failed", boolean: {eq: true}}]}'
 PHONE_TYPES = """type AgentCall @node { minutes: Int! part: CallPart }
 type CallWrite @node { text: String }  enum CallPart { START END }"""
-NOTE_TYPES = '''
+NOTE_TYPES = """
 type Note @node { title: String! @unique  body: String }
 type Mutation {
   "Add a note."
@@ -22,7 +22,7 @@ type Mutation {
   fillNote(title: String!): Note! @tool @cypher(statement: "MATCH (n:Note {title: $title}) SET n.body = 'x' RETURN n")
   "Drop a note."
   dropNote(title: String!): Int! @tool @cypher(statement: "MATCH (n:Note {title: $title}) DELETE n RETURN count(*)")
-}'''
+}"""
 
 
 def test_call_leads_to_its_events_and_back(memql_db):

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Locator, Page, expect
 
 import memql
 from memql.client import Database
@@ -28,6 +28,10 @@ def db(example_server: ServerProcess) -> Iterator[Database]:
     execute(example_server, f'mutation {{ deleteTenant(input: {{name: "{TENANT}"}}) {{ __typename }} }}')
 
 
+def find_section(page: Page, title: str) -> Locator:
+    return page.locator("section", has=page.get_by_role("heading", name=title))
+
+
 def open_conversation(page: Page, db: Database, user: str, key: str) -> None:
     db.user(user).memories()
     page.goto(f"/users?tenant={TENANT}&user={user}")
@@ -39,7 +43,7 @@ def test_shop_shows_a_turn_from_its_message_to_its_answer(page: Page, db: Databa
     demo_shop.load_shop(db, ROOT / "examples" / "shop", datetime.now(UTC))
     open_conversation(page, db, "jonas", demo_shop.RETURNS_CONVERSATION)
 
-    rows = page.locator("section", has=page.get_by_role("heading", name="Conversation")).locator("> ol > li")
+    rows = find_section(page, "Conversation").locator("> ol > li")
     expect(rows).to_contain_text(["Please take back", "1 cited", "requestReturn", "Recorded answer"])
     expect(rows).to_have_count(4)
     refused, registered = rows.nth(2).get_by_role("listitem").all()
@@ -89,7 +93,7 @@ def test_many_calls_are_folded(page: Page, db: Database, is_parallel: bool) -> N
     db.user("bob").add(["Scan all.", *messages, {"role": "assistant", "content": "One jammed."}], conversation=key)
     open_conversation(page, db, "bob", key)
 
-    shown = page.locator("section", has=page.get_by_role("heading", name="Conversation")).get_by_role("link", name="scan(")
+    shown = find_section(page, "Conversation").get_by_role("link", name="scan(")
     expect(page.get_by_text("One jammed.")).to_be_visible()
     expect(page.get_by_text(f"{len(numbers)} calls, 1 failed")).to_be_visible()
     expect(shown).to_have_count(3)
@@ -109,11 +113,11 @@ def test_page_of_a_user_has_calls_and_lessons(page: Page, db: Database) -> None:
     db.user("cem").memories()
 
     page.goto(f"/users?tenant={TENANT}&user=cem")
-    calls = page.locator("section", has=page.get_by_role("heading", name="Calls of tools"))
+    calls = find_section(page, "Calls of tools")
     expect(calls.get_by_role("listitem")).to_have_count(4)
     expect(calls.get_by_role("listitem").first).to_contain_text("deck: 2")
     expect(calls.get_by_text("Failed")).to_have_count(2)
-    lessons = page.locator("section", has=page.get_by_role("heading", name="Lessons from failed calls"))
+    lessons = find_section(page, "Lessons from failed calls")
     expect(lessons.get_by_role("link")).to_contain_text(["unknown seat"])
     assert find_violations(page) == []
     page.goto(f"/items?tenant={TENANT}&kind=AgentCall&text=unknown")

@@ -169,7 +169,9 @@ def _derived_items(builder: ResponseBuilder, parents: Sequence[ItemState], field
     return lambda state: [items[root] for root in sorted(roots.get(state.root, ()))]
 
 
-def find_derived_items(builder: ResponseBuilder, roots: Sequence[int], kinds: Sequence[str], except_kinds: Sequence[str] = ()) -> dict[int, set[int]]:
+def find_derived_items(
+    builder: ResponseBuilder, roots: Sequence[int], kinds: Sequence[str], except_kinds: Sequence[str] = ()
+) -> dict[int, set[int]]:
     """Return the items of these kinds (all kinds, if empty) that were derived from each identity, also those that are
     no longer valid, but without forgotten ones."""
     view, columns = builder.view, builder.view.scope.columns

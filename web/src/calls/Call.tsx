@@ -64,9 +64,12 @@ export function Writes({ writes }: Pick<ShownCallFragment, "writes">) {
   return writes.map(({ current, before, after, deleted }) => (
     <div key={current.id} className={styles.write}>
       <p>
-        {deleted ? text.deleted : after?.version === 1 ? text.created : text.changed} <ItemLink item={current} />
+        {deleted ? text.deleted : after?.version === 1 ? text.created : text.changed}{" "}
+        <ItemLink item={current} />
       </p>
-      {after && (before !== null || after.version === 1) && <Differences differences={findDifferences(before?.properties ?? {}, after.properties)} />}
+      {after && (before !== null || after.version === 1) && (
+        <Differences differences={findDifferences(before?.properties ?? {}, after.properties)} />
+      )}
     </div>
   ));
 }

@@ -76,7 +76,9 @@ export function toValuesFilter(text: string): ItemFilter {
 
 /** A call has no text of its own. */
 function toCallFilters(text: string): ItemFilter[] {
-  return ["tool", "arguments", "result"].map((name) => ({ properties: [{ name, string: { containsIgnoreCase: text } }] }));
+  return ["tool", "arguments", "result"].map((name) => ({
+    properties: [{ name, string: { containsIgnoreCase: text } }],
+  }));
 }
 
 /** Return the filter of a list. Its days are those of the reader's zone. */
@@ -85,7 +87,13 @@ export function toItemFilter(search: ItemSearch): ItemFilter {
   const start = startOfDay(from);
   const end = startOfDay(to, 1);
   return {
-    ...(text && { or: [{ text: { containsIgnoreCase: text } }, toValuesFilter(text), ...(search.kind === CALL_KIND ? toCallFilters(text) : [])] }),
+    ...(text && {
+      or: [
+        { text: { containsIgnoreCase: text } },
+        toValuesFilter(text),
+        ...(search.kind === CALL_KIND ? toCallFilters(text) : []),
+      ],
+    }),
     ...(author && { author: { eq: author } }),
     ...(category && { category: { eq: category } }),
     ...(hidesSentences(search) && {

@@ -77,7 +77,8 @@ export function isStatement(item: ItemSummaryFragment): boolean {
 export function itemTitle(item: ItemSummaryFragment): string {
   return (
     (item.__typename === "Insight" && !SENTENCE_CATEGORIES.includes(item.category ?? "") && item.title) ||
-    itemText(item) || (item.__typename === "Event" ? "Event without words" : "")
+    itemText(item) ||
+    (item.__typename === "Event" ? "Event without words" : "")
   );
 }
 

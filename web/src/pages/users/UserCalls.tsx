@@ -61,7 +61,9 @@ export function Lessons({ user }: { user: string }) {
               <Link to="/item/$id" params={{ id: lesson.id }}>
                 <CodeText>{lesson.text ?? lesson.id}</CodeText>
               </Link>
-              <p className={styles.note}><Time value={lesson.validFrom} /></p>
+              <p className={styles.note}>
+                <Time value={lesson.validFrom} />
+              </p>
             </div>
             {canChange && <LineActions id={lesson.id} title={lesson.text ?? lesson.id} />}
           </li>
