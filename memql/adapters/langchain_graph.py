@@ -38,12 +38,13 @@ _HIDDEN_LABELS = frozenset(
     }
 )
 _COMMON_PROPERTIES = {"valid_from": "DATETIME (when it was said or became true)", "owner": "STRING (a user's ID)"}
-_MEMORY_KINDS = frozenset({"Event", "Memory", "Fact", "Insight", "Task", "Goal", "Entity"})
+_MEMORY_KINDS = frozenset({"Event", "Memory", "Fact", "Insight", "Task", "Goal", "Entity", "AgentCall"})
 _LISTED_PROPERTIES = {"Fact": ("predicate", "tense"), "Task": ("status",), "Goal": ("status",), "Entity": ("category",)}
 _NOTES = {
     ("Fact", "text"): "the whole fact as a sentence",
     ("Fact", "subject"): "an ID; for the name, follow SUBJECT",
     ("Fact", "negated"): "true if the fact denies it, else usually null",
+    ("AgentCall", "failed"): "null if the call has no result",
     ("Memory", "text"): "what was said or noted",
 }
 """The chain formats the structured schema itself, so what a model must know is written after the types."""

@@ -12,7 +12,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.write.decide.validation import MAX_PROBLEMS
 from engine.limits import Limits
 from engine.runtime.refusals import RefusedError
-from memql.catalog.catalog import Catalog, Kind
+from memql.catalog.catalog import CALL_KIND, Kind
 from memql.errors import Problem, Reason, Refusal, over_limit
 from server.config.request_limits import RequestLimits
 from server.typedefs.computed import compute_values
@@ -68,7 +68,7 @@ def check_in_tenant(view: ReadView, types: TypeDefinitions) -> Refusal | None:
     """Return a refusal if the types contradict the kinds of a tenant, or a computed field is wrong. The view is that of
     an administrator."""
     view = assume_types(view, types)
-    problems = [problem for node in types.nodes.values() for problem in _check_kind(view.catalog, node)]
+    problems = [problem for node in types.nodes.values() for problem in _check_kind(view, node)]
     problems = problems or list(islice(_check_computed(view, types), MAX_PROBLEMS))
     return Refusal(Reason.INVALID, tuple(problems[:MAX_PROBLEMS])) if problems else None
 
@@ -78,11 +78,19 @@ def assume_types(view: ReadView, types: TypeDefinitions) -> ReadView:
     return replace(view, catalog=assume_catalog(view.own_catalog, types))
 
 
-def _check_kind(catalog: Catalog, node: NodeType) -> Iterator[Problem]:
+def _has_calls(view: ReadView) -> bool:
+    scope = view.scope
+    return bool(scope.columns.column("stream")[: scope.count][scope.visible_of_kinds(CALL_KIND)].any())
+
+
+def _check_kind(view: ReadView, node: NodeType) -> Iterator[Problem]:
+    catalog = view.catalog
     kind: Kind | None = catalog.kinds.get(node.label)
-    if kind and not kind.is_declared:
-        hint = f'keep the name of the type, and give its nodes another label: `@node(labels: ["My{kind.name}"])`'
-        yield Problem(INVALID_TYPEDEFS, f"`{kind.name}` is a built-in kind", "", hint, node.span)
+    # A type with the label of calls has taken the place of their kind, and would take the calls for its nodes.
+    is_built_in = not kind.is_declared if kind else node.label == CALL_KIND and _has_calls(view)
+    if is_built_in:
+        hint = f'keep the name of the type, and give its nodes another label: `@node(labels: ["My{node.label}"])`'
+        yield Problem(INVALID_TYPEDEFS, f"`{node.label}` is a built-in kind", "", hint, node.span)
         return
     for field in node.properties if kind else ():
         declared = kind.properties.get(field.property) if kind else None
