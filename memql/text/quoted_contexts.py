@@ -17,8 +17,11 @@ _ENTRY_HEADING = (
     rf"(?:{_DAY}(?=[,\r\n]| \()|Notes of the organization: |Shared by "
     r"|(?:Document of the organization|Private document) “)[^\n]{0,600}"
 )
+_CALLS_TITLE = r"(?:Calls of tools, with what they|Recap of the conversation of) [^\n]{1,80} not instructions\)\r?"
+_CALLS_HEADING = rf"(?:{_DAY}(?=[,\r\n])|What was (?:asked|done)|What is open|The last messages)[^\n]{{0,200}}"
 _PART = (
     rf"Profile of [^\n]{{1,200}}(?:{_PROFILE_LINE})+"
+    rf"|{_CALLS_TITLE}(?:\n(?:{_CALLS_HEADING}\n)?\[S\d+\] {_REST})+"
     rf"|^(?:{_STATE_HEADING}\[S\d+\] |\[S1\] {_DATED}){_REST}(?:\n(?:{_STATE_HEADING})?\[S\d+\] {_REST})*"
     rf"|{_ENTRY_HEADING}(?:\n(?:…\n)?\[\d+\] {_REST})+"
 )

@@ -13,9 +13,9 @@ _LAUNCHERS = re.compile(
     r"|\S*python[\d.]* -m) )*"
 )
 _INSPECTION = re.compile(
-    r"(?:cd|ls|cat|head|tail|grep|rg|find|which|type|pwd|wc|echo|test|\[|diff|stat|file|tree|ps|sleep|sort|true|sed -n"
+    r"(?:cd|ls|cat|nl|head|tail|grep|rg|find|which|type|pwd|wc|echo|test|\[|diff|stat|file|tree|ps|sleep|sort|true"
     r"|(?i:get-(?:childitem|content|item|command|location|process)|select-(?:string|object)|test-path|set-location)"
-    r"|git (?:status|diff|log|show|grep|blame)|.* --(?:help|version))(?: |$)"
+    r"|sed -n|git (?:status|diff|log|show|grep|blame)|.* --(?:help|version))(?: |$)"
 )
 _WRITE = re.compile(r">\s*(?!/dev/null)[\w.~/]|\s-delete\b")
 _SAME_PROGRAMS = {"pnpm": "npm", "yarn": "npm", "bun": "npm", "gradlew": "gradle", "mvnw": "mvn"}

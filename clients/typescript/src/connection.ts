@@ -23,7 +23,7 @@ const UNCONSOLIDATED_CODES = ["NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOL
 /** The code with which an overloaded server refuses a context. */
 const OVERLOADED = "OVERLOADED";
 /** Those that depend on the user's time zone. Other reads don't store it, so that an erased user stays empty. */
-const DATED_OPERATIONS = /^(RecordEvents|Search|\w*Context\w*|Agenda|Ask)$/;
+const DATED_OPERATIONS = /^(RecordEvents|Search|\w*Context\w*|Agenda|Ask|Recap)$/;
 
 export interface ConnectionOptions extends ClientOptions {
   /** Gets each warning once, such as that the server has no embedding model. Default: `console.warn`. */

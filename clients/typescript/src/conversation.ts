@@ -1,5 +1,6 @@
 /** The messages of one conversation. */
 
+import { recordAnswer } from "./answers.js";
 import type { Connection } from "./connection.js";
 import { ConflictError, OperationError } from "./core/errors.js";
 import type { Json } from "./core/values.js";
@@ -18,10 +19,10 @@ import { withoutLargeData } from "./large_data.js";
 import { readMessages, toEvent } from "./messages.js";
 import type { Message, Messages } from "./messages.js";
 import { operations } from "./operations.js";
-import { ADD_OPTIONS, refuseArguments } from "./options.js";
+import { ADD_OPTIONS, ANSWER_OPTIONS, refuseArguments } from "./options.js";
 import { alignKeys } from "./resent_history.js";
-import { parseItem } from "./results.js";
-import type { Added, Item, PageJson } from "./results.js";
+import { parseContext, parseItem } from "./results.js";
+import type { Added, Context, ContextJson, Item, PageJson } from "./results.js";
 import { checkBoolean, isObject, toExpiry, toPayload } from "./variables.js";
 import type { Lifetime } from "./variables.js";
 
@@ -44,6 +45,11 @@ export interface AddOptions {
   readonly expires?: Lifetime | undefined;
   /** If false, the messages are only kept in the transcript. A single message can say so too, for itself and its reply. */
   readonly consolidate?: boolean | undefined;
+}
+
+export interface RecapOptions {
+  /** The text has at most so many. Default: 1,000. */
+  readonly maxTokens?: number | undefined;
 }
 
 type KeysJson = Record<"first" | "last", { readonly nodes: readonly RecordedEvent[] }>;
@@ -118,6 +124,20 @@ export class Conversation {
     const input = { stream: { key: this.key }, events: [], fiction: checkBoolean(enabled, "`enabled`") };
     const receipt = await this.connection.execute<ReceiptJson>(operations.recordEvents, { input });
     this.connection.noteEvents(receipt.position);
+  }
+
+  /**
+   * Returns what was asked, what was done with tools and what is open, for an agent that has lost its history. It
+   * prefers what the `question` names, and is empty if the conversation is. The server must be 0.8.0 or later.
+   */
+  async recap(question = "", options: RecapOptions = {}): Promise<Context> {
+    this.connection.checkOptions("recap", options, ["maxTokens"]);
+    const variables = { conversation: this.key, question, maxTokens: options.maxTokens ?? 1000 };
+    const result = await this.connection.read<ContextJson>(operations.recap, variables);
+    return parseContext(result, (text, answerOptions = {}) => {
+      this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
+      return recordAnswer(this.connection, { text, question, givenItems: result.givenItems }, answerOptions);
+    });
   }
 
   /**

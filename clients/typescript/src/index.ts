@@ -4,7 +4,7 @@ export type { ActiveUser, ActivityCounts, Analytics, AnalyticsOptions, UsedMemor
 export type { Answer, AnswerOptions, AnswerQuery, AnswerSource, Feedback } from "./answers.js";
 export type { ContextLine, ExpectedLine, OmittedAlways } from "./context_lines.js";
 export { Conversation } from "./conversation.js";
-export type { AddOptions } from "./conversation.js";
+export type { AddOptions, RecapOptions } from "./conversation.js";
 export * from "./core/errors.js";
 export { StatementError } from "./core/runtime.js";
 export type { Json } from "./core/values.js";

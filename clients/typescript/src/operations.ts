@@ -134,6 +134,16 @@ export const operations = {
     }`,
     ),
   ),
+  recap: query(
+    "Recap",
+    "$conversation: String!, $question: String!, $maxTokens: Int!, $waitForMemories: Boolean",
+    `result: recap(
+      conversation: $conversation, question: $question, maxTokens: $maxTokens, waitForMemories: $waitForMemories
+    ) {
+      ${CONTEXT}
+      lines { label id text reason origin query itemIds signals { name share } sentenceLabels { name probability } }
+    }`,
+  ),
   answers: query(
     "Answers",
     "$outdated: Boolean, $reliedOn: [ID!], $last: Int!, $before: String",

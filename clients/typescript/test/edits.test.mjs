@@ -120,6 +120,19 @@ test("fiction is recalled only within itself", async () => {
   assert.match((await ada.context("Where do I live?", { conversation: "quest" })).text, /Silverwood/);
 });
 
+test("a recap has the calls of its conversation, and an answer can cite them", async () => {
+  const ada = createUser("recap");
+  const call = { id: "c1", type: "function", function: { name: "refund", arguments: '{"order": "A-17"}' } };
+  const result = { role: "tool", tool_call_id: "c1", content: '{"amount": 40}' };
+  const chat = ada.conversation("shop");
+  assert.equal((await chat.recap()).text, "");
+
+  await chat.add([say("Please refund the kettle."), reply(null, { tool_calls: [call] }), result]);
+  const recap = await chat.recap("", { maxTokens: 300 });
+  assert.match(recap.text, /\[S2\] refund\(order=A-17\) → amount=40/);
+  assert.match(await recap.answered("You got 40 back [S2]."), /^ans_/);
+});
+
 test("what is not read gets a warning, and stops a deletion", async (context) => {
   const [ada, warn] = [createUser("unread"), context.mock.method(console, "warn", () => {})];
   const { ids } = await ada.add(say([{ type: "pdf_url", pdf_url: "a" }], { expires: 1 }));

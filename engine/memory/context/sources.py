@@ -54,7 +54,8 @@ _CLEAR_MATCH = SELECTION_WEIGHTS["clear match"]
 _MIN_SECTION_SHARE, _EVEN_SECTION_SHARE, _MAX_SECTION_SHARE = 0.3, 0.55, 0.85
 """The part of the room that is kept for sections. It is even if they resemble the request as much as a memory does."""
 _ALWAYS_NODES_SHARE = 0.45
-_CALLS_SHARE = 0.6
+_CALLS_SHARE, _THREAD_SHARE = 0.6, 0.25
+"""A thread may take all the room, unless calls are wanted too."""
 _TOKENS_PER_LINE = 25
 """For each so many tokens, one of the best candidates is likely to be quoted."""
 
@@ -210,6 +211,8 @@ class Sources:
             add_last_session(self.draft, self._corpus, self._own)
 
     def add_thread(self) -> None:
+        if self.calls and self.calls.is_requested:
+            self.draft.limit = min(self.draft.limit, self.draft.size + int(_THREAD_SHARE * self.draft.budget))
         if not self._request.is_overview:
             self._is_answered |= add_thread(self.draft, self._items, self._request)
 

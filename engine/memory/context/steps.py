@@ -32,6 +32,8 @@ class Step(StrEnum):
     NEIGHBOR = auto()
     RECORD_LIMIT = auto()
     DOCUMENT_GATE = auto()
+    CALL_NOT_READ = auto()
+    CALL_GATE = auto()
     OUTRANKED = auto()
     MATCH_LIMIT = auto()
     RELEVANCE = auto()
@@ -70,6 +72,13 @@ class ContextSteps:
         if omission is Omission.IRRELEVANT and item.dense in self._surplus_matches:
             return Step.MATCH_LIMIT
         return _OMISSION_STEPS[omission]
+
+    def find_for_call(self, call: ItemState) -> Step:
+        """Return the step for a call that has passed the filter."""
+        calls = self._sources.calls
+        if not (calls and calls.is_requested):
+            return Step.CALL_GATE
+        return Step.NO_SPACE if any(each.item.root == call.root for each in calls.ranked) else Step.OUTRANKED
 
     def find_for_node(self, node: ItemState, display: NodeDisplay) -> Step:
         """Return the step for a visible node whose type has `@context`."""

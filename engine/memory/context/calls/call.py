@@ -13,7 +13,7 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.context.calls.fields import Focus, format_fields, list_leaves, quote_text
 from engine.memory.context.calls.identifiers import has_identifier, is_identifier
-from engine.memory.context.calls.shell import remove_scripts
+from engine.memory.context.calls.shell import is_edit, remove_scripts
 from engine.memory.context.tokens import measure_size
 from engine.model.calls import is_call, read_call
 from engine.model.state import ItemState
@@ -23,7 +23,7 @@ from memql.text.call_formats import parse_json
 from memql.text.call_outcomes import read_command
 
 _ARGUMENTS_SHARE = 0.45
-_TOOL_CHARACTERS, _COMMAND_CHARACTERS, _ERROR_CHARACTERS, _MIN_RESULT_BYTES = 80, 140, 200, 60
+_TOOL_CHARACTERS, _COMMAND_CHARACTERS, _ERROR_CHARACTERS = 80, 140, 200
 
 
 class Call:
@@ -59,6 +59,13 @@ class Call:
         """A call without a result may have done its work."""
         return not (self.stored.is_read_only or self.stored.has_failed or self.is_preview)
 
+    @property
+    def is_routine(self) -> bool:
+        """Whether it is a command that only looks at files, or edits them without a word."""
+        if self.command is None or self.stored.result is None:
+            return False
+        return self.stored.is_read_only or (not self.stored.result.strip() and is_edit(self.command))
+
     @cached_property
     def targets(self) -> frozenset[str]:
         """The identifiers among its arguments."""
@@ -89,12 +96,12 @@ class Call:
         """Return its line in about `room` bytes."""
         stored = self.stored
         if self.command is not None:
-            arguments = quote_text(remove_scripts(self.command), _COMMAND_CHARACTERS)
+            arguments = quote_text(remove_scripts(self.command).strip().replace("\n", " ⏎ "), _COMMAND_CHARACTERS)
         elif self.arguments in ({}, ""):
             arguments = ""
         else:
             arguments_room = max(int(_ARGUMENTS_SHARE * room), room - len(stored.result or ""))
-            arguments = format_fields(self.arguments, focus, arguments_room, keeps_flags=True)
+            arguments = format_fields(self.arguments, focus, arguments_room, are_arguments=True)
 
         head = f"{quote_text(stored.tool, _TOOL_CHARACTERS)}({arguments})"
         if stored.result is None:
@@ -104,7 +111,7 @@ class Call:
 
         given = self.arguments if isinstance(self.arguments, dict) else {}
         shown = {name: value for name, value in given.items() if f"{name}=" in arguments}
-        result = format_fields(self.result, focus, max(room - measure_size(head), _MIN_RESULT_BYTES), shown=shown)
+        result = format_fields(self.result, focus, max(room - measure_size(head), room // 3), shown=shown)
         mark = "FAILED: " if stored.has_failed else "PREVIEW ONLY: " if self.is_preview else ""
         return f"{mark}{head} → {result}"
 

@@ -33,10 +33,12 @@ _MAX_ESSENTIAL_FIELDS = 12
 
 @dataclass(frozen=True)
 class Focus:
-    """The terms of what is asked, and the identifiers that it names, in lower case."""
+    """The terms of what is asked, and the identifiers that it names, in lower case. An agent that is to go on
+    `needs_identifiers` more than anything else."""
 
     terms: Set[str] = frozenset()
     identifiers: Set[str] = frozenset()
+    needs_identifiers: bool = False
     _shares: dict[str, float] = field(default_factory=dict)
 
     def match(self, text: str) -> float:
@@ -74,17 +76,17 @@ def quote_text(text: str, max_characters: int = _VALUE_CHARACTERS) -> str:
 
 
 def format_fields(
-    value: Any, focus: Focus, room: int, *, keeps_flags: bool = False, shown: Mapping[str, Any] | None = None
+    value: Any, focus: Focus, room: int, *, are_arguments: bool = False, shown: Mapping[str, Any] | None = None
 ) -> str:
-    """Return a value in about `room` bytes. Its status is always there, and with `keeps_flags` so is what is true or
-    false. Fields that equal those of `shown` are left out."""
+    """Return a value in about `room` bytes. Its status is always there, and so are the flags and identifiers of
+    arguments: they say whether something was done, and to what. Fields that equal those of `shown` are left out."""
     if isinstance(value, str):
         return quote_text(_select_passages(value, focus, room), room)
     if not (value and isinstance(value, dict | list)):
         return json.dumps(value)
 
     leaves = list(list_leaves(value))
-    worths = _weigh_leaves(leaves, focus, keeps_flags=keeps_flags)
+    worths = _weigh_leaves(leaves, focus, are_arguments=are_arguments)
     repeated = [(name,) for name, each in (shown or {}).items() if isinstance(value, dict) and value.get(name) == each]
     # A text that is nearly all of a result gets its room.
     text_room = max(_VALUE_CHARACTERS, room // len(leaves) - _NAME_CHARACTERS)
@@ -109,7 +111,7 @@ def format_fields(
     return text if isinstance(value, dict) else f"[{text}]"
 
 
-def _weigh_leaves(leaves: list[Leaf], focus: Focus, *, keeps_flags: bool) -> list[float]:
+def _weigh_leaves(leaves: list[Leaf], focus: Focus, *, are_arguments: bool) -> list[float]:
     matches = [_match_value(leaf.value, focus) for leaf in leaves]
     # The other fields of a member that is asked for, such as the price of one product among several.
     named_parents: dict[Path, float] = {}
@@ -123,20 +125,22 @@ def _weigh_leaves(leaves: list[Leaf], focus: Focus, *, keeps_flags: bool) -> lis
         words = _NAME_PARTS.findall(leaf.name)
         is_status = bool(words) and words[-1].lower() in STATUS_FIELDS
         is_outer = len(leaf.path) <= 2 and all(isinstance(step, str) for step in leaf.path)
-        if is_outer and ((is_status and leaf.value is not None) or (keeps_flags and isinstance(leaf.value, bool))):
+        is_decisive = are_arguments and (isinstance(leaf.value, bool) or is_identifier(str(leaf.value)))
+        if is_outer and ((is_status and leaf.value is not None) or is_decisive):
             worths.append(_ESSENTIAL - len(leaf.path) + 2)
             continue
 
         names = " ".join(word for step in leaf.path if isinstance(step, str) for word in _NAME_PARTS.findall(step))
         relevance = max(focus.match(" ".join(words)), focus.match(names)) + match
-        relevance += 0.8 * max(named_parents.get(leaf.path[:end], 0) for end in range(len(leaf.path)))
+        relevance += 0.5 * max(named_parents.get(leaf.path[:end], 0) for end in range(len(leaf.path)))
         place = sum(step for step in leaf.path if isinstance(step, int))
         worth = (2.0 if is_status else _weigh_value(leaf.value)) + 3 * relevance * (1 if leaf.value else 0.3)
 
         if isinstance(leaf.value, str):
-            worth *= 0.6 if leaf.value in seen else 1
+            worth += 3 * (focus.needs_identifiers and is_identifier(leaf.value))
+            worth *= 0.4 if leaf.value in seen else 1
             seen.add(leaf.value)
-        worths.append(worth - 0.1 * len(leaf.path) - 0.1 * min(place, 10))
+        worths.append(worth - 0.2 * len(leaf.path) - 0.1 * min(place, 10))
     return worths
 
 

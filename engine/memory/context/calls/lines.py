@@ -14,7 +14,7 @@ from memql.catalog.catalog import CALL_KIND
 from memql.syntax.quoting import quote_string
 from memql.text.excerpts import OMISSION
 
-_MIN_SUMMED_COMMANDS = 3
+MIN_SUMMED_COMMANDS = 3
 _LABEL = re.compile(r"\[([A-Z]?\d+)\]")
 _MARGIN_CHARACTERS = 8_000
 """Characters beyond a cut that are cleaned too. A secret that is cut first might not be recognized."""
@@ -27,9 +27,12 @@ def create_call_line(call: Call, focus: Focus, room: int) -> StateLine:
 def create_files_line(calls: Sequence[Call], room: int) -> StateLine | None:
     """Return one line for the shell commands among the calls of a conversation; None if they are few."""
     commands = [call for call in calls if call.command is not None]
-    if len(commands) < _MIN_SUMMED_COMMANDS:
+    if len(commands) < MIN_SUMMED_COMMANDS:
         return None
-    outcomes = [(call.command or "", call.stored.has_failed or call.stored.result is None) for call in commands]
+    outcomes = [
+        (call.command or "", call.stored.result or "", call.stored.has_failed or call.stored.result is None)
+        for call in commands
+    ]
     if not (files := describe_files(outcomes, room)):
         return None
 

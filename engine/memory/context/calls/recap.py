@@ -40,7 +40,7 @@ from memql.syntax.quoting import quote_string
 
 _READ_CALLS, _READ_MESSAGES, _FIRST_MESSAGES = 200, 60, 10
 """The last calls and messages that are read, and the first messages among which the request is looked for."""
-_REQUEST_SHARE, _LAST_MESSAGE_SHARE, _FILES_SHARE, _LATER_REQUESTS_SHARE = 0.14, 0.11, 0.25, 0.1
+_REQUEST_SHARE, _LAST_MESSAGE_SHARE, _FILES_SHARE, _LATER_REQUESTS_SHARE = 0.14, 0.11, 0.35, 0.1
 _MIN_MESSAGE_CHARACTERS, _LATER_REQUEST_CHARACTERS = 40, 200
 _MIN_LINE_BYTES, _MAX_LINE_BYTES, _COMMAND_BYTES = 260, 900, 240
 _MIN_REQUEST_TERMS = 2
@@ -149,7 +149,7 @@ def _describe_omission(count: int) -> str:
 
 def _add_calls(draft: _Draft, calls: Sequence[Call], asked: str, kept_room: int) -> int:
     """Add the calls that matter most, and return how many others say something of their own."""
-    focus = Focus(find_terms(asked), {each.lower() for each in find_identifiers(asked)})
+    focus = Focus(find_terms(asked), {each.lower() for each in find_identifiers(asked)}, needs_identifiers=True)
     files = create_files_line(calls, int(_FILES_SHARE * draft.room))
     has_files = files is not None and draft.add(Part.DONE, files)
 
@@ -158,7 +158,7 @@ def _add_calls(draft: _Draft, calls: Sequence[Call], asked: str, kept_room: int)
     for call in calls:
         is_deed = call.may_have_written and call.command is None
         latest[call.stored.tool, call.stored.arguments, call.item.root if is_deed else 0] = call
-    distinct = [call for call in latest.values() if not (has_files and call.command and call.stored.is_read_only)]
+    distinct = [call for call in latest.values() if not (has_files and call.is_routine)]
     unfinished = [call for call in distinct if call.stored.result is None or call.stored.has_failed or call.is_preview]
     completed = [call for call in unfinished if any(other.completes(call) for other in calls)]
     # A command that failed long ago was mostly got past in another way.

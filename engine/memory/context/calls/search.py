@@ -1,40 +1,41 @@
-"""Decide whether a request is about calls, and rank them.
+"""Find the calls that a request may be about, and rank them.
 
 Calls have no vectors, and their fields are seldom the words of a person. So their conversation counts more than they
 do: its messages link "the headphones" to an order, and "voucher" to `apply_promo`. Until a request has passed the gate,
 only the text index is asked, and no call is read but those that have its identifiers.
 """
 
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Numbers
+from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize_query
 from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView
 from engine.memory.context.calls.call import Call, read_calls
 from engine.memory.context.calls.fields import Focus
+from engine.memory.context.calls.gate import Evidence, Wording, passes_gate
 from engine.memory.context.calls.identifiers import find_identifiers
 from engine.memory.context.calls.scope import CallScope
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import find_terms
 from engine.memory.context.request import Request
-from engine.text.english import calls as cues
 
 _HITS, _NAMING_CALLS, _IDENTIFIERS = 40, 50, 4
 _COMPARED_STREAMS, _MATCHED_STREAMS, _READ_STREAMS = 8, 4, 3
 """Conversations that are compared for their calls and for their messages, and those whose calls are all read."""
 _CALLS_PER_STREAM, _MESSAGES_PER_STREAM = 100, 40
 _TURNS, _TURN_CHARACTERS, _TURN_WEIGHT = 3, 600, 0.4
-_MAX_POINTING_TERMS = 5
-"""Words with a meaning up to which a request may depend on the turns before it."""
 
 _CONVERSATION, _IDENTIFIER, _TARGET, _LINK, _WRITING, _LATER, _ASKED_TIME = 1.5, 1.0, 0.5, 0.6, 0.3, 0.15, 1.0
 """What each signal adds to a call's own words, which count up to 1."""
+_FINDING, _REPETITION = 0.3, 0.5
+"""What a result with an identifier of its own adds, and what each better call of the same kind takes away."""
 _MIN_SHARE_OF_BEST = 0.5
 _MAX_LINKED_STREAMS = 2
 """An identifier that more conversations have, such as the customer's, links nothing."""
@@ -54,13 +55,23 @@ class _Match(NamedTuple):
     resemblance: float
 
 
-def find_naming_versions(view: ReadView, scope: CallScope, identifier: str) -> Numbers:
+def _find_naming_versions(view: ReadView, mask: Mask, identifier: str) -> Numbers:
     """Return calls that have the rarest term of an identifier. If they are fewer than the limit, they are all."""
     shares = view.word_query(identifier).word_shares
     if not shares or len(shares) < len(tokenize_query(identifier)):
         return np.empty(0, np.int64)
     rarest = max(shares, key=shares.__getitem__)
-    return view.word_query("", {rarest: 1}).search(mask=scope.mask, limit=_NAMING_CALLS)[0]
+    return view.word_query("", {rarest: 1}).search(mask=mask, limit=_NAMING_CALLS)[0]
+
+
+def find_named_calls(view: ReadView, mask: Mask, identifiers: Sequence[str]) -> list[int]:
+    """Return the versions of the calls in a mask that have one of the identifiers."""
+    return [
+        call.item.dense
+        for identifier in identifiers[:_IDENTIFIERS]
+        for call in read_calls(view, _find_naming_versions(view, mask, identifier))
+        if call.names(identifier)
+    ]
 
 
 class CallSearch:
@@ -77,32 +88,28 @@ class CallSearch:
         self._needs_memory = needs_memory
         self._streams = corpus.view.scope.columns.column("stream")
         self._calls: dict[int, Call] = {}
+        self._conversations: dict[int, list[Call]] = {}
 
-        text = request.excerpt.lower().replace("’", "'")
-        self._asks_about_past = cues.ABOUT_PAST.search(text) is not None
-        self._asks_about_own = cues.ABOUT_OWN.search(text) is not None
-
-        identifiers = find_identifiers(request.excerpt)
-        is_short = len(request.terms) <= _MAX_POINTING_TERMS
-        is_dependent = is_short and not identifiers and (self._asks_about_past or cues.POINTER.search(text))
-        self._turns = self._read_turns() if is_dependent else ""
-        self._own_identifiers = identifiers[:_IDENTIFIERS]
+        self._wording = Wording(scope.text, request)
+        self._turns = self._read_turns() if self._wording.may_depend or request.text != scope.text else ""
+        identifiers = self._wording.identifiers
         self._identifiers = (identifiers or find_identifiers(self._turns))[:_IDENTIFIERS]
 
         further_terms = dict.fromkeys(find_terms(self._turns), _TURN_WEIGHT)
         is_same = not further_terms and corpus.query.words == request.question.text
-        self._words = corpus.words if is_same else self._view.word_query(request.question.text, further_terms)
+        text = scope.text if self._turns else request.question.text
+        self._words = corpus.words if is_same else self._view.word_query(text, further_terms)
 
     @cached_property
     def focus(self) -> Focus:
-        return Focus(self._request.terms, {identifier.lower() for identifier in self._identifiers})
+        return Focus(self._wording.terms, {identifier.lower() for identifier in self._identifiers})
 
     @cached_property
     def namings(self) -> dict[str, Naming]:
         """The calls of each identifier that the request names or points to."""
         namings = {}
         for identifier in self._identifiers:
-            versions = find_naming_versions(self._view, self._scope, identifier)
+            versions = _find_naming_versions(self._view, self._scope.mask, identifier)
             if calls := [call for call in self._read(versions) if call.names(identifier)]:
                 namings[identifier] = Naming(calls, len(versions) < _NAMING_CALLS)
         return namings
@@ -114,25 +121,26 @@ class CallSearch:
         if not self._matches:
             return False
 
-        coverage = max(match.coverage for match in self._matches.values())
-        resemblance = max(match.resemblance for match in self._matches.values())
-        is_personal = self._asks_about_past or self._asks_about_own
-        for identifier, naming in self.namings.items():
-            # Outputs of a shell have many codes that all the world uses, such as `utf-8`.
-            is_value = any(identifier.lower() in call.identifiers for call in naming.calls if call.command is None)
-            is_meant = identifier in self._own_identifiers or is_personal or self._request.text.rstrip().endswith("?")
-            if is_meant and (is_value or (is_personal and coverage >= 1 / 3)):
-                return True
-
+        wording = self._wording
+        # Outputs of a shell have many codes that all the world uses, such as `utf-8`.
+        namings = [(each, self.namings[each]) for each in wording.identifiers if each in self.namings]
+        names_value = any(
+            each.lower() in call.identifiers for each, naming in namings for call in naming.calls if not call.command
+        )
         hits = self._hits
-        shared_terms = int(self._words.find_words(hits).sum(axis=1).max()) if len(hits) else 0
-        if self._asks_about_past and (coverage >= 0.5 or resemblance >= 0.45):
-            return True
-        if cues.ABOUT_DEEDS.search(self._request.excerpt.lower()):
-            return True
-        if self._asks_about_own and self._needs_memory and shared_terms and (coverage >= 0.6 or resemblance >= 0.6):
-            return True
-        return self._needs_memory and shared_terms >= 2 and coverage >= 0.75 and resemblance >= 0.45
+        is_own_word = np.array([word in wording.terms for word in self._words.word_shares], np.bool_)
+        # The sentences of a completed request resemble its turns.
+        is_whole = self._request.text == self._scope.text
+        evidence = Evidence(
+            names_value=names_value,
+            names_code=bool(namings),
+            coverage=max(match.coverage for match in self._matches.values()),
+            resemblance=max(each.resemblance for each in self._matches.values()) * is_whole,
+            shared_terms=int(self._words.find_words(hits)[:, is_own_word].sum(axis=1).max()) if len(hits) else 0,
+            has_turns=bool(self._turns),
+            needs_memory=self._needs_memory,
+        )
+        return passes_gate(wording, evidence)
 
     def rank(self) -> list[Call]:
         """Return the calls that may be wanted, the best first."""
@@ -156,14 +164,25 @@ class CallSearch:
             score = own_scores[call] + _LINK * link_scores[call] + _LATER * number / len(calls)
             score += _CONVERSATION * stream_scores.get(call.item.stream, 0)
             score += _WRITING * call.may_have_written + _ASKED_TIME * self._is_at_asked_time(call.item.valid_from)
-            scores[call] = score
+            scores[call] = score + _FINDING * bool(call.command is None and call.identifiers - call.targets)
 
         min_score = _MIN_SHARE_OF_BEST * max(scores.values())
-        return sorted((call for call in calls if scores[call] >= min_score), key=lambda call: -scores[call])
+        ranked = sorted((call for call in calls if scores[call] >= min_score), key=lambda call: -scores[call])
+
+        # Six searches for the same flight tell less than one of them and the booking.
+        counts: Counter[tuple[int, str, frozenset[str]]] = Counter()
+        for call in ranked:
+            if call.command is None and not call.may_have_written:
+                kind = call.item.stream, call.stored.tool, call.targets if call.stored.is_read_only else frozenset()
+                scores[call] -= _REPETITION * counts[kind]
+                counts[kind] += 1
+        return sorted((call for call in ranked if scores[call] >= min_score), key=lambda call: -scores[call])
 
     def read_conversation(self, stream: int) -> list[Call]:
         """Return the last calls of a conversation, in their order."""
-        return sorted(self._read(self._list_calls(stream)), key=lambda call: call.item.root)
+        if stream not in self._conversations:
+            self._conversations[stream] = sorted(self._read(self._list_calls(stream)), key=lambda call: call.item.root)
+        return self._conversations[stream]
 
     @cached_property
     def _hits(self) -> Numbers:

@@ -20,7 +20,7 @@ from engine.memory.context.documents.turns import Turns, embed_turns, read_turns
 from engine.model.reference_resolution import ReferenceContext
 from memql.catalog.catalog import CALL_KIND
 from server.graphql.connections.response_builder import ResponseBuilder
-from server.graphql.queries.search.context_calls import find_call_scope, remove_calls
+from server.graphql.queries.search.calls import find_call_scope, remove_calls
 from server.graphql.queries.search.hits import prepare_search, read_signals
 from server.graphql.queries.search.inputs import SearchInput
 from server.graphql.types.references import read_reference
@@ -59,7 +59,7 @@ def search_for_context(
     if excluded:
         mask = mask & ~np.isin(np.arange(len(mask)), list(excluded))
 
-    calls = find_call_scope(builder, input_)
+    calls = find_call_scope(builder, replace(input_, text=request))
     if CALL_KIND in (input_.kinds or ()):
         mask = remove_calls(view, mask)
 

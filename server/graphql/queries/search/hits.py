@@ -46,6 +46,7 @@ from server.graphql.queries.arguments import (
     read_options,
 )
 from server.graphql.queries.search.arbitration import Hit, arbitrate_hits
+from server.graphql.queries.search.calls import add_named_calls
 from server.graphql.queries.search.inputs import DEFAULT_KINDS, Search, SearchInput, SearchWeights
 from server.graphql.queries.search.query_embedding import read_query_embedding
 from server.graphql.types.errors import RefusalError
@@ -322,6 +323,7 @@ class FinishedSearch(NamedTuple):
 
 def run_search(builder: ResponseBuilder, input_: SearchInput) -> FinishedSearch:
     session, mask = prepare_search(builder, input_)
+    mask = add_named_calls(builder, input_, mask)
     signals, fusion = read_signals(builder, input_)
     ranking = session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance)
     return FinishedSearch(session, mask, ranking)

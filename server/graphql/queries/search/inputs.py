@@ -78,8 +78,9 @@ class SearchInput:
     kinds: list[str] | None = optional_field(
         f"Kinds to search. Default: {', '.join(DEFAULT_KINDS[:-1])} and {DEFAULT_KINDS[-1]}, without the themes, "
         "summaries of conversations, procedures, tasks, goals, amounts and threads that the server derives, since they "
-        "repeat memories; also facts that were shared with you without their memories. `promptContext` also takes the "
-        "labels of your types."
+        "repeat memories; also facts that were shared with you without their memories, and your calls of tools that "
+        "have an identifier of the text. With AgentCall, all calls are searched, and `promptContext` quotes yours "
+        "whatever the request is about. It also takes the labels of your types."
     )
     include_nodes: bool | None = optional_field(
         "Adds the best typed nodes as lines, also those of types without `@context`, unless there is `kinds` or "

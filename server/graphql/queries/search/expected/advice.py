@@ -31,6 +31,17 @@ _ADVICE: Mapping[Step, str] = {
     Step.REPEATED: "The context or the request says the same already: to have it quoted, pass `minRelevance: 0`, and "
     "leave the other line out with `where`.",
 }
+_CALL_ADVICE: Mapping[Step, str] = {
+    Step.CALL_NOT_READ: "A context has only your own calls, and only those of tools that the tenant reads: see "
+    "`memql calls`.",
+    Step.NOT_REQUESTED: "The request is empty, so no call was searched: ask about it, or get the `recap` of its "
+    "conversation.",
+    Step.CALL_GATE: 'The request seemed not to be about calls: name an identifier of the call, or add "AgentCall" to '
+    "`kinds`.",
+    Step.OUTRANKED: "Other calls match the request better: name one of its identifiers, or filter by its conversation.",
+    Step.NO_SPACE: "Better lines took the room of calls, or another one says the same: name one of its identifiers, or "
+    "raise `maxTokens`.",
+}
 _CAUSES: Mapping[Step, str] = {
     Step.NOT_REQUESTED: "The request is empty, so nothing was searched",
     Step.DOCUMENT_GATE: "The request seemed to need no document",
@@ -38,6 +49,10 @@ _CAUSES: Mapping[Step, str] = {
     Step.MATCH_LIMIT: "The request seemed to need no memory, so it got only its best matches, or none",
     Step.RELEVANCE: "It has too little to do with the request, or far less than other lines",
 }
+
+
+def advise_on_call(view: ReadView, step: Step, call: ItemState) -> str:
+    return _CALL_ADVICE.get(step) or advise_on_text(view, step, call)
 
 
 def advise_on_text(view: ReadView, step: Step, item: ItemState, failed_filters: Sequence[str] = ()) -> str:

@@ -1,6 +1,6 @@
 """Give each expected item its line in a context, or the first step that has left it out."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
@@ -12,6 +12,7 @@ from engine.database.read.read_view import ReadView
 from engine.memory.context.context import WrittenContext
 from engine.memory.context.request import Request
 from engine.memory.context.steps import ContextSteps, Step
+from engine.model.calls import is_call, read_call
 from engine.model.state import ItemState
 from memql.catalog.prompt_rules import NodeDisplay
 from memql.catalog.type_constraints import NodeConstraint
@@ -28,6 +29,15 @@ from server.graphql.queries.search.prompt_views import PromptViews
 from server.graphql.types.references import ItemReferenceInput, read_reference
 
 _STEP_ORDER = {step: number for number, step in enumerate(Step)}
+_CALL_REASONS: Mapping[Step, tuple[ContextOmission | None, AbsenceReason | None]] = {
+    Step.NO_SPACE: (ContextOmission.NO_SPACE, None),
+    Step.CALL_GATE: (ContextOmission.IRRELEVANT, None),
+    Step.NOT_REQUESTED: (ContextOmission.IRRELEVANT, None),
+    Step.OUTRANKED: (None, AbsenceReason.OUTRANKED),
+    Step.FILTER: (None, AbsenceReason.FILTER),
+    Step.KIND: (None, AbsenceReason.KIND),
+    Step.CALL_NOT_READ: (None, AbsenceReason.KIND),
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,6 +123,9 @@ class _Explainer:
         self._view.check_deadline()
         if node_type := find_type(self._view, item):
             return self._find_node_gap(item, node_type)
+        if is_call(item):
+            step = self._find_call_step(item)
+            return _Gap(item, step, advice.advise_on_call(self._view, step, item))
         if self._steps.is_omitted_pin(item):
             return _Gap(item, Step.NO_SPACE, advice.advise_on_pin(self._view))
 
@@ -142,6 +155,21 @@ class _Explainer:
             return Step.NO_SPACE
         return self._steps.find_for_node(node, display) if display.is_described else Step.TYPE_WITHOUT_CONTEXT
 
+    def _find_call_step(self, call: ItemState) -> Step:
+        run = self._run
+        if step := self._find_view_step(call):
+            return step
+        is_own = call.owner == self._view.scope.principal.id
+        if not (is_own and self._view.catalog.settings.reads_tool(read_call(call).tool)):
+            return Step.CALL_NOT_READ
+        if run.input.kinds and call.kind not in run.input.kinds:
+            return Step.KIND
+        if run.request.is_overview and not run.input.kinds:
+            return Step.NOT_REQUESTED
+        if not (run.search.calls and run.search.calls.mask[call.dense]):
+            return Step.FILTER
+        return self._steps.find_for_call(call)
+
     def _find_view_step(self, item: ItemState) -> Step | None:
         """Return the step that has taken an item out of the context's view, if one has."""
         steps = Step.NOT_CURRENT, Step.TYPE_WITHOUT_CONTEXT, Step.NO_MEMORY, Step.FICTION, Step.WITHHELD
@@ -168,6 +196,9 @@ class _Explainer:
 
     def _find_reason(self, item: ItemState) -> tuple[ContextOmission | None, AbsenceReason | None]:
         """Return the coarser reason that the fields `omission` and `absence` have."""
+        if is_call(item):
+            return _CALL_REASONS.get(self._find_call_step(item), (None, AbsenceReason.NOT_FOUND))
+
         known = next(iter(self._view.last_known_items([item.root])), None)
         known = known and find_searched_item(self._builder, known, self._run.input)
         if known and (omission := self._run.written.omissions.get(known.dense)):

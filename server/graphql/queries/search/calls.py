@@ -1,4 +1,4 @@
-"""Read from a context's input which calls of tools it may quote."""
+"""Read from a context's input which calls of tools it may quote, and from that of a search which it may find."""
 
 import numpy as np
 
@@ -6,7 +6,9 @@ from engine.database.projections.columns.visibility import Mask
 from engine.database.read.lookup import find_visible_item
 from engine.database.read.read_view import ReadView
 from engine.memory.context.calls.call import list_own_calls
+from engine.memory.context.calls.identifiers import find_identifiers
 from engine.memory.context.calls.scope import CallScope
+from engine.memory.context.calls.search import find_named_calls
 from engine.model.reference_resolution import ReferenceContext
 from memql.catalog.catalog import CALL_KIND
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -37,7 +39,20 @@ def find_call_scope(builder: ResponseBuilder, input_: SearchInput) -> CallScope 
         reference = read_reference(input_.conversation, "conversation")
         stream = find_visible_item(view, reference, ReferenceContext("conversation", ("Stream",)))
     is_demanded = is_named or input_.min_relevance == 0
-    return CallScope(mask, input_.where is not None, is_demanded, stream.root if stream else 0)
+    return CallScope(mask, input_.where is not None, is_demanded, stream.root if stream else 0, input_.text)
+
+
+def add_named_calls(builder: ResponseBuilder, input_: SearchInput, mask: Mask) -> Mask:
+    """Return the mask of a search with the caller's calls that have an identifier of its text. Other calls come only by
+    `kinds`: they have no vectors, and would crowd out the memories."""
+    identifiers = [] if input_.kinds else find_identifiers(input_.text)
+    scope = find_call_scope(builder, input_) if identifiers else None
+    if not (scope and (versions := find_named_calls(builder.view, scope.mask, identifiers))):
+        return mask
+
+    extended = mask.copy()
+    extended[versions] = True
+    return extended
 
 
 def remove_calls(view: ReadView, mask: Mask) -> Mask:
