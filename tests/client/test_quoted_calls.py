@@ -235,7 +235,7 @@ def test_nothing_hidden_is_in_a_heading_or_a_recap(ann):
     add_refund(ann, request="My locker code is zebra. My kettle leaks, so please take it back.")
     ann.add(to_turn("Off the record: I am quitting.", ("resign", {}, "sent")), conversation="shop", consolidate=False)
     (memory,) = [each for each in ann.memories() if "zebra" in each.text]
-    mutate(ann, "correctItem", id=memory.id, properties={"text": REQUEST})
+    mutate(ann, "correctItem", id=memory.id, set={"text": REQUEST})
 
     text = f"{ann.context(QUESTION)}\n{ann.conversation('shop').recap()}"
 
