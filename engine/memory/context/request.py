@@ -10,7 +10,7 @@ from engine.database.read.read_view import ReadView
 from engine.database.search.passages import PassageQuery
 from engine.database.search.question_parser import Question
 from engine.embedding.recent_results import RecentResults
-from engine.memory.context.calls.scope import CallScope
+from engine.memory.context.call_scope import CallScope
 from engine.memory.context.messages import find_terms
 from engine.model.instruction_scope import RequestedScope
 from engine.text.annotation import Annotation, Surroundings

@@ -13,7 +13,6 @@ from engine.database.projections.columns.visibility import Numbers
 from engine.database.read.read_view import ReadView
 from engine.memory.context.calls.fields import Focus, format_fields, list_leaves, quote_text
 from engine.memory.context.calls.identifiers import has_identifier, is_identifier
-from engine.memory.context.calls.shell import is_edit, remove_scripts
 from engine.memory.context.tokens import measure_size
 from engine.model.calls import is_call, read_call
 from engine.model.state import ItemState
@@ -21,6 +20,7 @@ from engine.text.english.calls import PREVIEW_ARGUMENTS, PREVIEW_STATES, STATUS_
 from memql.catalog.catalog import CALL_KIND
 from memql.text.call_formats import parse_json
 from memql.text.call_outcomes import read_command
+from memql.text.shell_files import is_edit, remove_scripts
 
 _ARGUMENTS_SHARE = 0.45
 _TOOL_CHARACTERS, _COMMAND_CHARACTERS, _ERROR_CHARACTERS = 80, 140, 200

@@ -5,7 +5,6 @@ from collections.abc import Sequence
 
 from engine.memory.context.calls.call import Call
 from engine.memory.context.calls.fields import Focus, quote_text
-from engine.memory.context.calls.shell import describe_files
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.text import join_lines
 from engine.memory.context.tokens import measure_size
@@ -13,6 +12,7 @@ from engine.model.state import ItemState
 from memql.catalog.catalog import CALL_KIND
 from memql.syntax.quoting import quote_string
 from memql.text.excerpts import OMISSION
+from memql.text.shell_files import describe_files
 
 MIN_SUMMED_COMMANDS = 3
 _LABEL = re.compile(r"\[([A-Z]?\d+)\]")

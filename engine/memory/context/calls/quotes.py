@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from engine.memory.context.call_scope import CallScope
 from engine.memory.context.calls.call import Call
 from engine.memory.context.calls.lines import (
     MIN_SUMMED_COMMANDS,
@@ -20,13 +21,12 @@ from engine.memory.context.calls.lines import (
     measure_line,
     quote_message,
 )
-from engine.memory.context.calls.scope import CallScope
 from engine.memory.context.calls.search import CallSearch, Naming
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.draft import Draft
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.tokens import measure_size
-from engine.memory.lifecycle.calls.turns import find_question
+from engine.memory.reads.call_questions import find_question
 from engine.model.local_time import to_local
 from engine.model.state import ItemState
 from engine.model.time_zones import shown_offset

@@ -165,7 +165,8 @@ def _add_calls(draft: _Draft, calls: Sequence[Call], asked: str, kept_room: int)
     recent = calls[-3:]
     open_calls = [
         call for call in unfinished
-        if call not in completed and (call in recent or (call.command is None and not call.stored.is_read_only))
+        if call not in completed and not _is_worked_around(call, calls)
+        and (call in recent or (call.command is None and not call.stored.is_read_only))
     ]  # fmt: skip
     distinct = sorted((call for call in distinct if call not in completed), key=lambda call: call.item.root)
 
@@ -191,6 +192,13 @@ def _add_calls(draft: _Draft, calls: Sequence[Call], asked: str, kept_room: int)
         line = create_call_line(call, focus, min(size, room - _MIN_LINE_BYTES // 5))
         omitted_count += not draft.add(Part.OPEN if call in open_calls else Part.DONE, line, kept_room)
     return omitted_count
+
+
+def _is_worked_around(call: Call, calls: Sequence[Call]) -> bool:
+    """Return whether a failed call has succeeded later with some other arguments, such as another card. Listed as open,
+    it would be done twice."""
+    later = (each for each in calls if each.item.root > call.item.root and each.stored.tool == call.stored.tool)
+    return call.stored.has_failed and any(each.may_have_written and each.targets & call.targets for each in later)
 
 
 def _read_messages(view: ReadView, stream: int) -> list[ItemState]:

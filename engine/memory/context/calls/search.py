@@ -16,11 +16,11 @@ from engine.database.projections.columns.visibility import Mask, Numbers
 from engine.database.projections.texts.terms import tokenize_query
 from engine.database.read.edited_messages import sort_memories
 from engine.database.read.read_view import ReadView
+from engine.memory.context.call_scope import CallScope
 from engine.memory.context.calls.call import Call, read_calls
 from engine.memory.context.calls.fields import Focus
 from engine.memory.context.calls.gate import Evidence, Wording, passes_gate
 from engine.memory.context.calls.identifiers import find_identifiers
-from engine.memory.context.calls.scope import CallScope
 from engine.memory.context.candidates import Candidate
 from engine.memory.context.corpus import Corpus
 from engine.memory.context.messages import find_terms

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from engine.database.read.read_view import ReadView
+from engine.memory.reads.call_questions import find_question
 from engine.model.calls import is_call
 from engine.model.state import ItemState
 from engine.text.speakers import is_from_person, is_kept_out
@@ -51,13 +52,6 @@ def find_turn_before(view: ReadView, event: ItemState) -> Turn:
     for earlier in reversed(passed):
         turn = turn.after(earlier)
     return turn
-
-
-def find_question(view: ReadView, call: ItemState) -> ItemState | None:
-    """Return the person's message for which a call was made."""
-    sources = view.last_known_items(view.expand([call.root], "out", ["DERIVED_FROM"]).ends)
-    first = min(sources, key=lambda source: source.root, default=None)
-    return first if first and is_from_person(first) else None
 
 
 def is_stream_off_record(view: ReadView, event: ItemState) -> bool:

@@ -5,9 +5,9 @@ import numpy as np
 from engine.database.projections.columns.visibility import Mask
 from engine.database.read.lookup import find_visible_item
 from engine.database.read.read_view import ReadView
+from engine.memory.context.call_scope import CallScope
 from engine.memory.context.calls.call import list_own_calls
 from engine.memory.context.calls.identifiers import find_identifiers
-from engine.memory.context.calls.scope import CallScope
 from engine.memory.context.calls.search import find_named_calls
 from engine.model.reference_resolution import ReferenceContext
 from memql.catalog.catalog import CALL_KIND

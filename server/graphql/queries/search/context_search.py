@@ -13,7 +13,7 @@ from engine.database.read.lookup import find_visible_item
 from engine.database.read.read_view import ReadView
 from engine.database.search.ranking import Ranking
 from engine.database.search.search import SearchSession
-from engine.memory.context.calls.scope import CallScope
+from engine.memory.context.call_scope import CallScope
 from engine.memory.context.documents.insights import select_document_insights
 from engine.memory.context.documents.search import SectionSearch, search_sections, split_sections
 from engine.memory.context.documents.turns import Turns, embed_turns, read_turns

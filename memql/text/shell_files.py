@@ -4,7 +4,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from memql.text.excerpts import OMISSION
+from .excerpts import OMISSION
 
 _SCRIPT = re.compile(r"<<-?\s*(['\"]?)(\w+)\1([^\n]*)\n.*?(?:\n\2(?=\n|\Z)|\Z)", re.DOTALL)
 _FILE = r"[\w~./-]*[\w-]\.[A-Za-z][A-Za-z0-9]{0,4}"
