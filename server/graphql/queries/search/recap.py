@@ -45,7 +45,7 @@ async def read_recap(
     wait_for_memories: WaitForMemories = None,
 ) -> Any:
     context = info.context
-    reference = ItemReferenceInput(key=conversation)
+    reference = ItemReferenceInput(key=conversation, owner=context.principal.id)
     search = SearchInput(text=question, conversation=reference, at_least=at_least, wait_for_memories=wait_for_memories)
 
     def read(builder: ResponseBuilder) -> PromptContext:
