@@ -5,7 +5,6 @@ from collections.abc import Sequence
 
 from engine.memory.context.calls.call import Call
 from engine.memory.context.calls.fields import Focus, quote_text
-from engine.memory.context.calls.shell import describe_files
 from engine.memory.context.state_lines import StateLine
 from engine.memory.context.text import join_lines
 from engine.memory.context.tokens import measure_size
@@ -13,8 +12,9 @@ from engine.model.state import ItemState
 from memql.catalog.catalog import CALL_KIND
 from memql.syntax.quoting import quote_string
 from memql.text.excerpts import OMISSION
+from memql.text.shell_files import describe_files
 
-_MIN_SUMMED_COMMANDS = 3
+MIN_SUMMED_COMMANDS = 3
 _LABEL = re.compile(r"\[([A-Z]?\d+)\]")
 _MARGIN_CHARACTERS = 8_000
 """Characters beyond a cut that are cleaned too. A secret that is cut first might not be recognized."""
@@ -27,9 +27,12 @@ def create_call_line(call: Call, focus: Focus, room: int) -> StateLine:
 def create_files_line(calls: Sequence[Call], room: int) -> StateLine | None:
     """Return one line for the shell commands among the calls of a conversation; None if they are few."""
     commands = [call for call in calls if call.command is not None]
-    if len(commands) < _MIN_SUMMED_COMMANDS:
+    if len(commands) < MIN_SUMMED_COMMANDS:
         return None
-    outcomes = [(call.command or "", call.stored.has_failed or call.stored.result is None) for call in commands]
+    outcomes = [
+        (call.command or "", call.stored.result or "", call.stored.has_failed or call.stored.result is None)
+        for call in commands
+    ]
     if not (files := describe_files(outcomes, room)):
         return None
 
