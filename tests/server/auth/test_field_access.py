@@ -335,10 +335,11 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
         if clients[0].normalize(responses[0]) == clients[1].normalize(responses[1]):
             equal_fields.append(field)
     assert set(equal_fields) == {
-        "timeZone",  # These four have only what is the caller's own.
+        "timeZone",  # These five have only what is the caller's own.
         "agenda",
         "pinnedItems",
         "recap",
+        "lessons",
         "undoPreview",
         "memqlCheck",
         "memqlComplete",

@@ -114,7 +114,7 @@ def test_steering(application):
 @needs_parser
 def test_edits_and_pleas(application):
     shutil.copy(PACKAGE / "test" / "edits.test.mjs", application)
-    assert "# pass 13\n" in run(application, "node", "--test-reporter=tap", "edits.test.mjs", **DEFAULTS)
+    assert "# pass 14\n" in run(application, "node", "--test-reporter=tap", "edits.test.mjs", **DEFAULTS)
 
 
 @pytest.mark.usefixtures("application")
