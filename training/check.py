@@ -45,10 +45,16 @@ _SENTENCES = ("training/corpus/**/*.txt", "engine/text/labels/**/*")
 _MODELS = ("engine/embedding/*", "engine/text/annotation/*", "engine/text/labels/**/*")
 _SEARCH = ("engine/database/search/*", "engine/memory/context/**/*")
 _REQUEST_READERS = (
+    "engine/memory/context/intent_classifiers.py",
     "engine/memory/context/records/intent.py",
     "engine/memory/context/records/search_words.py",
     "engine/memory/context/records/weights/*",
     "engine/text/names/usage.py",
+)
+_CALL_READERS = (
+    "engine/memory/context/intent_classifiers.py",
+    "engine/memory/context/calls/intent.py",
+    "engine/memory/context/calls/weights/*",
 )
 
 TRAININGS: Mapping[str, Training] = {
@@ -86,6 +92,11 @@ TRAININGS: Mapping[str, Training] = {
         "train records --write",
         (*_SENTENCES, "engine/embedding/*", "training/records/*", *_REQUEST_READERS),
         ["engine/memory/context/records/weights/*"],
+    ),
+    "calls": Training(
+        "train calls --write",
+        (*_SENTENCES, "engine/embedding/*", "training/calls/*", "training/records/*", *_CALL_READERS),
+        ["engine/memory/context/calls/weights/*"],
     ),
     # These only have to run. The first three were fitted on data sets of others, and the reader would take an hour.
     "weights": Training("train weights", (*_SEARCH, "training/chats/*")),

@@ -43,6 +43,7 @@ STEPS: Mapping[str, Step] = {
         ["train records --write"],
         ["intent-words.npz", "intent-all-minilm-l6-v2@53aa51172d14.npz", "search-words.json"],
     ),
+    "calls": Step(["train calls --write"], ["intent-words.npz", "intent-all-minilm-l6-v2@53aa51172d14.npz"]),
     "languages": Step(
         [MULTILINGUAL.install_command, "train classifier --embedder multilingual", "train pleas --languages --write"],
         ["paraphrase-multilingual-minilm-l12-v2@eaa086f0ffee.npz", "LOCAL_MATTER_WEIGHTS", "LOCAL_RELATED_WEIGHTS"],

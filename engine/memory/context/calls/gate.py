@@ -6,35 +6,44 @@ the past or the user's own things, or have most of its words in one call.
 
 from typing import NamedTuple
 
+from engine.embedding.contract import Embedder
 from engine.memory.context.calls.identifiers import find_identifiers
+from engine.memory.context.calls.intent import CALL_INTENTS, classify_call_intent
 from engine.memory.context.messages import find_terms
+from engine.memory.context.records.intent import MIN_OWN_INTENT, classify_intent
 from engine.memory.context.request import Request
 from engine.text.annotation import LIKELY
-from engine.text.english import calls as cues
+from engine.text.labels.classifier import Vector
 from engine.text.labels.labels import Act, Ask
+from memql.errors import Refusal
 
 _MAX_SHORT_TERMS = 5
 """Words with a meaning up to which a request may be small talk, or depend on the turns before it."""
 _SOME, _HALF, _MOST = 1 / 3, 0.5, 0.7
 """Shares of the request's words in one conversation."""
 _SIMILAR, _CLOSE = 0.45, 0.6
+_POSSIBLE, _SURE = 0.2, 0.85
+"""Probabilities that a request is about an earlier deed. The lower one is, the more it must share with the calls."""
 
 
 class Wording:
     """What a request says by itself, without the turns before it."""
 
-    def __init__(self, text: str, request: Request) -> None:
+    def __init__(self, text: str, request: Request, embedder: Embedder | None) -> None:
         self._text = request.excerpt if text == request.text else text
         self._request = request
         self.terms = request.terms if text == request.text else find_terms(text)
         self.identifiers = find_identifiers(self._text)
         self.is_short = len(self.terms) <= _MAX_SHORT_TERMS
 
-        lower = self._text.lower().replace("’", "'")
-        self.is_about_past = cues.ABOUT_PAST.search(lower) is not None
-        self.is_about_own = cues.ABOUT_OWN.search(lower) is not None
-        self.is_about_deeds = cues.ABOUT_DEEDS.search(lower) is not None
-        self.has_pointer = cues.POINTER.search(lower) is not None
+        vector = request.query.vector if text == request.text else _embed_alone(self._text, request, embedder)
+        intent = classify_call_intent(self._text, request.query.model, vector)
+        record_intent = classify_intent(self._text, request.query.model, vector)
+        self.is_about_past = intent.earlier >= LIKELY
+        self.is_surely_about_past = intent.earlier >= _SURE
+        self.is_about_own = intent.earlier >= _POSSIBLE or record_intent.own >= MIN_OWN_INTENT
+        self.is_about_deeds = intent.summary >= LIKELY
+        self.has_pointer = intent.dependent >= LIKELY
 
     @property
     def may_depend(self) -> bool:
@@ -46,6 +55,14 @@ class Wording:
         annotation = self._request.read_alone(self._text) if self.is_short else None
         sentences = annotation.sentences if annotation else ()
         return bool(sentences) and all(each.find_max((Act.SMALLTALK, Ask.GENERAL)) >= LIKELY for each in sentences)
+
+
+def _embed_alone(text: str, request: Request, embedder: Embedder | None) -> Vector | None:
+    """Return the vector of a request without the turns that have completed it. Only a local model has weights."""
+    if embedder is None or embedder.model != request.query.model or not CALL_INTENTS.has_weights(embedder.model):
+        return None
+    vectors = embedder.embed_queries([text])
+    return None if isinstance(vectors, Refusal) else vectors[0]
 
 
 class Evidence(NamedTuple):
@@ -71,11 +88,14 @@ def passes_gate(wording: Wording, evidence: Evidence) -> bool:
     matches = _matches_after_turns(wording, evidence) if evidence.has_turns else _matches(wording, evidence)
     # A request that has half of its words in one call is no chat, however curt it is.
     is_literal = evidence.shared_terms >= 2 and 2 * evidence.shared_terms >= len(wording.terms)
-    return matches and ((is_literal and is_personal) or not wording.is_chat)
+    is_clear = (is_literal and is_personal) or (wording.is_surely_about_past and evidence.shared_terms > 0)
+    return matches and (is_clear or not wording.is_chat)
 
 
 def _matches(wording: Wording, evidence: Evidence) -> bool:
     is_covered = evidence.shared_terms > 0 and evidence.coverage >= _HALF
+    if wording.is_surely_about_past and evidence.coverage >= _SOME:
+        return True
     if wording.is_about_past:
         return is_covered or evidence.resemblance >= _SIMILAR
 
@@ -89,6 +109,8 @@ def _matches(wording: Wording, evidence: Evidence) -> bool:
 
 def _matches_after_turns(wording: Wording, evidence: Evidence) -> bool:
     """The turns have found the conversation, so only the request's own words say whether it is about that."""
+    if wording.is_surely_about_past:
+        return True
     if wording.is_about_past and (wording.has_pointer or evidence.resemblance >= _SIMILAR):
         return True
     if wording.is_about_past:

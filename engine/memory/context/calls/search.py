@@ -90,7 +90,7 @@ class CallSearch:
         self._calls: dict[int, Call] = {}
         self._conversations: dict[int, list[Call]] = {}
 
-        self._wording = Wording(scope.text, request)
+        self._wording = Wording(scope.text, request, corpus.view.embedder)
         self._turns = self._read_turns() if self._wording.may_depend or request.text != scope.text else ""
         identifiers = self._wording.identifiers
         self._identifiers = (identifiers or find_identifiers(self._turns))[:_IDENTIFIERS]

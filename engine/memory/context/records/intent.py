@@ -1,10 +1,10 @@
 """Classify what a request wants of an application's records. `./run train records` fits the weights."""
 
-from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from engine.text.labels.classifier import WORDS_ALONE, Classifier, Vector, Weights
+from engine.memory.context.intent_classifiers import IntentClassifiers
+from engine.text.labels.classifier import Vector
 
 WEIGHTS_FOLDER = Path(__file__).with_name("weights")
 LIKELY = 0.5
@@ -38,23 +38,9 @@ class Intent(NamedTuple):
         return self.purchase, self.case, self.booking, self.loan, self.payment, self.account
 
 
+RECORD_INTENTS = IntentClassifiers(WEIGHTS_FOLDER, Intent._fields)
+
+
 def classify_intent(text: str, model: str, vector: Vector | None) -> Intent:
     """Classify a text by its words, and by its vector if there are weights for that embedding model."""
-    if vector is None or model not in _list_models():
-        model = WORDS_ALONE
-        vector = None
-    return Intent(*_load_classifier(model).predict(text, vector).tolist())
-
-
-def locate_weights(model: str) -> Path:
-    return WEIGHTS_FOLDER / f"intent-{model}.npz"
-
-
-@cache
-def _list_models() -> set[str]:
-    return {path.stem.removeprefix("intent-") for path in WEIGHTS_FOLDER.glob("*.npz")} - {WORDS_ALONE}
-
-
-@cache
-def _load_classifier(model: str) -> Classifier:
-    return Classifier(Weights.read(locate_weights(model)), Intent._fields)
+    return Intent(*RECORD_INTENTS.predict(text, model, vector))
