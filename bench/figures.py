@@ -41,6 +41,10 @@ PERFORMANCE: Mapping[str, Commands] = {
     "typed-api": ("python -m bench.typed_api",),
     "algorithms": ("{peers/bin/python} -m bench.algorithms",),
     "scale": ("python -m bench.scale",),
+    "manuals": (
+        "python -m bench.manuals {aws-documentation}",
+        "python -m bench.manuals {aws-documentation} --guides all --no-rest",
+    ),
     "erasure": ("python -m bench.users --users 100 3000",),
     "names": ("python -m bench.names --turns 12",),
     "peers": (_PEERS + " --locomo {locomo.json}",),
@@ -59,6 +63,7 @@ INPUT_HINTS: Mapping[str, str] = {
         for name, built in INPUTS.items()
     },
     "openCypher/tck/features": "Clone https://github.com/opencypher/openCypher at 677cbafa into the folder of inputs.",
+    "aws-documentation": "Clone https://github.com/siagholami/aws-documentation into the folder of inputs.",
     "longmemeval_s.json": "Download it as https://github.com/xiaowu0162/LongMemEval describes.",
     "handbooks.json": "The measured selection isn't public. bench/passages.py has the format for your own questions.",
     "peers/bin/python": 'Create that environment as "Other systems" in docs/reference/performance.md describes.',

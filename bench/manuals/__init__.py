@@ -1,0 +1,1 @@
+"""Sync a knowledge base of real size, and ask it questions."""
