@@ -8,14 +8,15 @@ items alone. A result is JSON of about 1 kB. Linux only.
 
 import argparse
 import json
+import multiprocessing
 import random
 import statistics
 import time
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import memql
 from bench.harness.measure import print_line, report_ratio, temporary_directory
@@ -29,6 +30,11 @@ WORDS = ("kettle", "lamp", "parcel", "depot", "invoice", "refund", "courier", "w
 MAX_RATIO = 1.1
 QUIET_SECONDS = 2.0
 """The stores apply their last records within this time."""
+
+
+class Cost(NamedTuple):
+    cpu_ms: float
+    disk_bytes: float
 
 
 def create_turn(number: int, results: Sequence[str]) -> Messages:
@@ -64,20 +70,26 @@ def open_database(path: Path, *, reads_calls: bool) -> Iterator[Database]:
         yield db
 
 
-def measure_turns(turn_count: int, call_count: int, *, reads_calls: bool) -> tuple[float, float]:
-    """Return the server's CPU time in milliseconds, and the bytes on its disk, for each turn."""
+def measure_turns(turn_count: int, call_count: int) -> tuple[Cost, Cost]:
+    """Return the cost of a turn where calls aren't read, and where they are. The two servers take turns, so that other
+    load on the machine slows both alike."""
     generator = random.Random(0)
-    with temporary_directory() as path:
-        with open_database(path, reads_calls=reads_calls) as db:
-            start = read_server_cpu_seconds(db)
+    with temporary_directory() as directory:
+        paths = directory / "unread", directory / "read"
+        with open_database(paths[0], reads_calls=False) as unread, open_database(paths[1], reads_calls=True) as read:
+            starts = {db: read_server_cpu_seconds(db) for db in (unread, read)}
             for number in range(turn_count):
-                user = db.user(f"user{number % USERS}")
-                user.add(create_turn(number, [create_result(generator) for _ in range(call_count)]))
-                user.memories(limit=1)
+                messages = create_turn(number, [create_result(generator) for _ in range(call_count)])
+                for db in starts:
+                    user = db.user(f"user{number % USERS}")
+                    user.add(messages)
+                    user.memories(limit=1)
             time.sleep(QUIET_SECONDS)
-            seconds = read_server_cpu_seconds(db) - start
-        size = sum(file.stat().st_size for file in (path / "tenants").rglob("*") if file.is_file())
-    return 1e3 * seconds / turn_count, size / turn_count
+            seconds = [read_server_cpu_seconds(db) - start for db, start in starts.items()]
+
+        sizes = [sum(file.stat().st_size for file in path.glob("tenants/**/*") if file.is_file()) for path in paths]
+    costs = [Cost(1e3 * cpu / turn_count, size / turn_count) for cpu, size in zip(seconds, sizes, strict=True)]
+    return costs[0], costs[1]
 
 
 def time_chat(db: Database, is_over: Callable[[int], bool]) -> list[float]:
@@ -92,10 +104,12 @@ def time_chat(db: Database, is_over: Callable[[int], bool]) -> list[float]:
     return durations
 
 
-def record_turns(db: Database, name: str, results: Sequence[str]) -> None:
-    for number in range(5):
-        db.user(name).add(create_turn(number, results), conversation=str(number))
-        db.user(name).memories(limit=1)
+def record_turns(path: Path, name: str, results: Sequence[str]) -> None:
+    """This runs in a process of its own, since a client that prepares megabytes would hold up the timed one."""
+    with memql.open(path, timeout=600) as db:
+        for number in range(5):
+            db.user(name).add(create_turn(number, results), conversation=str(number))
+            db.user(name).memories(limit=1)
 
 
 def measure_neighbour() -> None:
@@ -105,11 +119,13 @@ def measure_neighbour() -> None:
         "1 MB of binary output": [generator.randbytes(10**6).decode(errors="replace")],
         f"{MANY_CALLS} calls": [create_result(generator) for _ in range(MANY_CALLS)],
     }
-    with temporary_directory() as path, open_database(path, reads_calls=True) as db, ThreadPoolExecutor(1) as pool:
+    pool = ProcessPoolExecutor(1, multiprocessing.get_context("spawn"))
+    with pool, temporary_directory() as path, open_database(path, reads_calls=True) as db:
+        pool.submit(record_turns, path, "warm", []).result()
         usual = statistics.median(time_chat(db, lambda count: count == 30))
         print_line(f"another user's turn alone: {usual:.0f} ms")
         for name, results in loads.items():
-            load = pool.submit(record_turns, db, name, results)
+            load = pool.submit(record_turns, path, name, results)
             durations = time_chat(db, lambda count: count > 0 and load.done())  # noqa: B023
             load.result()
             median = statistics.median(durations)
@@ -121,17 +137,14 @@ def main() -> None:
     parser.add_argument("--turns", type=int, default=300)
     turn_count = parser.parse_args().turns
 
-    plain_cpu, plain_bytes = measure_turns(turn_count, 0, reads_calls=False)
-    ready_cpu, _ = measure_turns(turn_count, 0, reads_calls=True)
-    unread_cpu, unread_bytes = measure_turns(turn_count, CALLS_PER_TURN, reads_calls=False)
-    read_cpu, read_bytes = measure_turns(turn_count, CALLS_PER_TURN, reads_calls=True)
+    plain, ready = measure_turns(turn_count, 0)
+    unread, read = measure_turns(turn_count, CALLS_PER_TURN)
 
-    report_ratio("a turn without calls, where they are read", ready_cpu, plain_cpu, MAX_RATIO, "ms")
-    for name, cpu, size in (
-        ("the two events of a call", unread_cpu - plain_cpu, unread_bytes - plain_bytes),
-        ("its item", read_cpu - unread_cpu, read_bytes - unread_bytes),
-    ):
-        print_line(f"  {name}: {cpu / CALLS_PER_TURN:.2f} ms of CPU, {size / CALLS_PER_TURN / 1e3:.1f} kB of disk")
+    report_ratio("a turn without calls, where they are read", ready.cpu_ms, plain.cpu_ms, MAX_RATIO, "ms")
+    for name, more, less in (("the two events of a call", unread, plain), ("its item", read, unread)):
+        cpu_ms = (more.cpu_ms - less.cpu_ms) / CALLS_PER_TURN
+        kilobytes = (more.disk_bytes - less.disk_bytes) / CALLS_PER_TURN / 1e3
+        print_line(f"  {name}: {cpu_ms:.2f} ms of CPU, {kilobytes:.1f} kB of disk")
     measure_neighbour()
 
 
