@@ -1,5 +1,6 @@
 """Documents and mails as they are read from files, and the request to read one."""
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -58,3 +59,8 @@ class ConversionRequest:
 
 
 ConversionResult = Document | Mail | Problem
+
+
+def remove_notion_id(stem: str) -> str:
+    """Return the name of a file without the ID that Notion's export appends to it."""
+    return re.sub(r"(?<=\S) +[0-9a-f]{32}\Z", "", stem)

@@ -6,10 +6,12 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any
 
-from server.importers.documents.document import Document
+from engine.text.headings import clean_heading
+from server.importers.documents.document import Document, remove_notion_id
 from server.importers.documents.front_matter import FRONT_MATTER, parse_front_matter
 from server.importers.documents.links import mark_link, take_links
-from server.importers.documents.sections import Section, split_sections
+from server.importers.documents.sections import MAX_HEADING_CHARACTERS, Section, split_sections
+from server.importers.documents.visible_text import read_visible_lines
 from server.importers.lines import Notice, RefusedInputError, RefusedLine, create_limit_problem
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import choose_date_order, format_written_time, parse_written_time
@@ -53,12 +55,11 @@ def read_markdown(source: Source, options: ReadOptions) -> Document:
     if note.is_template:
         return Document(source.path.stem, [], notices=[Notice("it is a template for notes, and was left out")])
 
-    body = split_sections(note.text)
+    text = "\n".join(line for line in read_visible_lines(note.text, source.path) if line is not None)
+    body = split_sections(text, cleans_headings=True)
     description = "" if body else note.describe_properties(note.title or source.path.stem)
     sections = [_take_wiki_links(section) for section in body or split_sections(description)]
-    top_headings = {section.headings[0] for section in sections if section.headings}
-    has_title = len(top_headings) == 1 and re.search(r"(?m)^(?:# |=+$)", note.text)
-    title = note.title or (top_headings.pop() if has_title else source.path.stem)
+    title = note.title or _find_title(text, sections, source.path.stem)
 
     # They come last, since the first section stands for the document in a second hop.
     if sections:
@@ -69,6 +70,17 @@ def read_markdown(source: Source, options: ReadOptions) -> Document:
         time = moment.replace(tzinfo=options.zone or UTC).isoformat()
     notices = [*note.notices, *(Notice(f"line {each.location.line}: {each.problem.message}") for each in note.errors)]
     return Document(title, sections, note.author, time, note.properties, notices)
+
+
+def _find_title(text: str, sections: Sequence[Section], stem: str) -> str:
+    name = remove_notion_id(stem)
+    # Notion writes the title as the first heading, and cuts it short in the name of the file.
+    if name != stem and (first_heading := re.match(r"\s*# (.+)", text)):
+        return remove_links(clean_heading(first_heading[1][:MAX_HEADING_CHARACTERS])) or name
+
+    top_headings = {section.headings[0] for section in sections if section.headings}
+    has_title = len(top_headings) == 1 and re.search(r"(?m)^(?:# |=+$)", text)
+    return top_headings.pop() if has_title else name
 
 
 def parse_note(source: Source, options: ReadOptions) -> Note:

@@ -17,7 +17,14 @@ from pydantic import TypeAdapter
 
 from memql.errors import Problem
 from server.config.import_limits import ImportLimits
-from server.importers.documents.document import RECOGNIZED, ConversionRequest, ConversionResult, Document, Mail
+from server.importers.documents.document import (
+    RECOGNIZED,
+    ConversionRequest,
+    ConversionResult,
+    Document,
+    Mail,
+    remove_notion_id,
+)
 from server.importers.lines import RefusedInputError, create_limit_problem
 from server.importers.sources import ReadOptions, Source
 from server.installation import find_missing_extra
@@ -47,7 +54,7 @@ def convert_document(format_: str, source: Source, options: ReadOptions) -> Docu
         raise RefusedInputError(problem)
     document = _convert(format_, source.read_bytes(options), options)
     assert isinstance(document, Document)
-    return replace(document, title=document.title or source.path.stem or source.name)
+    return replace(document, title=document.title or remove_notion_id(source.path.stem) or source.name)
 
 
 def convert_mail(data: bytes, options: ReadOptions) -> Mail:

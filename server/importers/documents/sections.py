@@ -10,6 +10,7 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 from engine.model.documents import TextLink
+from engine.text.headings import clean_heading
 
 MAX_SECTION_CHARACTERS = 1_500
 """Length above which a block is split. A part may be longer by its lead-in, and by the header or fence it repeats."""
@@ -17,6 +18,13 @@ MAX_HEADING_CHARACTERS = 200
 """A longer heading counts as a paragraph: it mostly is one, with a line of dashes below it."""
 PAGE_END = "\f"
 
+_TAB_START_MARK = "\ufdd1"
+_TAB_END_MARK = "\ufdd2"
+TAB_START = f"###### {_TAB_START_MARK}"
+TAB_END = f"###### {_TAB_END_MARK}"
+"""The line after the panel of a tab. Markdown has no way to end a heading, so these have reserved code points."""
+
+_MAX_HEADING_MARKUP_CHARACTERS = 1_000
 _MAX_LEAD_IN_CHARACTERS = 400
 _MAX_LIST_DEPTH = 4
 """Levels of a long list that are split between their items. Each level is parsed again."""
@@ -25,7 +33,7 @@ _LISTS = ("bullet_list_open", "ordered_list_open")
 _STRUCTURES = (*_LISTS, "table_open", "fence", "code_block")
 _LIST_MARKER = re.compile(r"\s*(?:[-+*]|\d+[.)])(?:[ \t]{1,4}|$)")
 _HEADING_ID = re.compile(r"\{ ?#[\w.-]+ ?\}$")
-_HEADING_MARKUP = re.compile(rf"{_HEADING_ID.pattern}|\[\[|\][(\[]|<a\s")
+_HEADING_MARKUP = re.compile(rf"{_HEADING_ID.pattern}|\[\[|\][(\[]|<(?:a|span|div)\s|\{{:? ?#")
 _BREAKS = (re.compile(r"(?s).*(?:[.!?]\s|[。！？])"), re.compile(r"(?s).*\n"), re.compile(r"(?s).*\s"))
 
 _Part = tuple[int, str]
@@ -52,6 +60,7 @@ class _Block:
     start: int
     end: int
     content: str = ""
+    title: str | None = None
     item_starts: list[int] = field(default_factory=list)
 
 
@@ -63,8 +72,14 @@ class _OuterTokens(list[Token]):
             super().append(token)
 
 
-def split_sections(markdown: str) -> list[Section]:
-    r"""Return the sections of a text. A form feed ends a page; a text without any has no pages.
+def format_tab_start(label: str) -> str:
+    """Return the line before the panel of a tab, which makes its label a heading up to `TAB_END`."""
+    return TAB_START + " ".join(label.split())[: MAX_HEADING_CHARACTERS - 1]
+
+
+def split_sections(markdown: str, *, cleans_headings: bool = False) -> list[Section]:
+    r"""Return the sections of a text. A form feed ends a page; a text without any has no pages. `cleans_headings` is
+    for Markdown that an author has written: in the headings of a converter, a backslash is no escape.
 
     >>> (section,) = split_sections("# Returns\n\nTo return it:\n\n1. Pack it.\n2. Send it.")
     >>> section.text, section.headings, section.line
@@ -80,20 +95,37 @@ def split_sections(markdown: str) -> list[Section]:
         lines = [line.strip(PAGE_END).replace(PAGE_END, " ") for line in lines]
 
     blocks = _parse_blocks(lines)
-    marked_headings = deque(each for each in blocks if _is_heading(each) and _HEADING_MARKUP.search(each.content))
+    for block in blocks:
+        block.title = _read_title(block, cleans_headings)
+
+    marked_headings = deque(each for each in blocks if each.title is not None and _HEADING_MARKUP.search(each.content))
     sections = []
     for headings, parts in _split_at_headings(blocks, lines):
-        for index, text in (part for part in parts if part[1].strip()):
+        for index, marked_text in parts:
+            if not (text := remove_tab_marks(marked_text).rstrip()):
+                continue
+
             markup = []
             while marked_headings and marked_headings[0].start <= index:
                 markup.append(marked_headings.popleft().content)
             page = pages[index] if pages else None
-            sections.append(Section(text.rstrip(), headings, page, index + 1, heading_markup=tuple(markup)))
+            sections.append(Section(text, headings, page, index + 1, heading_markup=tuple(markup)))
     return sections
 
 
-def _is_heading(block: _Block) -> bool:
-    return block.token.type == "heading_open" and len(block.content) <= MAX_HEADING_CHARACTERS
+def remove_tab_marks(text: str) -> str:
+    """Leave only the labels of tabs that are within another block, such as one of HTML."""
+    if _TAB_START_MARK not in text and _TAB_END_MARK not in text:
+        return text
+    return re.sub(f"\n?{TAB_END}", "", text).replace(TAB_START, "")
+
+
+def _read_title(block: _Block, cleans_headings: bool) -> str | None:
+    """Return the words of a heading, or None for another block."""
+    if block.token.type != "heading_open" or len(block.content) > _MAX_HEADING_MARKUP_CHARACTERS:
+        return None
+    title = clean_heading(block.content) if cleans_headings else " ".join(_HEADING_ID.sub("", block.content).split())
+    return title if len(title) <= MAX_HEADING_CHARACTERS else None
 
 
 def _parse_blocks(lines: Sequence[str]) -> list[_Block]:
@@ -112,24 +144,36 @@ def _parse_blocks(lines: Sequence[str]) -> list[_Block]:
 def _split_at_headings(
     blocks: Sequence[_Block], lines: Sequence[str]
 ) -> Iterator[tuple[tuple[str, ...], Iterable[_Part]]]:
-    """Yield the parts below each heading. A heading with nothing below it is a part itself."""
+    """Yield the parts below each heading. A heading with nothing below it is a part itself. The headings within a tab
+    are below its label, whatever their level, and end with it."""
     path: list[tuple[str, _Part]] = []
+    outer_paths: list[list[tuple[str, _Part]]] = []
     body: list[_Block] = []
+    is_bare = False
     for block in [*blocks, None]:
-        if block and not _is_heading(block):
+        if block and block.title is None:
             body.append(block)
             continue
-        title = " ".join(_HEADING_ID.sub("", block.content).split()) if block else ""
-        if block and not title:
+        if block and not block.title:
             continue
-        tag = block.token.tag if block else ""
+
+        title = block.title or "" if block else ""
+        tag = block.token.tag if block and title != _TAB_END_MARK else ""
         headings = tuple(text for _, (_, text) in path)
         if body:
             yield headings, _split_blocks(body, lines)
-        elif path and path[-1][0] >= tag:
+        elif is_bare and path[-1][0] >= tag and not title.startswith(_TAB_START_MARK):
             yield headings[:-1], [path[-1][1]]
-        if block:
-            path, body = [*(each for each in path if each[0] < tag), (tag, (block.start, title))], []
+
+        body = []
+        is_bare = title != _TAB_END_MARK
+        if title == _TAB_END_MARK:
+            path = outer_paths.pop() if outer_paths else path
+        elif block and title.startswith(_TAB_START_MARK):
+            outer_paths.append(path)
+            path = [("", part) for _, part in [*path, ("", (block.start, title[1:]))]]
+        elif block:
+            path = [*(each for each in path if each[0] < tag), (tag, (block.start, title))]
 
 
 def _split_blocks(blocks: Sequence[_Block], lines: Sequence[str], depth: int = 0) -> Iterator[_Part]:

@@ -9,6 +9,7 @@ from bs4 import BeautifulSoup, Tag
 from bs4.element import PageElement, PreformattedString
 from markdownify import MarkdownConverter
 
+from server.importers.documents.converters.html_tabs import TAB_LABEL
 from server.importers.documents.converters.markup import (
     COVERED,
     escape_text,
@@ -19,6 +20,7 @@ from server.importers.documents.converters.markup import (
 )
 from server.importers.documents.converters.struck_html import mark_struck_text
 from server.importers.documents.links import mark_link
+from server.importers.documents.sections import TAB_END, TAB_START, format_tab_start
 
 HEADINGS = ["h1", "h2", "h3", "h4", "h5", "h6"]
 
@@ -61,6 +63,8 @@ def to_markdown(root: Tag, *, marks_links: bool = False) -> str:
             formula.replace_with(f"${source.get_text().strip()}$")
     for tag in root.find_all(_BLOCKS):
         tag.name = "div"
+    for panel in root.find_all(True, attrs={TAB_LABEL: True}):
+        panel.wrap(Tag(name="tab", attrs={TAB_LABEL: str(panel.attrs.pop(TAB_LABEL))}))
     for table in filter(_is_layout, root.find_all("table")):
         rows = _find_rows(table)
         for tag in [table, *rows, *(cell for row in rows for cell in _find_cells(row))]:
@@ -98,7 +102,16 @@ class _Converter(MarkdownConverter):
         return f"[image: {description}]" if description else ""
 
     def convert_input(self, el: Tag, text: str, parent_tags: set[str]) -> str:
-        return ("[x] " if el.has_attr("checked") else "[ ] ") if el.get("type") == "checkbox" else ""
+        return ("[x] " if el.has_attr("checked") else "[ ] ") if str(el.get("type")).lower() == "checkbox" else ""
+
+    def convert_tab(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        if not (label := str(el.get(TAB_LABEL, ""))) or not text.strip():
+            return text
+        if "_inline" in parent_tags:
+            return f" {label}: {text.strip()} "
+        if "blockquote" in parent_tags:
+            return f"\n\n{label}:\n\n{text.strip()}\n\n"
+        return f"\n\n{format_tab_start(label)}\n\n{text.strip()}\n\n{TAB_END}\n\n"
 
     def convert_s(self, el: Tag, text: str, parent_tags: set[str]) -> str:
         return re.sub(r"\S(?:.*\S)?", rf"{_STRIKE_START}\g<0>{_STRIKE_END}", text)
@@ -122,7 +135,9 @@ class _Converter(MarkdownConverter):
         marker, text = str(el.get("data-marker", "-")), text.strip()
         if not re.fullmatch(r"-|\d+[.)]", marker):
             marker, text = "-", f"{marker} {text}"
-        return f"{marker} " + text.replace("\n", "\n " + " " * len(marker)) + "\n" if text else ""
+        if text.startswith(TAB_START):
+            text = f"\n{text}"
+        return f"{marker} {_indent_item(text, len(marker) + 1)}\n" if text else ""
 
     def convert_td(self, el: Tag, text: str, parent_tags: set[str]) -> str:
         el["data-text"] = " ".join(text.split())
@@ -158,6 +173,18 @@ class _LinkMarker(_Converter):
         if not (words and is_local_address(address)) or parent_tags & {*HEADINGS}:
             return super().convert_a(el, text, parent_tags)
         return text.replace(words, mark_link(quote(address, safe="%/#?&=:+"), words), 1)
+
+
+def _indent_item(text: str, width: int) -> str:
+    """Indent the further lines of a list's item. Its tabs stay at the margin, where their labels are headings."""
+    first, *others = text.split("\n")
+    lines = [first]
+    depth = 0
+    for line in others:
+        depth += line.startswith(TAB_START)
+        lines.append(line if depth else " " * width + line)
+        depth -= line == TAB_END
+    return "\n".join(lines)
 
 
 def _join_amounts(grid: list[dict[int, str]]) -> None:

@@ -16,6 +16,7 @@ from server.importers.documents.converters.html_markdown import (
     read_title,
     to_markdown,
 )
+from server.importers.documents.converters.html_tabs import label_tab_panels
 from server.importers.documents.converters.markup import Conversion
 from server.importers.lines import RefusedInputError
 from server.importers.sources import decode_file, is_encoding
@@ -29,6 +30,8 @@ _NAVIGATION_NAMES = frozenset(
 """Classes and IDs, by convention and of common generators."""
 _FRAME_NAMES = frozenset({"header", "footer", "sidebar", "aside", "menu"})
 """Tags, classes and IDs that are navigation if they mostly have links. Otherwise they may have a title or a warning."""
+_BOXES = "input[type=checkbox i], [role=checkbox]"
+_STATE_ATTRIBUTES = ("aria-checked", "data-checked", "data-task-state")
 
 
 def convert_web_page(data: bytes, encoding: str | None) -> Conversion:
@@ -42,6 +45,8 @@ def convert_web_page(data: bytes, encoding: str | None) -> Conversion:
         raise RefusedInputError(Problem("UNSUPPORTED_FORMAT", message, "", "export the chat as JSON"))
     title, has_scripts = page.title.get_text() if page.title else "", page.script is not None
     _restore_notion_blocks(page)
+    _mark_checkboxes(page)
+    label_tab_panels(page)
     title = _remove_confluence_space(page) or title
     mains = page.find_all("main") or page.find_all(True, role="main")
     root = mains[0] if len(mains) == 1 and mains[0].get_text(strip=True) else page
@@ -103,6 +108,30 @@ def _remove_confluence_space(page: Tag) -> str:
     space = " ".join(breadcrumb.get_text().split()) if breadcrumb else title.partition(" : ")[0]
     heading.string = name = title.removeprefix(f"{space} : ")
     return name
+
+
+def _mark_checkboxes(page: Tag) -> None:
+    """Write out the state of tasks and boxes that have it only in a class or an attribute."""
+    for task in page.find_all(_is_task):
+        own_boxes = (box for box in task.select(_BOXES) if box.find_parent("li") is task or task.name != "li")
+        if next(own_boxes, None):
+            continue
+
+        states = {str(task.get(name)).lower() for name in _STATE_ATTRIBUTES} | {*task.get_attribute_list("class")}
+        mark = "[x] " if states & {"true", "done", "checked"} else "[-] " if "mixed" in states else "[ ] "
+        if task.name in ("button", "input") or not task.get_text(strip=True):
+            task.replace_with(mark + task.get_text())
+        elif first_text := task.find(string=re.compile(r"\S")):
+            first_text.replace_with(mark + str(first_text).lstrip())
+
+
+def _is_task(tag: Tag) -> bool:
+    if tag.get("role") in ("checkbox", "switch"):
+        return tag.has_attr("aria-checked")
+    if tag.name == "li" and (tag.has_attr("data-inline-task-id") or tag.has_attr("data-checked")):
+        return True
+    is_in_list = tag.name == "li" and tag.parent and "inline-task-list" in tag.parent.get_attribute_list("class")
+    return bool(is_in_list) or tag.has_attr("data-task-state")
 
 
 def _restore_notion_blocks(page: Tag) -> None:
