@@ -12,6 +12,7 @@ from memql.errors import Problem
 
 EXTRAS: Mapping[str, Mapping[str, str]] = {
     "cluster": {"grpc": "grpcio", "google.protobuf": "protobuf"},
+    # Without docutils, which came later, only reStructuredText is refused.
     "documents": {
         "bs4": "beautifulsoup4",
         "pptx": "python-pptx",

@@ -26,7 +26,7 @@ _MAX_TERM_WORDS = 4
 _MARKUP = re.compile(r"[`*]|\[(?=[^\]]*\]\()|\]\([^()]*\)|\A[^\w\"“(.]+")
 _QUALIFIER = re.compile(r"\s*\([^()]*\)\Z")
 _SITE_SEPARATOR = re.compile(r"\s+(?:[-–—|·•›»]|::)\s+")
-_FILE_SUFFIXES = (".md", ".markdown", ".txt", ".html", ".htm", ".pdf", ".docx", ".odt", ".pptx", ".xlsx")
+_FILE_SUFFIXES = (".md", ".markdown", ".rst", ".txt", ".html", ".htm", ".pdf", ".docx", ".odt", ".pptx", ".xlsx")
 _SLUG = re.compile(r"[^\W\d_]+(?:[-_][^\W\d_]+)+")
 _TERM_WORD = re.compile(r"[^\W\d_][\w'’&+#.-]*")
 _DIGITS_OF_TIME = re.compile(r"\d[-./:]\d+[-./:]\d|\d:\d\d|\d{6}")

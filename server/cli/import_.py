@@ -107,8 +107,8 @@ def import_files(
 
     The format of a file, a .zip or a folder is recognized by its content: exports of ChatGPT, Claude, Slack, Telegram
     and WhatsApp; transcripts of Claude Code and Codex; OpenAI messages and ShareGPT; CSV and TSV; Markdown and text;
-    PDF, DOCX, XLSX, PPTX, ODT, HTML and mail; scans and photos of text; WebVTT and SRT; records of mem0 and of the MCP
-    memory server. What is skipped is counted.
+    PDF, DOCX, XLSX, PPTX, ODT, HTML, reStructuredText and mail; scans and photos of text; WebVTT and SRT; records of
+    mem0 and of the MCP memory server. What is skipped is counted.
 
     MemQL's own format is JSONL, or a JSON list. Each line is an event; only its content is required:
 

@@ -24,7 +24,7 @@ def read_document(source: Source, options: ReadOptions) -> Document:
     """Return the title and the sections of a file. Raise `RefusedInputError` if it is no document or can't be read."""
     format_ = options.format or recognize_format(source)
     if format_ is None:
-        hint = "save it as Markdown, text, PDF, DOCX, XLSX, PPTX, ODT, HTML, JPEG or PNG"
+        hint = "save it as Markdown, reStructuredText, text, PDF, DOCX, XLSX, PPTX, ODT, HTML, JPEG or PNG"
         raise RefusedInputError(
             find_unsupported_format(source)
             or Problem("UNKNOWN_FORMAT", "the format of this file is not known", "", hint)

@@ -82,12 +82,13 @@ FORMATS: Mapping[str, Format] = {
     "odt": Format("OpenDocument text", _read_each(partial(read_sections, "odt"))),
     "image": Format("scan or photo of text", _read_each(partial(read_sections, "image"))),
     "html": Format("HTML", _read_each(partial(read_sections, "html"))),
+    "rst": Format("reStructuredText", _read_each(partial(read_sections, "rst"))),
     "mail": Format(".eml or mbox", read_mail),
     "mem0": Format("mem0 records", _read_each(read_mem0)),
     "mcp-memory": Format("MCP memory server", _read_each(read_mcp_memory)),
 }
 """The formats by the names that `--from` accepts."""
-DOCUMENT_FORMATS = ("notes", "pdf", "docx", "xlsx", "pptx", "odt", "image", "html")
+DOCUMENT_FORMATS = ("notes", "pdf", "docx", "xlsx", "pptx", "odt", "image", "html", "rst")
 """The formats in which a file is one text, which may have versions."""
 
 TENANT_EXPORT = re.compile(rf'\s*\{{\s*"format"\s*:\s*"{FORMAT}"')

@@ -2,11 +2,22 @@
 
 import io
 from email.message import EmailMessage
+from pathlib import PurePosixPath
 from zipfile import ZipFile
+
+from server.documents.reading import read_document
+from server.importers.sources import ReadOptions, Source
 
 SCAN = "q 600 0 0 790 0 0 cm BI /W 1 /H 1 /BPC 8 /CS /G ID x EI Q"
 """The content of a page that is one picture."""
 PASSWORD = f"/Encrypt << /Filter /Standard /V 1 /R 2 /P -4 /O <{'ab' * 32}> /U <{'cd' * 32}> >> /ID [<00> <00>]"
+
+
+def read_page(name, text):
+    """Return the document that a sync makes of a file with this text."""
+    data = text.encode()
+    source = Source(name, PurePosixPath(name), len(data), lambda: io.BytesIO(data), lambda: data)
+    return read_document(source, ReadOptions())
 
 
 def draw(text, y, x=72, size=10, font="Helvetica"):

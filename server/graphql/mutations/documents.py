@@ -76,7 +76,7 @@ class DocumentSectionInput:
 
 
 @strawberry.input(
-    description="A file of a document: Markdown, text, PDF, DOCX, XLSX, PPTX, ODT, HTML, or a picture of text."
+    description="A file of a document: Markdown, text, PDF, DOCX, XLSX, PPTX, ODT, HTML, RST, or a picture of text."
 )
 class DocumentFileInput:
     name: str = field("Its name, with the suffix.")

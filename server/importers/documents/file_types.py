@@ -5,7 +5,7 @@ import re
 from memql.errors import Problem
 from server.importers.sources import Source
 
-CONVERTED_FORMATS = frozenset({"pdf", "docx", "xlsx", "pptx", "odt", "image", "html", "mail"})
+CONVERTED_FORMATS = frozenset({"pdf", "docx", "xlsx", "pptx", "odt", "image", "html", "rst", "mail"})
 OLD_OFFICE_SIGNATURE = b"\xd0\xcf\x11\xe0"
 """The beginning of .doc and .xls files, and of newer ones that have a password."""
 PICTURE_SUFFIXES = (".jpg", ".jpeg", ".png", ".tif", ".tiff", ".webp")
@@ -13,7 +13,7 @@ PICTURE_SUFFIXES = (".jpg", ".jpeg", ".png", ".tif", ".tiff", ".webp")
 _SUFFIXES = {
     ".pdf": "pdf", ".docx": "docx", ".docm": "docx", ".dotx": "docx", ".xlsx": "xlsx", ".xlsm": "xlsx",
     ".pptx": "pptx", ".pptm": "pptx", ".ppsx": "pptx", ".potx": "pptx", ".odt": "odt", ".ott": "odt",
-    ".html": "html", ".htm": "html", ".xhtml": "html", ".eml": "mail", ".mbox": "mail",
+    ".html": "html", ".htm": "html", ".xhtml": "html", ".eml": "mail", ".mbox": "mail", ".rst": "rst",
 }  # fmt: skip
 _UNSUPPORTED = {
     ".doc": ("Word 97–2003", "DOCX"), ".xls": ("Excel 97–2003", "XLSX"), ".xlsb": ("binary Excel", "XLSX"),

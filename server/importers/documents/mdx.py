@@ -19,6 +19,7 @@ _MAX_DEPTH = 20
 _STRING = r"""\"[^"\n]*+"|'[^'\n]*+'|`[^`]*+`"""
 _TAG_PART = re.compile(rf"""=\s*(?:"[^"]*+"|'[^']*+')|{_STRING}|[{{}}<>]""")
 _STATEMENT_PART = re.compile(rf"{_STRING}|[(\[{{}}\])]|\n(?=[ \t]*\n)")
+_NEXT_BLOCK = re.compile(r"\n[ \t]*\n(?:import|export|#+) ")
 _ATTRIBUTE = re.compile(r"""(?<![\w-])([\w-]++)\s*=\s*\{?\s*(?:"([^"]*)"|'([^']*)')""")
 _SHOWN_ATTRIBUTES = "title label heading header name path term question summary caption description text alt".split()
 _TABS = ("TabItem", "Tab", "Tabs.Tab", "TabPanel")
@@ -104,6 +105,8 @@ def find_statement_end(text: str, start: int) -> int:
             first_end = first_end or part.start()
             if depth <= 0:
                 return part.start()
+            if _NEXT_BLOCK.match(text, part.start()):
+                return first_end
 
     # A bracket that is never closed must not hide the rest of the page.
     is_last = len(text) <= start + _MAX_TAG_CHARACTERS

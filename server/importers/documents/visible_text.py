@@ -15,6 +15,8 @@ _REMOVED = "\ufdd3"
 _BREAK = "\ufdd4"
 """A line break that is added. Until the end, each line keeps its number."""
 _MAX_TAB_DEPTH = 8
+_MAX_UNCLOSED_TAGS = 50
+"""A file with more is no valid MDX, and keeps its other tags. The search for each end takes milliseconds."""
 
 _MARKDOWN = MarkdownIt("commonmark", {"maxNesting": 60}).disable("reference")
 _INDENTED_MARKDOWN = MarkdownIt("commonmark", {"maxNesting": 60}).disable(["reference", "code", "html_block"])
@@ -33,7 +35,7 @@ _MDX_PARTS = re.compile(
     rf"(?mx){_CODE_SPAN}|{_HIDDEN}|(?P<comment>{mdx.COMMENT})|(?P<tag>{mdx.TAG_START})|(?P<statement>^(?:im|ex)port\b)"
 )
 _MAY_HIDE = ("<!--", "<style", "<script", "]: #", "]: <>")
-_MDX_SIGN = re.compile(r"""(?m)^import\s[^\n]*["'](?:@|\.\.?/)[^\n]*$|^ *<Tabs[\s>]""")
+_MDX_SIGN = re.compile(r"""(?m)^import\s[^\n]*\bfrom ["'][^"'\s]+["'];?$|^ *<Tabs[\s>]""")
 _HEADING_ID = re.compile(r"\{/\* *(#[\w.-]+) *\*/\}")
 _MKDOCS_TAB = re.compile(r'[ \t]*===[!+]{0,2} +"(?P<label>.+)"\s*$')
 _BLOCK_TAB = re.compile(r" *(?P<fence>/{3,}) *tab *\| *(?P<label>\S.*)$")
@@ -106,6 +108,7 @@ def _show_mdx(text: str) -> list[str]:
 def _find_mdx_edits(text: str, masked: str, components: mdx.Components) -> Iterator[tuple[int, int, str]]:
     position = 0
     line = 0
+    unclosed_tags = 0
     while part := _MDX_PARTS.search(masked, position):
         start, end = part.span()
         line += masked.count("\n", position, start)
@@ -114,9 +117,12 @@ def _find_mdx_edits(text: str, masked: str, components: mdx.Components) -> Itera
             yield start, end, f"{{{heading_id[1]}}}"
         elif part["hidden"] or part["comment"]:
             yield start, end, _REMOVED
-        elif part["tag"] and (tag_end := mdx.find_tag_end(text, start)):
-            end = tag_end
-            yield start, end, components.replace_tag(text[start:end], line).replace("\n", _BREAK)
+        elif part["tag"] and unclosed_tags < _MAX_UNCLOSED_TAGS:
+            if tag_end := mdx.find_tag_end(text, start):
+                end = tag_end
+                yield start, end, components.replace_tag(text[start:end], line).replace("\n", _BREAK)
+            else:
+                unclosed_tags += 1
         elif part["statement"] and _begins_block(text, start) and mdx.STATEMENT.match(text, start):
             end = max(end, mdx.find_statement_end(text, start))
             yield start, end, _REMOVED

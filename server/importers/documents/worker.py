@@ -88,6 +88,10 @@ def _convert(request: ConversionRequest, data: bytes) -> ConversionResult:
             from server.importers.documents.converters.odt import convert_odt
 
             return _to_document(convert_odt(data), request)
+        case "rst":
+            from server.importers.documents.converters.rst import convert_rst
+
+            return _to_document(convert_rst(data, request.encoding), request)
         case "image":
             from server.importers.documents.converters.pictures import convert_picture
 

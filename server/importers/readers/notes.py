@@ -37,10 +37,8 @@ def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
         return
     yield from note.notices
     yield from note.errors
-    title, path = (
-        note.title or remove_notion_id(source.path.stem),
-        str(source.path) if source.path.name else source.name,
-    )
+    title = note.title or remove_notion_id(source.path.stem)
+    path = str(source.path) if source.path.name else source.name
     conversation = Conversation(options.stream or source.path_key, options.stream or title)
     is_diary = bool(note.author or _DAY.fullmatch(source.path.stem))  # Its "I" is somebody.
     paragraphs = list(_split_paragraphs(note.text, read_visible_lines(note.text, source.path)))

@@ -13,6 +13,7 @@ from pypdfium2 import raw
 from memql.errors import Problem
 from server.importers.documents.converters.markup import Conversion
 from server.importers.documents.converters.pages import Page, convert_pages, format_pages
+from server.importers.documents.converters.pdf_tables import arrange_tables
 from server.importers.documents.converters.pdf_text import read_fragments
 from server.importers.documents.document import ConversionRequest
 from server.importers.documents.reader_processes import create_time_problem
@@ -34,12 +35,13 @@ def convert_pdf(data: bytes, request: ConversionRequest) -> Conversion:
         title = document.get_metadata_value("Title").strip()
         for index in range(len(document)):
             with closing(document[index]) as page:
-                fragments, has_annotations = read_fragments(page), has_annotations or _has_annotations(page)
+                fragments, rulings = read_fragments(page)
+                has_annotations = has_annotations or _has_annotations(page)
                 text = "".join(each.text for each in fragments)
                 is_garbled = len(_UNREADABLE.findall(text)) > 0.2 * len(text)
                 if is_garbled or _is_scan(page, text):
                     scans.append(index + 1)
-                pages.append(Page([] if is_garbled else fragments))
+                pages.append(Page([] if is_garbled else arrange_tables(fragments, rulings)))
         if has_annotations or document.count_attachments():
             notices.append(
                 "comments, entries in forms and attached files were left out; print it to a PDF to keep entries"

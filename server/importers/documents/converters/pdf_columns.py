@@ -22,7 +22,7 @@ def order_columns(page: Sequence[Fragment]) -> list[Fragment]:
         band = page[start : _find_band_end(page, start)]
         columns = _split_at_gutters(band)
         long_columns = [each for each in columns if len(each) >= _MIN_LINES]  # The others are notes in the margin.
-        if len(long_columns) > 1 and all(map(_is_prose, long_columns)):
+        if len(long_columns) > 1 and all(map(is_prose, long_columns)):
             band = [fragment for column in columns for fragment in column]
             for column in columns:
                 column[0].begins_column = True
@@ -32,7 +32,7 @@ def order_columns(page: Sequence[Fragment]) -> list[Fragment]:
 
 def _find_band_end(page: Sequence[Fragment], start: int) -> int:
     """Return where the lines end that leave free the gutter between the fragment at `start` and the next."""
-    if start + 1 == len(page) or abs(page[start + 1].y - page[start].y) > page[start].size:
+    if start + 1 == len(page) or page[start].cell or abs(page[start + 1].y - page[start].y) > page[start].size:
         return start + 1
     first, second = sorted(page[start : start + 2], key=lambda each: each.left)
     left, right = first.right, second.left
@@ -42,7 +42,7 @@ def _find_band_end(page: Sequence[Fragment], start: int) -> int:
             left = max(left, fragment.right)
         else:
             right = min(right, fragment.left)
-        if right <= left or not -1 < (fragment.y - page[index - 1].y) / fragment.size < _MAX_GAP:
+        if fragment.cell or right <= left or not -1 < (fragment.y - page[index - 1].y) / fragment.size < _MAX_GAP:
             return index
     return len(page)
 
@@ -59,7 +59,7 @@ def _split_at_gutters(band: Sequence[Fragment]) -> list[list[Fragment]]:
     return columns[::-1] if band[1:] and band[1].right < band[0].left else columns
 
 
-def _is_prose(column: Sequence[Fragment]) -> bool:
+def is_prose(column: Sequence[Fragment]) -> bool:
     """Return whether the lines are long, and sentences often run on from a full one to the next."""
     if median(len(each.text.encode()) for each in column) < _MIN_LINE_BYTES:
         return False

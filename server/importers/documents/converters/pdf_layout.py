@@ -6,12 +6,29 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from server.importers.documents.converters.markup import escape_text, format_code, format_row
-from server.importers.documents.converters.pdf_text import BULLET, LINE_HYPHEN, LIST_MARKER, SENTENCE_END, Fragment
+from server.importers.documents.converters.markup import (
+    COVERED,
+    escape_text,
+    format_code,
+    format_row,
+    format_table,
+    is_number,
+)
+from server.importers.documents.converters.pdf_text import (
+    BULLET,
+    LINE_HYPHEN,
+    LIST_MARKER,
+    SENTENCE_END,
+    Fragment,
+    TableCell,
+)
 from server.importers.documents.sections import MAX_HEADING_CHARACTERS, PAGE_END
 
 _MAX_CELL_LINES = 12
 """More lines beside another text are a column of the page."""
+_MAX_HEADER_ROWS = 4
+_MAX_PAGE_SHIFT = 20
+"""How far a column may move on the next page, in points: left and right pages have different margins."""
 _HEADING_SIZE = 1.12
 """The least size of a heading that is not bold, relative to that of the body."""
 _SECTION_NUMBER = re.compile(r"(?:\d{1,2}|[A-Z])(?:\.\d{1,2})*\.?")
@@ -59,7 +76,9 @@ class Layout:
             first, separator = block[0].first, "\n\n"
             text, list_indents, indents = self._join(each for row in block for each in row.fragments), indents, []
             lines = []
-            if self._is_heading(block):
+            if first.cell:
+                lines = self._format_placed_table(block)
+            elif self._is_heading(block):
                 if sizes[first.size] == levels[first.size] == 1 and not block[0].page and first.size > self._body_size:
                     self.title = text
                 text = f"{'#' * levels[first.size]} {text}"
@@ -83,7 +102,9 @@ class Layout:
     def _group_rows(self, page: int) -> list[_Row]:
         rows: list[_Row] = []
         for fragment in self._pages[page]:
-            if fragment.begins_column:
+            if fragment.cell:
+                _add_to_table(rows, page, fragment)
+            elif fragment.begins_column or (rows and rows[-1].first.cell):
                 rows.append(_Row(page, [[fragment]]))
             elif count := self._count_rows_beside(rows, fragment):
                 cells = rows[-count].cells
@@ -94,7 +115,7 @@ class Layout:
             else:
                 rows.append(_Row(page, [[fragment]]))
         for row in rows:
-            if len(row.cells) == 2 and self._is_numbered_text(row):
+            if len(row.cells) == 2 and not row.first.cell and self._is_numbered_text(row):
                 row.first.text, row.first.right = self._join(row.fragments), row.cells[1][-1].right
                 row.first.y, row.cells = row.cells[1][-1].y, [[row.first]]
         return rows
@@ -108,7 +129,7 @@ class Layout:
         """Return how many of the last rows are the cells to the left of a fragment."""
         count = 0
         for row in rows[: -_MAX_CELL_LINES - 2 : -1]:
-            if max(each.y for each in row.fragments) < fragment.y - 0.8 * fragment.size:
+            if row.first.cell or max(each.y for each in row.fragments) < fragment.y - 0.8 * fragment.size:
                 break
             if max(each.right for each in row.cells[-1]) > fragment.left:
                 return 0
@@ -124,7 +145,7 @@ class Layout:
             return count
         for total in range(count, min(len(rows), _MAX_CELL_LINES)):
             above = rows[-total - 1]
-            if len(above.cells) > 1:
+            if len(above.cells) > 1 or above.first.cell:
                 return total
             if above.first.right > fragment.left or not self._is_next_line(above.first, rows[-total].first):
                 break
@@ -156,6 +177,9 @@ class Layout:
 
     def _is_stretched(self, row: _Row, neighbor: _Row) -> bool:
         """Return whether the gaps of a row come from justifying it to the width of the line above or below."""
+        if row.first.cell or neighbor.first.cell:
+            return False
+
         is_close = abs(row.first.y - neighbor.first.y) < (self._line_step + 0.2) * row.first.size
         has_narrow_gaps = all(0 < b.left - a.right < 3 * a.size for a, b in pairwise(row.fragments))
         is_aligned = abs(row.cells[-1][-1].right - neighbor.cells[-1][-1].right) < 2
@@ -164,6 +188,9 @@ class Layout:
 
     def _continues(self, block: Sequence[_Row], row: _Row) -> bool:
         previous = block[-1]
+        if previous.first.cell or row.first.cell:
+            return _continues_table(block, row)
+
         above, below = previous.cells[-1][-1], row.first
         gap = (below.y - max(each.y for each in previous.fragments)) / below.size
         is_new_column = row.page != previous.page or gap < (0 if below.begins_column else -3)
@@ -203,7 +230,7 @@ class Layout:
         return is_small and not self._is_typewritten and all(each.is_code for each in row.fragments)
 
     def _is_heading(self, block: Sequence[_Row]) -> bool:
-        if len(block) > 3 or len(block[0].cells) > 1:
+        if len(block) > 3 or len(block[0].cells) > 1 or block[0].first.cell:
             return False
         fragments = [each for row in block for each in row.fragments]
         text, size = self._join(fragments), fragments[0].size / self._body_size
@@ -238,6 +265,37 @@ class Layout:
             elif format_row(texts) != header or row.page == block[0].page:
                 yield row.page, format_row(texts)
 
+    def _format_placed_table(self, block: Sequence[_Row]) -> list[tuple[int, str]]:
+        """Return the page and the text of each line of a table whose cells have their places."""
+        rows: list[list[str]] = []
+        pages: list[int] = []
+        for row in block:
+            texts = self._read_cells(row)
+            number = row.first.cell.row if row.first.cell else 0
+            may_be_header = not number or (number < _MAX_HEADER_ROWS and not any(map(is_number, texts)))
+            if row.page != block[0].page and may_be_header and rows[number : number + 1] == [texts]:
+                continue
+
+            if pages and row.page != pages[-1] and not texts[0] and row.first.may_continue_sentence:
+                # The end of the page has cut this row in two.
+                rows[-1] = [f"{above} {below}".strip() for above, below in zip(rows[-1], texts, strict=True)]
+            else:
+                rows.append(texts)
+                pages.append(row.page)
+
+        # Only the first rows become captions and headers, so each of the last lines is one row.
+        lines = format_table(rows).split("\n")
+        pages = [pages[0]] * len(lines) + pages
+        return list(zip(pages[-len(lines) :], lines, strict=True))
+
+    def _read_cells(self, row: _Row) -> list[str]:
+        texts: list[str] = []
+        for cell in row.cells:
+            if place := cell[0].cell:
+                texts = texts or [""] * len(place.columns)
+                texts[place.column : place.column + place.width] = [self._join(cell), *[COVERED] * (place.width - 1)]
+        return texts
+
     def _join(self, fragments: Iterable[Fragment]) -> str:
         text = _HYPHENATED_WORD.sub(self._join_word, "\n".join(each.text for each in fragments))
         return _LEADER.sub(" …", _UNSPACED_BREAK.sub("", text).replace("\n", " ").replace(LINE_HYPHEN, "-"))
@@ -247,6 +305,38 @@ class Layout:
         compound = f"{match[1]}-{match[2]}"
         is_one_word = match[1].isalpha() and match[2].islower() and compound.lower() not in self._words
         return match[1] + match[2] if is_one_word else compound
+
+
+def _add_to_table(rows: list[_Row], page: int, fragment: Fragment) -> None:
+    place = fragment.cell
+    last = rows[-1].cells[-1][-1].cell if rows else None
+    if not (place and last) or (place.table, place.row) != (last.table, last.row):
+        rows.append(_Row(page, [[fragment]]))
+    elif place.column != last.column:
+        rows[-1].cells.append([fragment])
+    else:
+        rows[-1].cells[-1].append(fragment)
+
+
+def _continues_table(block: Sequence[_Row], row: _Row) -> bool:
+    """Return whether a row is of the same table. On a new page, it needs the same columns, and no header of its own."""
+    above = block[-1].first.cell
+    below = row.first.cell
+    if not (above and below):
+        return False
+    if row.page == block[-1].page:
+        return above.table == below.table
+
+    is_header = all(each.is_bold for each in row.fragments) and not all(it.is_bold for it in block[-1].fragments)
+    is_repeated = [each.text for each in row.fragments] == [each.text for each in block[0].fragments]
+    return _has_same_columns(above, below) and (is_repeated or not is_header)
+
+
+def _has_same_columns(above: TableCell, below: TableCell) -> bool:
+    if len(above.columns) != len(below.columns):
+        return False
+    pairs = zip(above.columns, below.columns, strict=True)
+    return all(min(first[1], second[1]) > max(first[0], second[0]) - _MAX_PAGE_SHIFT for first, second in pairs)
 
 
 def _is_short(above: Fragment, below: Fragment, right: float) -> bool:

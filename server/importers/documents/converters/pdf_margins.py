@@ -38,9 +38,14 @@ def _find_margin_lines(page: Sequence[Fragment]) -> Iterator[list[Fragment]]:
         if not lines or fragment.y - lines[-1][0].y > fragment.size / 2:
             lines.append([])
         lines[-1].append(fragment)
+
+    # A header may be a small table too.
+    long_tables = {each.cell.table for each in page if each.cell and each.cell.row >= _MAX_LINES}
     for outer in (lines, lines[::-1]):
         for count in range(1, min(_MAX_LINES, len(lines) // 2) + 1):
             line, inner = outer[count - 1], outer[count]
+            if any(each.cell and each.cell.table in long_tables for each in line):
+                break
             gap = abs(inner[0].y - line[0].y) / line[0].size
             if len(line) == len(inner) > 1 and gap < 3.5:  # rows of a table
                 break

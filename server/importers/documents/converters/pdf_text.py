@@ -6,13 +6,14 @@ import re
 import unicodedata
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import groupby, islice
+from itertools import groupby, islice, pairwise
 from statistics import mode
 
 import pypdfium2
 from pypdfium2 import raw
 
 from server.importers.documents.converters.markup import join_runs, remove_invisible
+from server.importers.documents.converters.pdf_rulings import Rulings, read_rulings
 from server.importers.documents.converters.pdf_strikes import MAX_SHAPES, Strikes
 
 LINE_HYPHEN = "\u2010"
@@ -27,13 +28,29 @@ _BOLD_FONT = re.compile(rb"(?i)bold|black|heavy|demi|-medi$|cmbx|sfbx|cmb10")
 _CODE_FONT = re.compile(rb"(?i)courier|mono(?!type)|consol|menlo|cmtt|sftt|nimbusmon")
 _RIGHT_TO_LEFT = re.compile("[\u0590-\u065f\u066e-\u06ef\u06fa-\u08ff]{2,}")
 """Hebrew and Arabic without their digits, which run from left to right."""
+_MAX_JOINED_DIGITS = 6
 _CELL_GAP = 1.0
 """The space, in font sizes, from which two words of a line are in different cells."""
+
+Span = tuple[float, float]
+"""A left and a right edge."""
+
+
+@dataclass(frozen=True, slots=True)
+class TableCell:
+    """A place in one of the tables of a page, which has these `columns`. The cell takes `width` of them."""
+
+    table: int
+    columns: tuple[Span, ...]
+    row: int
+    column: int
+    width: int
 
 
 @dataclass(slots=True)
 class Fragment:
-    """Words that are next to each other in a line. Lengths are in points, and `y` is the baseline, growing downward."""
+    """Words that are next to each other in a line. Lengths are in points, and `y` is the baseline, growing downward.
+    `order` counts the fragments of a page as they are drawn."""
 
     text: str
     left: float
@@ -45,6 +62,8 @@ class Fragment:
     angle: float = 0
     is_recognized: bool = False
     begins_column: bool = False
+    order: int = 0
+    cell: TableCell | None = None
 
     @property
     def may_continue_sentence(self) -> bool:
@@ -53,12 +72,19 @@ class Fragment:
         return first.isalpha() and not first.isupper()
 
 
-def read_fragments(page: pypdfium2.PdfPage) -> list[Fragment]:
-    """Return the text in the order in which it is drawn. Writers of PDFs mostly follow the order of reading."""
+def read_fragments(page: pypdfium2.PdfPage) -> tuple[list[Fragment], Rulings]:
+    """Return the text in the order in which it is drawn, and the lines between it. Writers of PDFs mostly follow the
+    order of reading."""
+    words = list(_read_words(page.get_textpage(), Strikes(page)))
+    if not words:
+        return [], Rulings([], [])
+
+    rulings = read_rulings(page, mode(word.angle for word in words))
     fragments: list[Fragment] = []
-    for word in _read_words(page.get_textpage(), Strikes(page)):
+    for word in words:
         last = fragments[-1] if fragments else None
-        if last is None or not _is_adjacent(last, word):
+        if last is None or not _is_adjacent(last, word) or _is_ruled_off(last, word, rulings):
+            word.order = len(fragments)
             fragments.append(word)
             continue
         if len(last.text) < 3 and (word.size > last.size or word.text.islower() or not last.text.isalnum()):
@@ -72,7 +98,7 @@ def read_fragments(page: pypdfium2.PdfPage) -> list[Fragment]:
         for each in fragments:
             each.size = each.size if each.angle == angle else min(each.size, size)
     _add_drawn_bullets(page, fragments)
-    return fragments
+    return fragments, rulings
 
 
 def _add_drawn_bullets(page: pypdfium2.PdfPage, fragments: list[Fragment]) -> None:
@@ -95,12 +121,17 @@ def _is_adjacent(last: Fragment, word: Fragment) -> bool:
     return gap < _CELL_GAP * (1.6 if last.text.endswith((".", ",")) else 1) or (last.text == "$" and gap < 8)
 
 
+def _is_ruled_off(last: Fragment, word: Fragment, rulings: Rulings) -> bool:
+    left, right = sorted([min(last.right, word.right), max(last.left, word.left)])
+    return rulings.has_vertical(left - 1, right + 1, word.y - word.size / 3)
+
+
 def _read_words(page: pypdfium2.PdfTextPage, strikes: Strikes) -> Iterator[Fragment]:
     handle, x, y = page.raw, ctypes.c_double(), ctypes.c_double()
     matrix, box, font = raw.FS_MATRIX(), raw.FS_RECTF(), ctypes.create_string_buffer(256)
     # The text of the whole page would not do: its indexes are not those of the characters.
     codes = (raw.FPDFText_GetUnicode(handle, index) for index in range(page.count_chars()))
-    for match in _WORD.finditer("".join(chr(code) if 0 < code <= 0x10FFFF else "\ufffd" for code in codes)):
+    for match in _find_words(page, "".join(chr(code) if 0 < code <= 0x10FFFF else "\ufffd" for code in codes)):
         first, last = match.start(), match.end() - 1
         raw.FPDFText_GetMatrix(handle, first, matrix)
         raw.FPDFText_GetCharOrigin(handle, first, x, y)
@@ -126,6 +157,19 @@ def _read_words(page: pypdfium2.PdfTextPage, strikes: Strikes) -> Iterator[Fragm
             yield Fragment(
                 text, min(edges), max(edges), baseline, max(round(size * 2) / 2, 1), is_bold, is_code, angle % math.tau
             )
+
+
+def _find_words(page: pypdfium2.PdfTextPage, text: str) -> Iterator[re.Match[str]]:
+    """Yield the words of a page. PDFium puts no space between some cells of one digit: 3 and 0 would be 30."""
+    for match in _WORD.finditer(text):
+        start = match.start()
+        if 1 < len(match[0]) <= _MAX_JOINED_DIGITS and match[0].isdecimal():
+            boxes = [page.get_charbox(index, loose=True) for index in range(*match.span())]
+            for index, (before, after) in enumerate(pairwise(boxes), start + 1):
+                if after[0] - before[2] > before[3] - before[1]:
+                    yield from _WORD.finditer(text, start, index)
+                    start = index
+        yield from [match] if start == match.start() else _WORD.finditer(text, start, match.end())
 
 
 def _order_letters(page: pypdfium2.PdfTextPage, word: re.Match[str], angle: float) -> str:

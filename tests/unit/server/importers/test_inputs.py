@@ -56,6 +56,7 @@ def test_folder_of_notes_has_the_streams_of_its_zip(tmp_path):
 def test_folder_may_have_every_format(tmp_path):
     write_folder(tmp_path, {f"{index}/{name}": content for index, (name, content) in enumerate(SAMPLES.items())})
     write_folder(tmp_path / "documents", create_samples() | {"a.png": save_picture(create_scan(draw("Tin.", 50)))})
+    write_folder(tmp_path / "sphinx", {"a.rst": "Tin."})
     write_folder(tmp_path / "unpacked", SAMPLES["slack.zip"] | {"shed/attachment.md": "Not a note."})
     inputs = read_folder(tmp_path)
     assert {input_file.format for input_file, _ in inputs} == FORMATS.keys() - {"chatgpt"}

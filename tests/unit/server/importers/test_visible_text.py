@@ -1,21 +1,11 @@
 """Pages are stored as their readers see them: tabs with labels, tasks with states, and nothing that is hidden."""
 
-import io
-from pathlib import PurePosixPath
-
 import pytest
 
-from server.documents.reading import read_document
-from server.importers.sources import ReadOptions, Source
+from tests.harness.document_files import read_page
 from tests.harness.import_samples import read
 
 NOTION_ID = "0123456789abcdef" * 2
-
-
-def read_page(name, text):
-    data = text.encode()
-    source = Source(name, PurePosixPath(name), len(data), lambda: io.BytesIO(data), lambda: data)
-    return read_document(source, ReadOptions())
 
 
 def outline(name, text):
@@ -30,10 +20,12 @@ TABS_OF_SITES = {
     "material": "<div class=tabbed-set><input type=radio><input type=radio><div class=tabbed-labels><label>Coal</label>"
     "<label>Gas</label></div><div class=tabbed-content><div class=tabbed-block>Shovel.</div>"
     "<div class=tabbed-block>Turn.</div></div></div>",
-    "sphinx-design": "<div class=sd-tab-set><input type=radio><label>Coal</label><div class=sd-tab-content>Shovel.</div>"
-    "<input type=radio><label>Gas</label><div class=sd-tab-content>Turn.</div></div>",
-    "bootstrap": "<ul class='nav nav-tabs'><li><a data-toggle=tab href=#c>Coal</a><li><a data-toggle=tab href=#g>Gas</a>"
-    "</ul><div class=tab-content><div class=tab-pane id=c>Shovel.</div><div class=tab-pane id=g>Turn.</div></div>",
+    "sphinx-design": "<div class=sd-tab-set><input type=radio><label>Coal</label>"
+    "<div class=sd-tab-content>Shovel.</div><input type=radio><label>Gas</label>"
+    "<div class=sd-tab-content>Turn.</div></div>",
+    "bootstrap": "<ul class='nav nav-tabs'><li><a data-toggle=tab href=#c>Coal</a>"
+    "<li><a data-toggle=tab href=#g>Gas</a></ul>"
+    "<div class=tab-content><div class=tab-pane id=c>Shovel.</div><div class=tab-pane id=g>Turn.</div></div>",
 }  # fmt: skip
 TABS_IN_MARKDOWN = {
     "docusaurus.mdx": '<Tabs>\n  <TabItem value="c" label="Coal">\n    Shovel.\n  </TabItem>\n'
@@ -90,7 +82,8 @@ def test_tasks_have_their_states(tasks):
         ("a.md", "Five.\n\n<!-- Six.\n\n# Seven\n```\n-->\n\nEight <!-- or nine --> now.", ["Five.", "Eight now."]),
         ("a.md", "- One\n  <!-- Two -->\n- Three\n\n[//]: # (Four)\n\n<style>\np {}\n</style>", ["- One\n- Three"]),
         ("a.md", "!!! note\n\n    Five.<!-- Six. -->", ["!!! note\n\n    Five."]),
-        ("a.mdx", "import {\n  A,\n} from 'a'\nexport const b = () => {\n\n  return 1\n}\n\nFive.{/* Six. */}", ["Five."]),
+        ("a.mdx", "import {\n  A,\n} from 'a'\nexport const b = () => {\n\n  return 1\n}\n\nFive.{/* Six. */}",
+         ["Five."]),
         ("a.mdx", '<Card title="Fees" href="fees" icon={<B a="}" />}>\n\n    Five <Em>now</Em>.\n\n</Card>',
          ["[Fees](fees)", "Five now."]),
         ("a.mdx", "export const a = (\n\nFive.", ["Five."]),

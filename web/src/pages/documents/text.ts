@@ -69,7 +69,7 @@ export const text = {
   replace: "New version",
   replaceTitle: (title: string) => `New version of “${title}”`,
   choose: "Choose a file",
-  formats: "Markdown, text, PDF, DOCX, XLSX, PPTX, ODT, HTML, or a picture of text",
+  formats: "Markdown, text, PDF, DOCX, XLSX, PPTX, ODT, HTML, RST, or a picture of text",
   useText: "Write a text instead",
   content: "Or write a text",
   contentHint: "Markdown or plain text.",
