@@ -79,6 +79,7 @@ ENGLISH = "engine.text.english"
 NO_ENGLISH_READING = (
     # Markup, and the addresses of pages.
     "engine.text.anchors._ID",
+    "engine.text.headings._MARKUP",
     "engine.text.link_targets._CONFLUENCE_FILE_ID",
     "engine.text.link_targets._CONFLUENCE_URL_ID",
     # Error messages of stores and APIs, and Cypher.

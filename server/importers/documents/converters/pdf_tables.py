@@ -90,7 +90,7 @@ def _read_grid(
     line_count = sum(len(_split_lines(band)) for band in bands.values())
     _repeat_merged_cells(bands, rulings, xs, ys)
     rows: list[_Row] = []
-    spans = {}
+    spans: dict[tuple[int, int], int] = {}
     for index, band in sorted(bands.items()):
         y = (ys[index] + ys[index + 1]) / 2
         edges = [at for at, x in enumerate(xs[:-1]) if not at or rulings.has_vertical(x - _EDGE, x + _EDGE, y)]

@@ -75,7 +75,7 @@ class _AnyOptions(dict[str, Callable[[str], str]]):
         return lambda value: value or ""
 
 
-class _AnyDirective(Directive):
+class _AnyDirective(Directive):  # type: ignore[misc]
     optional_arguments = 1
     final_argument_whitespace = True
     has_content = True

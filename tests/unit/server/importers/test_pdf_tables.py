@@ -72,7 +72,7 @@ def test_columns_of_prose_in_a_frame_are_no_table():
     left = ["boats may stay at the north", "pier for three nights, and", "then have to leave for a week,"] * 5
     right = ["guests pay at the office on", "the day that they come, and", "get a key for the showers,"] * 5
     page = "60 400 280 292 re S 200 400 m 200 692 l S\n" + draw_by_column(list(zip(left, right, strict=True)), 12)
-    assert read_texts(page) == [" ".join(left), " ".join(right)]
+    assert read_texts(page) == [" ".join(left + right)]
 
 
 def test_two_lists_side_by_side_are_no_table():
