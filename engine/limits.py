@@ -35,6 +35,9 @@ class Limits(BaseModel):
     document_sections: int = Field(5_000, ge=1)
     """Sections of one document, about 500 pages: a version is one record, and other writers wait while it is
     appended."""
+    foreground_characters: int = Field(100_000, ge=0)
+    """New text of a put that is embedded before it returns, which takes a few seconds. The vectors of more text follow
+    in the background."""
     relations_per_command: int = Field(1_000, ge=1)
     """Relations created together with one new item: they are part of the same record."""
     merged_relations: int = Field(10_000, ge=1)

@@ -40,6 +40,8 @@ class PutDocument(DocumentCommand):
     """Whether it is in every context of its readers. None leaves that as it is."""
     keeps_version: bool = False
     """Whether only `always` is put, for a document that exists."""
+    defers: bool = Field(default=False, exclude=True)
+    """Whether its new memories are stored without vectors, which then follow in the background."""
     embeddings: Mapping[str, Embedding] = Field(default_factory=dict, exclude=True)
 
 

@@ -30,10 +30,12 @@ def write_document(
     If another version is written meanwhile, sections may lack their vectors until the vector worker adds them."""
     if budget:
         budget.check(estimate_bytes(command, budget))
-    if tenant.embedder:
+    if tenant.embedder and not command.defers:
         events = unwrap(tenant.preview(command, principal)).events
         memories = (each for each in events if isinstance(each, ItemRecorded) and each.kind == "Memory")
         texts = list(dict.fromkeys(str(each.properties["text"]) for each in memories if each.vector is None))
+        if sum(map(len, texts)) > tenant.limits.foreground_characters:
+            return unwrap(tenant.write_sync(command.model_copy(update={"defers": True}), principal, key, budget))
         results = unwrap(embed_accepted_texts(tenant.embedder, texts)) if texts else ()
         embeddings = {text: each for text, each in zip(texts, results, strict=True) if not isinstance(each, Refusal)}
         command = command.model_copy(update={"embeddings": embeddings})

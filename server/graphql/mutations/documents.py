@@ -100,6 +100,11 @@ class PutDocumentInput(RemoveDocumentInput):
         "Whether every context of its readers has it: whole if it fits, or else the sections that match best. "
         "Default: as in the current version, and false for a new document."
     )
+    background: bool = strawberry.field(
+        default=False,
+        description="Whether to return once the document is stored and found by its words. Its vectors then follow in "
+        "the background, as they do anyway for more new text than `limits.foreground_characters`.",
+    )
 
 
 @strawberry.type(description="The receipt of a removal.")
@@ -257,7 +262,7 @@ def _create_command(input_: PutDocumentInput, tenant: Tenant, limits: ImportLimi
         title=input_.title or " ".join(title.split())[: tenant.limits.name_characters],
         sections=tuple(map(_create_section, sections)),
         source=input_.source or (input_.file.name if input_.file else None), collection=input_.collection,
-        digest=input_.digest, metadata=metadata or None, always=input_.always,
+        digest=input_.digest, metadata=metadata or None, always=input_.always, defers=input_.background,
     )  # fmt: skip
     return command, notices
 
