@@ -54,6 +54,7 @@ from engine.database.write.decide.decision import Decision
 from engine.database.write.erasure.plan import ErasurePlan, HomeErasure
 from engine.database.write.erasure.planner import plan_erasure, plan_with_consequences
 from engine.database.write.erasure.stored_items import StoredItems
+from engine.database.write.prepared_decision import PreparedDecision
 from engine.environment import Environment
 from engine.memory.context.messages import label_sentences
 from engine.memory.lifecycle.batch import WORKER
@@ -422,6 +423,22 @@ class Tenant:
             return [requests] * len(commands) if isinstance(requests, Refusal) else self.committer.write_batch(requests)
         except JOURNAL_READ_ERRORS as error:
             return [self._report_damage(error)] * len(commands)
+
+    def prepare(self, request: CommandRequest) -> tuple[CommandRequest, PreparedDecision | None]:
+        """Decide the command of a document while others write. Return the arguments for `write_prepared`."""
+        current_turn().give_way()
+        request = replace(request, command=self._mask(request.command))
+        return request, self.committer.prepare(request)
+
+    def write_prepared(
+        self, requests: Sequence[tuple[CommandRequest, PreparedDecision | None]]
+    ) -> list[Receipt | Refusal]:
+        """Commit commands together, each as a record of its own. Blocks the calling thread."""
+        try:
+            with _trace_commit(requests[0][0].command):
+                return self.committer.write_prepared(requests)
+        except JOURNAL_READ_ERRORS as error:
+            return [self._report_damage(error)] * len(requests)
 
     async def write(
         self, command: Command, principal: Principal, key: str | None = None, budget: WriteBudget | None = None

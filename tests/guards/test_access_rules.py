@@ -224,7 +224,7 @@ WITHOUT_NODES = {
     "They write items of the built-in kinds, or refuse all others": """
         createStream recordEvents remember rememberFact rememberInsight rememberGoal rememberTask rememberEntity
         recordAnswer rateAnswer ask propose rejectProposal pinItem undoChange putDocument removeDocument setTimeZone
-        createGrant acceptGrant revokeGrant blockSharer unblockSharer
+        putDocuments createGrant acceptGrant revokeGrant blockSharer unblockSharer
         record_events remember_task record_answer rate_answer pin
         /api/messages /api/answers /api/memories /api/pin /api/unpin /api/undo /api/documents
         /v3/memories/add/ /v1/memories/ /memories""",

@@ -12,7 +12,8 @@ from engine.model.commands import EraseItem, EventInput, Link, RecordEvents, Rem
 from engine.model.document_commands import PutDocument, RemoveDocument, SectionInput
 from engine.model.documents import read_body, read_metadata
 from engine.model.item_names import digest_texts
-from engine.tenant.document_writer import write_document
+from engine.runtime.refusals import unwrap
+from engine.tenant.document_writer import write_documents
 from tests.harness.example_counts import scale_examples
 from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import HashEmbedder
@@ -35,7 +36,7 @@ class Author(User):
     def put(self, *sections, title="Manual", **fields):
         inputs = tuple(SectionInput(text=each) if isinstance(each, str) else each for each in sections)
         command = PutDocument(key="manual", title=title, sections=inputs, **fields)
-        return write_document(self.world.tenant, command, self.principal)
+        return unwrap(write_documents(self.world.tenant, [(command, None)], self.principal)[0])
 
     def sections(self):
         return self.read(
@@ -185,7 +186,7 @@ def test_colleagues_write_one_shared_document_and_an_erasure_takes_all_versions(
 )
 def test_others_write_while_a_version_is_decided(world, monkeypatch, other_write, attempts, texts):
     """It is decided again only if they change what it has read."""
-    author, prepare, written = Author(world), Committer._prepare, []
+    author, prepare, written = Author(world), Committer.prepare, []
     author.put("Oil it.", "Dry it.")
     kept, removed = author.sections()
     command = {
@@ -199,7 +200,7 @@ def test_others_write_while_a_version_is_decided(world, monkeypatch, other_write
         written.append(world.tenant.write_sync(command, author.principal))
         return prepared
 
-    monkeypatch.setattr(Committer, "_prepare", prepare_and_write)
+    monkeypatch.setattr(Committer, "prepare", prepare_and_write)
     author.put("Oil it.", "Wax it.")
     assert (len(written), author.texts()) == (attempts, texts)
     assert ("A note." in world.memory_texts(author.principal)) == (other_write == "unrelated")

@@ -24,7 +24,7 @@ from engine.database.write.decide.staged_view import RelationChanges
 from engine.database.write.decide.teams import change_team
 from engine.database.write.erasure.decision import decide_erasure
 from engine.database.write.erasure.stored_items import StoredItems
-from engine.database.write.prepared_decision import PreparedDecision
+from engine.database.write.prepared_decision import PreparedDecision, WriteSet
 from engine.database.write.recorded_vectors import RecordedVectors, decide_vectors
 from engine.database.write.type_checks import check_types
 from engine.database.write.undo import decide_undo
@@ -111,6 +111,8 @@ class CommitGroup:
     """The items that were read since the last record, by id."""
     items_by_root: dict[int, ItemState] = field(default_factory=dict)
     """The same by root: each check of a decision reads its items again."""
+    write_sets: dict[int, WriteSet] = field(default_factory=dict)
+    """What records have changed, by their positions: all prepared decisions of the group are compared with them."""
 
     def __post_init__(self) -> None:
         self.vectors = RecordedVectors(self.columns)
@@ -351,7 +353,8 @@ class CommitGroup:
         key, digest = (b"", b"") if request.key is None else digest_request(request)
         request = self._fit_to_log(request)
         if prepared:
-            decision = self._check_constraints(self._resolve_principal(request), prepared.confirm(self, self.position))
+            decision = prepared.confirm(self, self._find_writes_after(prepared.reads.position))
+            decision = self._check_constraints(self._resolve_principal(request), decision)
         else:
             decision = self.decide(request)
         if isinstance(decision, Refusal):
@@ -388,6 +391,22 @@ class CommitGroup:
         self._add_record(record, stored_record)
         receipt = create_receipt(record, skipped_events=decision.skipped_events)
         return replace(receipt, retained=decision.retained) if decision.retained else receipt
+
+    def _find_writes_after(self, start: int) -> Iterator[WriteSet]:
+        for position in range(start + 1, self.position + 1):
+            if position not in self.write_sets:
+                writes = WriteSet()
+                for event in self._recall_record(position).events:
+                    writes.add(event, self)
+                self.write_sets[position] = writes
+            yield self.write_sets[position]
+
+    def _recall_record(self, position: int) -> Record:
+        """Return a record, if possible without decoding it."""
+        if position > self.journal.position:
+            return self.records[position - self.records[0].position]
+        recent = self.find_recent_records(position - 1)
+        return recent[0] if recent else self.record(position)
 
     def _fit_to_log(self, request: CommandRequest) -> CommandRequest:
         """Leave out the seed of a statement while some node of a cluster can't read it. The write doesn't need it."""

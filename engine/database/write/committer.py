@@ -135,14 +135,26 @@ class Committer:
         if self.is_reserved_by_caller:
             return self._write_reserved(request)
 
+        if isinstance(request.command, DocumentCommand):
+            return self.write_prepared([(request, self.prepare(request))])[0]
+        return self.write_batch([request])[0]
+
+    def write_prepared(
+        self, requests: Sequence[tuple[CommandRequest, PreparedDecision | None]]
+    ) -> list[Receipt | Refusal]:
+        """Commit commands together, each with its result of `prepare`. Those whose decisions are outdated follow."""
+        results = self._write_pending([PendingCommand(request, prepared) for request, prepared in requests])
+        return [
+            self._write_again(request) if result is OUTDATED else result
+            for (request, _), result in zip(requests, results, strict=True)
+        ]
+
+    def _write_again(self, request: CommandRequest) -> Receipt | Refusal:
         # A large document takes seconds to decide. Consolidation may be deriving facts from its last version, and
         # is held back for the second attempt. The third holds back everybody.
-        for pause in (nullcontext(), self._consolidation_lock) if isinstance(request.command, DocumentCommand) else ():
-            with pause:
-                prepared = self._prepare(request)
-                if prepared and (result := self._write_pending([PendingCommand(request, prepared)])[0]) is not OUTDATED:
-                    return result
-        return self.write_batch([request])[0]
+        with self._consolidation_lock:
+            (result,) = self._write_pending([PendingCommand(request, self.prepare(request))])
+        return self.write_batch([request])[0] if result is OUTDATED else result
 
     @contextmanager
     def reserved(self) -> Iterator[None]:
@@ -164,7 +176,7 @@ class Committer:
             self._finish([pending])
         return pending.take_result()
 
-    def _prepare(self, request: CommandRequest) -> PreparedDecision | None:
+    def prepare(self, request: CommandRequest) -> PreparedDecision | None:
         """Decide a command while others are committed. Return None if it has to be decided with the lock."""
         reads, catalog = ReadSet(self._columns.position), self.catalog
         recorded_at = max(self._clock.now(), self._journal.last_recorded_at + 1)
@@ -318,7 +330,7 @@ class Committer:
 
     def preview(self, request: CommandRequest, forgotten: Set[int] = frozenset()) -> Decision | Refusal:
         """Return what the command would do now if the items with these roots were retired, and write nothing."""
-        if isinstance(request.command, DocumentCommand) and (prepared := self._prepare(request)):
+        if isinstance(request.command, DocumentCommand) and (prepared := self.prepare(request)):
             return prepared.result if self._log.is_current() else NOT_OWNER
         with self._commit_lock:
             group = self._create_group()

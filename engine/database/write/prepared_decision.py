@@ -1,6 +1,7 @@
 """A decision that was made without the committer's lock, and the check that it still holds (optimistic concurrency
 control). It holds if no record since its start has changed anything that it has read."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from engine.database.write.decide.decision import Decision, DecisionView
@@ -40,20 +41,41 @@ class ReadSet:
     names: set[str] = field(default_factory=set)
     is_complete: bool = True
 
-    def is_changed_by(self, event: Event, view: DecisionView) -> bool:
+    def is_changed_by(self, writes: "WriteSet") -> bool:
+        return writes.changes_all or not (
+            self.items.isdisjoint(writes.items)
+            and self.relation_ends.isdisjoint(writes.relation_ends)
+            and self.streams.isdisjoint(writes.streams)
+            and self.names.isdisjoint(writes.names)
+        )
+
+
+@dataclass(slots=True)
+class WriteSet:
+    """What a record has changed, in the terms of a `ReadSet`."""
+
+    items: set[int] = field(default_factory=set)
+    relation_ends: set[int] = field(default_factory=set)
+    streams: set[int] = field(default_factory=set)
+    names: set[str] = field(default_factory=set)
+    changes_all: bool = False
+
+    def add(self, event: Event, view: DecisionView) -> None:
         match event:
             case ItemRecorded():
-                names = map(normalize_name, item_names(event.kind, event.properties))
-                return event.root in self.items or event.stream in self.streams or not self.names.isdisjoint(names)
+                self.items.add(event.root)
+                self.streams.add(event.stream)
+                self.names.update(map(normalize_name, item_names(event.kind, event.properties)))
             case ItemRetired() | VectorRecorded() | VersionsErased():
-                return event.root in self.items
+                self.items.add(event.root)
             case RelationRecorded() | RelationRetired():
                 relation = event if isinstance(event, RelationRecorded) else view.relation(event.id)
                 assert relation, "a retired relation exists"
-                ends = (relation.source, relation.target)
-                return relation.kind not in UNREAD_RELATIONS and not self.relation_ends.isdisjoint(ends)
-        # An erasure also removes relations and keys, which its events don't describe.
-        return isinstance(event, (ItemErased, *DECLARATION_EVENTS))
+                if relation.kind not in UNREAD_RELATIONS:
+                    self.relation_ends.update((relation.source, relation.target))
+            case _:
+                # An erasure also removes relations and keys, which its events don't describe.
+                self.changes_all |= isinstance(event, (ItemErased, *DECLARATION_EVENTS))
 
 
 @dataclass(slots=True)
@@ -67,10 +89,9 @@ class PreparedDecision:
     first_dense: int = FIRST_PROVISIONAL
     first_row: int = FIRST_PROVISIONAL
 
-    def confirm(self, view: DecisionView, position: int) -> Decision | Refusal:
-        """Return the result with the numbers and the time of the record after `position`, or `OUTDATED`."""
-        records = map(view.record, range(self.reads.position + 1, position + 1))
-        if any(self.reads.is_changed_by(it, view) for each in records for it in each.events):
+    def confirm(self, view: DecisionView, later_writes: Iterable[WriteSet]) -> Decision | Refusal:
+        """Return the result with the numbers and the time of the view's next record, or `OUTDATED`."""
+        if any(map(self.reads.is_changed_by, later_writes)):
             return OUTDATED
         for event in self.result.events if isinstance(self.result, Decision) else ():
             self._move(event, view)

@@ -2,27 +2,35 @@
 that was killed is completed by the next. Removals come last: text that another file has now is never missing."""
 
 import asyncio
-from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections import Counter, deque
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from memql.errors import Reason, Refusal
 from server.documents.reading import Document, read_document
 from server.documents.sync.plan import ChangedFile, SyncPlan, digest_file
+from server.documents.sync.puts import REMOVE_MUTATION, DocumentPuts, Result, send_mutation
 from server.documents.sync.stored_documents import StoredDocument
-from server.graphql_calls import GraphQLClient, build_mutation, parse_refusal
+from server.graphql_calls import GraphQLClient
 from server.importers.conversations import MAX_TITLE_CHARACTERS
 from server.importers.documents.sections import Section
 from server.importers.fields import clean_name
 from server.importers.lines import Location, RefusedInputError, RefusedLine, Skipped
-from server.importers.recorder import CONCURRENT_STREAMS, ImportAbortedError
+from server.importers.recorder import ImportAbortedError
 from server.importers.skip_counts import SkipCounts
 
-_RECEIPT = "position removedSections outdatedAnswerIds"
-PUT_MUTATION = build_mutation("putDocument", f"... on PutDocumentPayload {{ {_RECEIPT} addedSections keptSections }}")
-REMOVE_MUTATION = build_mutation("removeDocument", f"... on RemoveDocumentPayload {{ {_RECEIPT} }}")
 SECTION_COUNTS = ("addedSections", "keptSections", "removedSections")
+
+FOREGROUND_CHARACTERS = 500_000
+"""New text up to which a sync waits for its vectors: a handbook, which takes some ten seconds."""
+BATCH_CHARACTERS = 250_000
+"""Text of one request. Other writers wait for a tenth of a second while it is committed."""
+FOREGROUND_BATCH_CHARACTERS = 50_000
+"""The same while the server embeds it. With its headings, it stays below the default `limits.foreground_characters`."""
+BATCH_DOCUMENTS = 100
+CONCURRENT_BATCHES = 2
+"""The server decides one batch while it commits and indexes the other. The command reads a third meanwhile."""
 
 Outcome = Literal["added", "adopted", "changed", "unchanged", "removed", "refused", "moved"]
 """What happens to a file. It is adopted if a plain import has recorded a note with its path."""
@@ -40,6 +48,15 @@ class SyncTarget:
     always: bool | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class _ReadFile:
+    """A file with the input of its put, which lacks the key."""
+
+    file: ChangedFile
+    input: Mapping[str, Any]
+    characters: int
+
+
 @dataclass(slots=True)
 class SyncWriter:
     """Puts and removes the documents of one collection. `on_outcome` and `on_notice` get the path of a file."""
@@ -55,6 +72,19 @@ class SyncWriter:
     skipped: SkipCounts = field(default_factory=SkipCounts)
     outdated_answer_ids: set[str] = field(default_factory=set)
     position: int = 0
+    new_characters: int = 0
+    """The new text, as far as it is known: that of new files counts from the start, and that of others once put."""
+    _emptied: list[StoredDocument] = field(default_factory=list)
+    """The documents whose files have no text anymore."""
+    _puts: DocumentPuts = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._puts = DocumentPuts(self.client)
+
+    @property
+    def is_large(self) -> bool:
+        """Whether the vectors are left to the background."""
+        return self.new_characters > FOREGROUND_CHARACTERS
 
     async def apply(self, plan: SyncPlan) -> None:
         """Make the changes, or in a dry run let the server decide them without writing. Raise `ImportAbortedError`."""
@@ -62,81 +92,136 @@ class SyncWriter:
         self.counts["unchanged"] = len(plan.unchanged) - len(flagged)
         for line in plan.refused:
             self._refuse([line])
-        files = iter(plan.changed)
-        tasks = [asyncio.create_task(self._put_files(files)) for _ in range(CONCURRENT_STREAMS)]
+
+        self.new_characters = sum(file.source.size or 0 for file in plan.changed if _is_new_note(file))
+        await self._put_files(plan.changed)
+
+        for start in range(0, len(flagged), BATCH_DOCUMENTS):
+            await self._set_always(flagged[start : start + BATCH_DOCUMENTS])
+        for document in (*self._emptied, *plan.deleted):
+            result = await send_mutation(self.client, REMOVE_MUTATION, self._complete_input({}, document.key))
+            self._count_change(document, result, "removed")
+
+    async def _put_files(self, files: Sequence[ChangedFile]) -> None:
+        tasks: deque[asyncio.Task[None]] = deque()
         try:
-            await asyncio.gather(*tasks)
+            async for batch in self._read_batches(files):
+                if len(tasks) == CONCURRENT_BATCHES:
+                    await tasks.popleft()
+                tasks.append(asyncio.create_task(self._put_batch(batch)))
+            while tasks:
+                await tasks.popleft()
         finally:
             for task in tasks:
                 task.cancel()
-        for document in flagged:
-            await self._change(document, PUT_MUTATION, {"always": self.target.always}, "changed")
-        for document in plan.deleted:
-            await self._remove(document)
+            await asyncio.gather(*tasks, return_exceptions=True)
 
-    async def _put_files(self, files: Iterator[ChangedFile]) -> None:
+    async def _read_batches(self, files: Sequence[ChangedFile]) -> AsyncIterator[list[_ReadFile]]:
+        batch: list[_ReadFile] = []
+        characters = 0
         for file in files:
-            try:
-                await self._put_file(file)
-            except RefusedInputError as error:
-                self._refuse(error.to_lines(file.source.locate()))
+            await asyncio.sleep(0)  # Lets the requests for earlier batches proceed.
+            if (read_file := self._try_reading(file)) is None:
+                continue
 
-    async def _put_file(self, file: ChangedFile) -> None:
-        # The digest comes first: if the file is saved in between, the next sync reads it again.
-        path, digest = str(file.source.path), digest_file(file.source, file.options)
-        document = read_document(file.source, file.options)
+            maximum = BATCH_CHARACTERS if self.is_large else FOREGROUND_BATCH_CHARACTERS
+            if batch and (characters + read_file.characters > maximum or len(batch) == BATCH_DOCUMENTS):
+                yield batch
+                batch = []
+                characters = 0
+            batch.append(read_file)
+            characters += read_file.characters
+        if batch:
+            yield batch
+
+    def _try_reading(self, file: ChangedFile) -> _ReadFile | None:
+        """Read a file. Return None if it is refused, or has no text."""
+        path = str(file.source.path)
+        try:
+            # The digest comes first: if the file is saved in between, the next sync reads it again.
+            digest = digest_file(file.source, file.options)
+            document = read_document(file.source, file.options)
+        except RefusedInputError as error:
+            self._refuse(error.to_lines(file.source.locate()))
+            return None
+
         for notice in document.notices:
             self.on_notice(path, notice.text)
         for reason in document.omissions:
             self.skipped.add(Skipped(reason, location=file.source.locate()))
         if not document.sections:
             self.skipped.add(Skipped("files without text", location=file.source.locate()))
-            if file.stored:
-                await self._remove(file.stored)
-            return
+            self._emptied += filter(None, [file.stored])
+            return None
+
         input_ = {**_to_input(document), "source": path, "collection": self.target.collection, "digest": digest}
         if self.target.always is not None:
             input_["always"] = self.target.always
-        for key in file.keys:
-            if not (refusal := await self._send(PUT_MUTATION, {**input_, "key": key})):
-                if file.stored:
-                    self._count(path, "changed" if file.stored.source == path else "moved")
-                else:
-                    self._count(path, "adopted" if key in self.target.imported_keys else "added")
-                return
-            if refusal.problems[0].code != "STREAM_EXISTS" or key == file.keys[-1]:
-                raise RefusedInputError(*refusal.problems)
+        return _ReadFile(file, input_, sum(len(section.text) for section in document.sections))
 
-    async def _remove(self, document: StoredDocument) -> None:
-        await self._change(document, REMOVE_MUTATION, {}, "removed")
+    async def _put_batch(self, batch: Sequence[_ReadFile]) -> None:
+        results = await self._put([(each.input, each.file.keys[0]) for each in batch])
+        for read_file, result in zip(batch, results, strict=True):
+            await self._finish_file(read_file, result)
 
-    async def _change(
-        self, document: StoredDocument, mutation: str, input_: Mapping[str, Any], outcome: Outcome
-    ) -> None:
+    async def _finish_file(self, read_file: _ReadFile, result: Result) -> None:
+        """Count the result of a file's put. If a conversation has its key, try the others."""
+        file = read_file.file
+        path = str(file.source.path)
+        key, *spare_keys = file.keys
+        while spare_keys and isinstance(result, Refusal) and result.problems[0].code == "STREAM_EXISTS":
+            key = spare_keys.pop(0)
+            (result,) = await self._put([(read_file.input, key)])
+
+        section_count = len(read_file.input["sections"])
+        if refusal := self._add_result(path, result, section_count):
+            self._refuse(RefusedInputError(*refusal.problems).to_lines(file.source.locate()))
+            return
+
+        if not (isinstance(result, Refusal) or _is_new_note(file)):
+            self.new_characters += read_file.characters * result["addedSections"] // section_count
+        if file.stored:
+            self._count(path, "changed" if file.stored.source == path else "moved")
+        else:
+            self._count(path, "adopted" if key in self.target.imported_keys else "added")
+
+    async def _set_always(self, documents: Sequence[StoredDocument]) -> None:
+        results = await self._put([({"always": self.target.always}, document.key) for document in documents])
+        for document, result in zip(documents, results, strict=True):
+            self._count_change(document, result, "changed")
+
+    async def _put(self, inputs: Sequence[tuple[Mapping[str, Any], str]]) -> list[Result]:
+        return await self._puts.send([self._complete_input(*each) for each in inputs], in_background=self.is_large)
+
+    def _complete_input(self, input_: Mapping[str, Any], key: str) -> dict[str, Any]:
+        target = self.target
+        return {**input_, "key": key, "owner": target.owner, "domain": target.domain, "dryRun": self.is_dry_run}
+
+    def _count_change(self, document: StoredDocument, result: Result, outcome: Outcome) -> None:
         path = document.source or document.key
-        if refusal := await self._send(mutation, {**input_, "key": document.key}):
+        if refusal := self._add_result(path, result, 0):
             self._refuse([RefusedLine(Location(path), problem) for problem in refusal.problems])
         else:
             self._count(path, outcome)
 
-    async def _send(self, mutation: str, input_: Mapping[str, Any]) -> Refusal | None:
-        ownership = {"owner": self.target.owner, "domain": self.target.domain}
-        response = await self.client.execute(mutation, input={**input_, **ownership, "dryRun": self.is_dry_run})
-        receipt = response if isinstance(response, Refusal) else parse_refusal(response["answer"]) or response["answer"]
-        if isinstance(receipt, Refusal):
-            if self.is_dry_run and receipt.reason is Reason.NOT_FOUND and receipt.problems[0].place == "tenant":
-                self.counts["addedSections"] += len(input_.get("sections", ()))  # The first write creates it.
-                return None
-            if self.is_dry_run and receipt.reason is Reason.FORBIDDEN:
-                self.on_notice(input_.get("source", input_["key"]), f"not checked, as you may not write it: {receipt}")
-                return None
-            if receipt.reason in (Reason.UNAVAILABLE, Reason.FORBIDDEN) or receipt.problems[0].place == "tenant":
-                raise ImportAbortedError(receipt)
-            return receipt
-        self.position = max(self.position, receipt["position"])
-        self.counts.update({name: receipt.get(name, 0) for name in SECTION_COUNTS})
-        self.outdated_answer_ids.update(receipt["outdatedAnswerIds"])
-        return None
+    def _add_result(self, path: str, result: Result, section_count: int) -> Refusal | None:
+        """Count the sections of a receipt. Return a refusal that concerns only this file, and raise
+        `ImportAbortedError` for any other."""
+        if not isinstance(result, Refusal):
+            self.position = max(self.position, result["position"])
+            self.counts.update({name: result.get(name, 0) for name in SECTION_COUNTS})
+            self.outdated_answer_ids.update(result["outdatedAnswerIds"])
+            return None
+
+        if self.is_dry_run and result.reason is Reason.NOT_FOUND and result.problems[0].place == "tenant":
+            self.counts["addedSections"] += section_count  # The first write creates it.
+            return None
+        if self.is_dry_run and result.reason is Reason.FORBIDDEN:
+            self.on_notice(path, f"not checked, as you may not write it: {result}")
+            return None
+        if result.reason in (Reason.UNAVAILABLE, Reason.FORBIDDEN) or result.problems[0].place == "tenant":
+            raise ImportAbortedError(result)
+        return result
 
     def _refuse(self, lines: list[RefusedLine]) -> None:
         for line in lines:
@@ -146,6 +231,11 @@ class SyncWriter:
     def _count(self, path: str, outcome: Outcome) -> None:
         self.counts[outcome] += 1
         self.on_outcome(path, outcome)
+
+
+def _is_new_note(file: ChangedFile) -> bool:
+    """Return whether the size of a file tells how much new text it has."""
+    return file.stored is None and file.options.format == "notes"
 
 
 def _to_input(document: Document) -> dict[str, Any]:

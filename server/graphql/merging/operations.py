@@ -52,6 +52,10 @@ async def _run_where_named(field: RootField) -> Any:
     return await field.run_alone(await find_place(field, list_references(field.read("input") or field.arguments)))
 
 
+async def _run_with_documents(field: RootField) -> Any:
+    return await field.run_alone(await find_place(field, field.read("input.documents")))
+
+
 async def _run_with_items(field: RootField) -> Any:
     change = field.read("input.id")  # It begins with the ID of its event.
     return await field.run_alone(
@@ -130,6 +134,7 @@ TABLE: Mapping[Rule, str] = {
         _run_undo, "Runs in the journal of its `run`. A position needs a name.", True, check_home=check_undo
     ): "undo undoPreview",
     Rule(batches.preview_write, "Runs where the write would. Outdated answers come from all.", True): "writePreview",
+    Rule(_run_with_documents, "Runs in the journal of its documents, and refuses those of others."): "putDocuments",
     Rule(_run_with_items, "Runs in the journal of its events."): "turnChanges undoChange",
     Rule(
         batches.write_batch,

@@ -1,12 +1,12 @@
-"""The mutations `putDocument` and `removeDocument`."""
+"""The mutations `putDocument`, `putDocuments` and `removeDocument`."""
 
 import base64
 import io
 from collections.abc import Sequence
 from contextlib import nullcontext
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
-from typing import Any
+from typing import Annotated, Any, Union
 
 import strawberry
 from strawberry.scalars import JSON
@@ -18,25 +18,28 @@ from engine.model.commands import Principal
 from engine.model.document_commands import DocumentCommand, PutDocument, RemoveDocument, SectionInput
 from engine.model.documents import TextLink, read_document_details
 from engine.model.events import Event, ItemRecorded, ItemRetired
+from engine.model.partitions import MisplacedWrite
 from engine.model.record_format import Receipt as WriteReceipt
 from engine.runtime.refusals import RefusedError, unwrap
-from engine.tenant.document_writer import estimate_bytes, write_document
+from engine.tenant.document_writer import estimate_bytes, write_documents
 from engine.tenant.tenant import Tenant
 from memql.catalog.partitions import HOME
 from memql.errors import Reason, Refusal, invalid
 from server.config.import_limits import ImportLimits
 from server.graphql.connections.documents import create_document
+from server.graphql.connections.filter_compiler import request_limit_refusal
 from server.graphql.connections.response_builder import ResponseBuilder
-from server.graphql.context import ResolverInfo
+from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
 from server.graphql.journal_calls.answers import find_outdated
 from server.graphql.journal_calls.calls import JournalCalls
+from server.graphql.mutations.batch import check_refusals_are_selected
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.documents import Document
-from server.graphql.types.errors import RefusalError
+from server.graphql.types.errors import ERRORS, RefusalError, error_of
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.receipts import Receipt, receipt_fields
-from server.graphql.types.scalars import Domain
+from server.graphql.types.scalars import Domain, Position
 
 _OUTDATED_ANSWERS = (
     "IDs of the answers that relied on a section which this write has ended, as far as you may see them."
@@ -107,6 +110,13 @@ class PutDocumentInput(RemoveDocumentInput):
     )
 
 
+@strawberry.input(description="Versions of several documents.")
+class PutDocumentsInput:
+    documents: list[PutDocumentInput] = field(
+        "At most `requests.writes`. In a partitioned tenant, they are all the organization's, or all of one partition."
+    )
+
+
 @strawberry.type(description="The receipt of a removal.")
 class RemoveDocumentPayload(Receipt):
     removed_sections: int = field("Number of the sections that have ended.")
@@ -123,21 +133,116 @@ class PutDocumentPayload(Receipt):
     notices: list[str] = field("Notes on how the file was read, such as pages without text, and on forgotten sections.")
 
 
+@strawberry.type(description="The receipt of one of several versions.")
+class DocumentReceipt(Receipt):
+    added_sections: int = field("Number of the new or changed sections.")
+    kept_sections: int = field("Number of the unchanged sections.")
+    removed_sections: int = field("Number of the sections that were changed or left out, and have ended.")
+    outdated_answer_ids: list[strawberry.ID] = field(_OUTDATED_ANSWERS)
+    notices: list[str] = field("Notes on how the file was read, such as pages without text.")
+
+
+DOCUMENT_RESULT: Any = Annotated[
+    Union[(DocumentReceipt, *ERRORS.values())],
+    strawberry.union("DocumentResult", description="The receipt of a version, or the error that prevented it."),
+]
+
+
+@strawberry.type(description="The results of putting several documents.")
+class PutDocumentsPayload:
+    position: Position = field("The highest position of the receipts: pass it as `atLeast`. 0 if there is none.")
+    results: list[DOCUMENT_RESULT | None] = field(
+        "The result of each document, in the order of the input; null for one that failed if the operation selects no "
+        "field of the error, which is then in the `errors` of the response."
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class _Version:
+    """A version that was written, or would be in a dry run."""
+
+    receipt: WriteReceipt
+    events: Sequence[Event]
+    section_count: int
+    notices: list[str]
+
+
+def _write_versions(context: Context, tenant: Tenant, inputs: Sequence[PutDocumentInput]) -> list[_Version | Refusal]:
+    """Write documents in one commit, and wait until searches have them."""
+    principal = context.principal
+    outcomes: dict[int, _Version | Refusal] = {}
+    commands: dict[int, tuple[PutDocument, str | None]] = {}
+    details: dict[int, tuple[int, list[str]]] = {}
+    for index, input_ in enumerate(inputs):
+        try:
+            command, notices = _create_command(input_, tenant, context.tenants.import_limits)
+            details[index] = _count_sections(tenant, command, principal), notices
+            if input_.dry_run:
+                context.write_budget.spend(estimate_bytes(command, context.write_budget))
+                outcomes[index] = _Version(*_preview(tenant, command, principal), *details[index])
+            else:
+                commands[index] = command, input_.idempotency_key
+        except RefusedError as error:
+            outcomes[index] = error.refusal
+
+    results = write_documents(tenant, list(commands.values()), principal, context.write_budget)
+    for index, result in zip(commands, results, strict=True):
+        if isinstance(result, Refusal):
+            outcomes[index] = result
+        else:
+            outcomes[index] = _Version(result, _read_events(tenant, result), *details[index])
+
+    if positions := [result.position for result in results if not isinstance(result, Refusal)]:
+        _await_searches(tenant, max(positions), principal)
+    return [outcomes[index] for index in range(len(inputs))]
+
+
+async def _describe_version(info: ResolverInfo, version: _Version) -> dict[str, Any]:
+    added = sum(isinstance(event, ItemRecorded) and event.kind == "Event" for event in version.events)
+    return {
+        **await _describe_removals(info, version.receipt, version.events),
+        "added_sections": added,
+        "kept_sections": version.section_count - added,
+        "notices": version.notices,
+    }
+
+
+async def _put_documents(info: ResolverInfo, input_: PutDocumentsInput) -> PutDocumentsPayload | Refusal:
+    context = info.context
+    documents = input_.documents
+    if len(documents) > context.limits.writes:
+        return request_limit_refusal("writes", context.limits.writes, len(documents), "documents")
+
+    is_write = not all(document.dry_run for document in documents)
+    outcomes = await context.run_on_tenant(lambda it: _write_versions(context, it, documents), for_write=is_write)
+    if isinstance(outcomes, Refusal):
+        return outcomes
+
+    refusals = [outcome for outcome in outcomes if isinstance(outcome, Refusal)]
+    if refusals and all(isinstance(outcome, MisplacedWrite) for outcome in outcomes):
+        return refusals[0]  # The request is then repeated in the journal that this names.
+
+    position = max((outcome.receipt.position for outcome in outcomes if isinstance(outcome, _Version)), default=0)
+    context.show_position(position)
+    check_refusals_are_selected(refusals, len(outcomes), requested_fields(info._raw_info))
+
+    results: list[Any] = [
+        error_of(outcome) if isinstance(outcome, Refusal) else DocumentReceipt(**await _describe_version(info, outcome))
+        for outcome in outcomes
+    ]
+    return PutDocumentsPayload(position=Position(position), results=results)
+
+
 async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocumentPayload | Refusal:
     context = info.context
+    version = await context.run_on_tenant(
+        lambda tenant: _write_versions(context, tenant, [input_])[0], for_write=not input_.dry_run
+    )
+    if isinstance(version, Refusal):
+        return version
 
-    def write(tenant: Tenant) -> tuple[WriteReceipt, Sequence[Event], int, list[str]]:
-        command, notices = _create_command(input_, tenant, context.tenants.import_limits)
-        count = _count_sections(tenant, command, context.principal)
-        if input_.dry_run:
-            context.write_budget.spend(estimate_bytes(command, context.write_budget))
-            return *_preview(tenant, command, context.principal), count, notices
-        receipt = write_document(tenant, command, context.principal, input_.idempotency_key, context.write_budget)
-        return receipt, _await_events(tenant, receipt, context.principal), count, notices
-
-    if isinstance(outcome := await context.run_on_tenant(write, for_write=not input_.dry_run), Refusal):
-        return outcome
-    receipt, events, section_count, notices = outcome
+    receipt = version.receipt
+    section_count = version.section_count
     selected = [each for each in requested_fields(info._raw_info) if each.name == "document"]
     fields = nested_fields(selected, "document")
 
@@ -145,15 +250,11 @@ async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocu
         stream = builder.view.index.item(receipt.ids[0])
         streams = builder.view.last_known_items([stream.root] if stream and not stream.erased else [])
         if streams and (missing := section_count - len(find_sections(builder.view, streams[0]))) > 0:
-            notices.append(f"{missing:,} of {section_count:,} sections stay forgotten until their text changes")
+            version.notices.append(f"{missing:,} of {section_count:,} sections stay forgotten until their text changes")
         return create_document(builder, streams[0], fields) if streams and selected else None
 
     document = await context.read(read_document, ReadOptions(as_of=receipt.position)) if receipt.ids else None
-    added = sum(isinstance(event, ItemRecorded) and event.kind == "Event" for event in events)
-    return PutDocumentPayload(
-        **await _describe_removals(info, receipt, events), document=document, added_sections=added,
-        kept_sections=section_count - added, notices=notices,
-    )  # fmt: skip
+    return PutDocumentPayload(**await _describe_version(info, version), document=document)
 
 
 async def _remove_document(info: ResolverInfo, input_: RemoveDocumentInput) -> RemoveDocumentPayload | Refusal:
@@ -163,7 +264,8 @@ async def _remove_document(info: ResolverInfo, input_: RemoveDocumentInput) -> R
         if input_.dry_run:
             return _preview(tenant, command, info.context.principal)
         receipt = unwrap(tenant.write_sync(command, info.context.principal, input_.idempotency_key))
-        return receipt, _await_events(tenant, receipt, info.context.principal)
+        _await_searches(tenant, receipt.position, info.context.principal)
+        return receipt, _read_events(tenant, receipt)
 
     outcome = await info.context.run_on_tenant(write, for_write=not input_.dry_run)
     return (
@@ -187,12 +289,14 @@ def _preview(tenant: Tenant, command: DocumentCommand, principal: Principal) -> 
     return WriteReceipt(tenant.position, tenant.journal.last_recorded_at, ()), events
 
 
-def _await_events(tenant: Tenant, receipt: WriteReceipt, principal: Principal) -> Sequence[Event]:
-    """Return the events of a write, once everybody's searches have it. If a store is too far behind, it is durable all
-    the same."""
+def _read_events(tenant: Tenant, receipt: WriteReceipt) -> Sequence[Event]:
     record = receipt.record or (tenant.record(receipt.position) if receipt.repeated else None)
-    tenant.read_sync(lambda view: None, principal, ReadOptions(at_least=receipt.position, stores=("texts", "vectors")))
     return record.events if record else ()
+
+
+def _await_searches(tenant: Tenant, position: int, principal: Principal) -> None:
+    """Wait until everybody's searches have a write. If a store is too far behind, it is durable all the same."""
+    tenant.read_sync(lambda view: None, principal, ReadOptions(at_least=position, stores=("texts", "vectors")))
 
 
 async def _describe_removals(info: ResolverInfo, receipt: WriteReceipt, events: Sequence[Event]) -> dict[str, Any]:
@@ -290,5 +394,6 @@ def _read_bytes(input_: PutDocumentInput) -> tuple[str, bytes]:
 
 DOCUMENT_MUTATIONS = (
     create_mutation("putDocument", PutDocumentInput, PutDocumentPayload, _put_document),
+    create_mutation("putDocuments", PutDocumentsInput, PutDocumentsPayload, _put_documents),
     create_mutation("removeDocument", RemoveDocumentInput, RemoveDocumentPayload, _remove_document),
 )

@@ -182,6 +182,11 @@ MUTATIONS: Sequence[MutationEntry] = (
         "Creates a document, or its next version. Unchanged sections keep their IDs; the others end, with their facts.",
         cost=Cost(weight=100),
     ),
+    MutationEntry(
+        "putDocuments", PutDocument,
+        "Puts several documents in one commit. Each is a journal record of its own, and succeeds or fails by itself.",
+        cost=Cost(weight=100, multipliers=["input.documents"]),
+    ),
     MutationEntry("removeDocument", RemoveDocument, "Forgets a document with its sections and their facts."),
     MutationEntry(
         "createGrant", CreateGrant,
