@@ -1,6 +1,7 @@
 """Embed texts for storage: a text with one vector, or a long one with a vector for each of its passages."""
 
 from collections.abc import Iterator, Mapping, Sequence, Set
+from concurrent.futures import ThreadPoolExecutor
 from typing import TypeAlias
 
 import numpy as np
@@ -16,9 +17,12 @@ from engine.text.machine_text import find_log_words
 from engine.text.model_inputs import find_embedded_sentences
 from engine.text.outline import write_outline
 from engine.text.passages import Span, split_passages
+from engine.text.section_prose import split_section
 from memql.errors import Reason, Refusal
 from memql.text.cleaning import clean_text
 
+PARALLEL_CALLS = 4
+"""Calls that an API gets at once for sections."""
 _PASSAGES_PER_CALL = 128
 _MIN_LOG_CHARACTERS = 1_000
 _COMPARED_LOG_PASSAGES = 64
@@ -26,6 +30,10 @@ _COMPARED_LOG_PASSAGES = 64
 
 Sentences: TypeAlias = Mapping[str, list[Span]]
 """For each text that a person has said, the sentences that get vectors of their own."""
+Passages: TypeAlias = dict[str, bytes]
+"""The vectors of passages, by what is embedded for them."""
+_Plan: TypeAlias = list[tuple[Span, str]]
+"""The passages of a text, each with what is embedded for it."""
 
 
 def embed_accepted_texts(
@@ -38,21 +46,53 @@ def embed_accepted_texts(
     return finish(embed_in_turns(embedder, texts, sentences, outlined, {}))
 
 
+def embed_sections(
+    embedder: Embedder, texts: Sequence[str], vectors: Passages | None = None
+) -> InTurns[list[Embedding | Refusal] | Refusal]:
+    """Do the same as `embed_in_turns` for the memories of sections, which are embedded without their markup. An API
+    gets several calls at once."""
+    plans = [_plan_section(embedder, text) for text in texts]
+    parallel_calls = 1 if isinstance(embedder, MiniLM) else PARALLEL_CALLS
+    return _embed_accepted(embedder, plans, {} if vectors is None else vectors, parallel_calls)
+
+
 def embed_in_turns(
-    embedder: Embedder, texts: Sequence[str], sentences: Sentences, outlined: Set[str], vectors: dict[str, bytes]
+    embedder: Embedder, texts: Sequence[str], sentences: Sentences, outlined: Set[str], vectors: Passages
 ) -> InTurns[list[Embedding | Refusal] | Refusal]:
     """Do the same as `embed_accepted_texts`, with a turn for each call of the embedder. `vectors` has those of
     the passages that need no call, and gets those of the others."""
-    embeddings = (yield from _embed_all(embedder, texts, sentences, outlined, vectors)) if texts else []
+    plans = [_plan_text(embedder, text, sentences.get(text), is_outlined=text in outlined) for text in texts]
+    return (yield from _embed_accepted(embedder, plans, vectors, 1))
+
+
+def _plan_text(embedder: Embedder, text: str, sentences: list[Span] | None, *, is_outlined: bool) -> _Plan:
+    if is_outlined and sentences is None:
+        text = write_outline(text)
+        spans = [(0, len(text))]
+    else:
+        spans = split_passages(text, embedder.passage_tokens, embedder.count_tokens) + (sentences or [])
+    return list(zip(spans, _read_parts(text, spans), strict=True))
+
+
+def _plan_section(embedder: Embedder, text: str) -> _Plan:
+    if clean_text(text).text != text or remove_control_characters(text) != text:  # A correction may have a secret.
+        return _plan_text(embedder, text, None, is_outlined=False)
+    return split_section(text, embedder.passage_tokens, embedder.count_tokens)
+
+
+def _embed_accepted(
+    embedder: Embedder, plans: Sequence[_Plan], vectors: Passages, parallel_calls: int
+) -> InTurns[list[Embedding | Refusal] | Refusal]:
+    embeddings = (yield from _embed_all(embedder, plans, vectors, parallel_calls)) if plans else []
     if not isinstance(embeddings, Refusal):
         return [*embeddings]
     if embeddings.reason is not Reason.INVALID:
         return embeddings
-    if len(texts) == 1:
+    if len(plans) == 1:
         return [embeddings]
     results: list[Embedding | Refusal] = []
-    for half in (texts[: len(texts) // 2], texts[len(texts) // 2 :]):
-        half_results = yield from embed_in_turns(embedder, half, sentences, outlined, vectors)
+    for half in (plans[: len(plans) // 2], plans[len(plans) // 2 :]):
+        half_results = yield from _embed_accepted(embedder, half, vectors, parallel_calls)
         if isinstance(half_results, Refusal):
             return half_results
         results += half_results
@@ -60,34 +100,37 @@ def embed_in_turns(
 
 
 def _embed_all(
-    embedder: Embedder, texts: Sequence[str], sentences: Sentences, outlined: Set[str], vectors: dict[str, bytes]
+    embedder: Embedder, plans: Sequence[_Plan], vectors: Passages, parallel_calls: int
 ) -> InTurns[list[Embedding] | Refusal]:
-    outlines = {text: write_outline(text) for text in texts if text in outlined and text not in sentences}
-    passages_by_text = [
-        [(0, len(outlines[text]))]
-        if text in outlines
-        else split_passages(text, embedder.passage_tokens, embedder.count_tokens) + sentences.get(text, [])
-        for text in texts
-    ]
-    parts_by_text = [
-        list(_read_parts(outlines.get(text, text), spans)) for text, spans in zip(texts, passages_by_text, strict=True)
-    ]
-    distinct_parts = list(dict.fromkeys(part for parts in parts_by_text for part in parts if part not in vectors))
-    for number, call in enumerate(_split_calls(embedder, distinct_parts)):
-        if number:
+    distinct_parts = list(dict.fromkeys(part for plan in plans for _, part in plan if part not in vectors))
+    calls = list(_split_calls(embedder, distinct_parts))
+    for start in range(0, len(calls), parallel_calls):
+        if start:
             yield
-        rows = embedder.embed(call)
-        if isinstance(rows, Refusal):
-            return rows
-        vectors.update(zip(call, (row.tobytes() for row in rows.astype(np.dtype("<f4"))), strict=True))
+        if refusal := _call_embedder(embedder, calls[start : start + parallel_calls], vectors):
+            return refusal
     return [
         Embedding(
             model=embedder.model,
-            vector=_round(embedder, b"".join(vectors[part] for part in parts)),
-            passages=tuple(spans) if len(spans) > 1 else (),
+            vector=_round(embedder, b"".join(vectors[part] for _, part in plan)),
+            passages=tuple(span for span, _ in plan) if len(plan) > 1 else (),
         )
-        for parts, spans in zip(parts_by_text, passages_by_text, strict=True)
+        for plan in plans
     ]
+
+
+def _call_embedder(embedder: Embedder, calls: Sequence[list[str]], vectors: Passages) -> Refusal | None:
+    """Make some calls at once, and keep the vectors of those that succeed. Return the first refusal."""
+    if len(calls) == 1:
+        results = [embedder.embed(calls[0])]
+    else:
+        with ThreadPoolExecutor(len(calls), "embed") as pool:
+            results = list(pool.map(embedder.embed, calls))
+
+    for call, rows in zip(calls, results, strict=True):
+        if not isinstance(rows, Refusal):
+            vectors.update(zip(call, (row.tobytes() for row in rows.astype(np.dtype("<f4"))), strict=True))
+    return next((each for each in results if isinstance(each, Refusal)), None)
 
 
 def _round(embedder: Embedder, vectors: bytes) -> bytes:

@@ -9,6 +9,7 @@ import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
 
 from cachetools import LRUCache
 
@@ -31,6 +32,7 @@ from engine.runtime.refusals import RefusedError
 from engine.runtime.worker import WorkerPhase, WorkerStatus
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable
+from memql.types.values import FOREVER
 
 MAX_WRITERS = 10_000
 """Principals whose last writes are remembered one by one."""
@@ -143,7 +145,9 @@ class Readiness:
         self._wait_for_position(position, max_seconds)
         if options.wait_for_memories:
             awaited = AwaitedEvents(options.awaited_owners) if options.awaited_owners else None
-            progress = self.memory_progress(position or self._journal.position, options.wait_ms, awaited)
+            progress = self.memory_progress(
+                position or self._journal.position, options.wait_ms, awaited, awaits_deferred=awaited is None
+            )
             progress.wait_sync()
             self.last_writes.add_awaited(principal, progress.memory_position)
             position = max(position, progress.memory_position)
@@ -200,22 +204,27 @@ class Readiness:
 
     def memory_progress(
         self, position: int, wait_ms: int | None = None, awaited: AwaitedEvents | None = None, *,
-        skips_mentions: bool = False,
+        skips_mentions: bool = False, awaits_deferred: bool = False, deferred_owners: Set[str] | None = None,
     ) -> "MemoryProgress":  # fmt: skip
-        """Return the progress of the memories of the awaited events, or else of all, up to `position`. Raise
-        `RefusedError` if there are none because consolidation is off, or if another process makes them."""
+        """Return the progress of the memories of the awaited events, or else of all, up to `position`. With
+        `awaits_deferred`, it includes the deferred sections of `deferred_owners`, or else all, with their vectors.
+        Raise `RefusedError` if consolidation is off, or if another process makes the memories."""
         if self._consolidation is None:
             message = "consolidation is off, so no memories are made from this tenant's events"
             raise RefusedError(unavailable("CONSOLIDATION_OFF", message, "turn it on, or do not wait for memories"))
         if self._consolidation.is_paused:
             raise RefusedError(NOT_OWNER)
         followers = [] if skips_mentions else [worker for worker in (self._filling, self._mentions) if worker]
-        return MemoryProgress(self._consolidation, self._clock, self._limits, position, wait_ms, awaited, followers)
+        return MemoryProgress(
+            self._consolidation, self._clock, self._limits, position, wait_ms, awaited, followers,
+            deferred_owners if awaits_deferred else frozenset(),
+        )  # fmt: skip
 
     def recent_memory_wait_ms(self, principal: Principal) -> int:
         """Return how long a search waits for the memories of the principal's last events. After one has waited in vain,
         as during an import, the next ones don't wait until consolidation has caught up."""
-        status = self._consolidation.status() if self._consolidation and self._waited_in_vain else None
+        worker = self._consolidation if self._waited_in_vain else None
+        status = worker.status(includes_deferred=False) if worker else None
         if status and status.position >= status.target:
             self._waited_in_vain.clear()
         return 0 if principal.id in self._waited_in_vain else self._limits.recent_memory_wait_ms
@@ -244,7 +253,10 @@ class MemoryProgress(Iterator[float]):
         wait_ms: int | None,
         awaited: AwaitedEvents | None,
         followers: Sequence[FillingWorker | MentionWorker],
+        deferred_owners: Set[str] | None,
     ) -> None:
+        self._deferred_owners = deferred_owners
+        """Whose deferred sections are awaited; None stands for everybody's."""
         self._worker = worker
         self._followers = followers
         self._clock = clock
@@ -290,8 +302,13 @@ class MemoryProgress(Iterator[float]):
             yield
 
     def __next__(self) -> float:
+        deferred = None
         if self._written_at is None:  # Fixed once, or the links would have to keep up with everybody's later memories.
-            self._written_at = self._worker.find_memory_position(self._position, self._awaited)
+            written_at = self._worker.find_memory_position(self._position, self._awaited)
+            deferred = self._find_deferred_status()
+            if written_at is not None and deferred is None:
+                is_awaited = self._deferred_owners is None or self._deferred_owners
+                self._written_at = max(written_at, self._worker.deferred.written_at if is_awaited else 0)
         linking = None
         if self._written_at is not None:
             needed = max(self._position, self._written_at)
@@ -300,12 +317,13 @@ class MemoryProgress(Iterator[float]):
             if linking is None:
                 self.memory_position = max([self._written_at, *(worker.written_at for worker in self._followers)])
                 raise StopIteration
-        now, status = self._clock.monotonic(), linking or self._worker.status()
+        now, status = self._clock.monotonic(), linking or deferred or self._worker.status(includes_deferred=False)
         seconds = now - self._started_at
         if status.target < self._position and seconds >= self._max_blocked_seconds:
             raise RefusedError(_position_missing(self._position, status.target))
         self._blocked_at = (self._blocked_at or now) if status.problem else None
         subject = "memories are linked to the nodes that they name" if linking else "memories exist for the events"
+        subject = "documents have their vectors, entities and facts" if deferred else subject
         message = f"{subject} up to position {status.position:,} of {self._position:,}"
         is_over = seconds >= self._max_seconds
         if self._blocked_at and (is_over or now - self._blocked_at >= self._max_blocked_seconds):
@@ -315,6 +333,23 @@ class MemoryProgress(Iterator[float]):
             hint = "retry: consolidation continues, and the next wait is shorter"
             raise RefusedError(unavailable("NOT_CONSOLIDATED", message, hint, is_temporary=True))
         return min(max(seconds / 8, _MIN_POLL_SECONDS), _MAX_POLL_SECONDS, self._max_seconds - seconds)
+
+    def _find_deferred_status(self) -> WorkerStatus | None:
+        """Return how far the awaited deferred sections are, or None if they are done."""
+        owners = self._deferred_owners
+        sections = self._worker.deferred
+        if not sections.revision or (owners is not None and not owners):
+            return None
+
+        unread = self._worker.find_deferred_position(owners) or FOREVER
+        unembedded = sections.find_first_unembedded(owners) or FOREVER
+        status = self._worker.status(includes_deferred=False)
+        if min(unread, unembedded) > self._position and (sections.is_scanned or sections.embedding_problem):
+            return None
+
+        sections.end_quiet()
+        problem = status.problem or (sections.embedding_problem if unembedded <= self._position else "")
+        return replace(status, position=min(unread, unembedded, self._position) - 1, problem=problem)
 
 
 def _position_missing(position: int, last_position: int) -> Refusal:

@@ -169,6 +169,7 @@ class Tenant:
             self, consolidate=environment.consolidate, readers=environment.attachment_readers
         )
         self.mention_worker = self._lifecycle.mentions
+        self.deferred_sections = self._lifecycle.deferred
         self.fact_worker, self._usage = self._lifecycle.facts, self._lifecycle.usage
         self.readiness = Readiness(
             journal, self.columns, self.grants, self._workers, self._lifecycle.consolidation, self.clock, self.limits,
@@ -563,6 +564,7 @@ class Tenant:
             self.position_at, scope.position, self.item_cache, self.relation_cache, self._screening_cache,
             self._node_names, self.analysis_file, label_sentences, self.embedder, self.reader,
             self._lifecycle.missing_vector_count, self.clock.now(), self._read_prompt_rules(catalog.typedefs),
+            self.deferred_sections.count_unembedded,
         )  # fmt: skip
 
     async def read(

@@ -296,6 +296,7 @@ class Context:
         tenant = await self.get_tenant()
         if isinstance(tenant, Tenant):
             hits = list(items)
+            tenant.deferred_sections.want([item.dense for item in hits])
             tenant.count_use(item.id for item in hits if self.principal.can_change(item.owner, item.domain))
             tenant.link_hits(self.principal, hits)
 
@@ -321,15 +322,22 @@ class Context:
         if not isinstance(tenant, Tenant):
             return tenant or options
         try:
-            awaited = self._find_awaited_events(tenant, only_own=only_own or self.awaits_own_events)
+            is_chat = only_own or self.awaits_own_events
+            awaited = self._find_awaited_events(tenant, only_own=is_chat)
+            # An end user has no part in a sync of the organization's documents.
+            deferred_owners = {self.principal.id, *self.principal.owners} if self.principal.is_end_user else None
             route, includes_home = self.route, not only_own and (awaited is None or awaited.includes_organization)
             with self.deadline.paused() if self.deadline else nullcontext():
                 if route.partitions and route.partition != HOME and includes_home:
                     copier = self.tenants.copier
-                    await copier.wait_for_home(route.tenant, route.partitions, route.partition, options.wait_ms)
+                    await copier.wait_for_home(
+                        route.tenant, route.partitions, route.partition, options.wait_ms,
+                        awaits_deferred=not is_chat and deferred_owners is None,
+                    )  # fmt: skip
                 progress = tenant.readiness.memory_progress(
-                    options.at_least or tenant.position, options.wait_ms, awaited, skips_mentions=options.skips_mentions
-                )
+                    options.at_least or tenant.position, options.wait_ms, awaited, skips_mentions=options.skips_mentions,
+                    awaits_deferred=not is_chat, deferred_owners=deferred_owners,
+                )  # fmt: skip
                 await progress.wait()
                 is_home = route.partitions and route.partition == HOME
                 if is_home and (refusal := await self._run_to_end(self.tenants.copier.publish(tenant))):

@@ -90,9 +90,12 @@ class HomeCopier:
 
         return next(filter(None, await asyncio.gather(*map(publish_in, range(home.catalog.partitions.count)))), None)
 
-    async def wait_for_home(self, tenant: str, partitions: PartitionMap, number: int, wait_ms: int | None) -> None:
+    async def wait_for_home(
+        self, tenant: str, partitions: PartitionMap, number: int, wait_ms: int | None, *, awaits_deferred: bool = True
+    ) -> None:
         """Wait until a partition shows the memories of the home's events. Raise `RefusedError` if it takes too long."""
-        await self._peers.call(tenant, partitions, HOME, "settle", {"partition": number, "wait_ms": wait_ms})
+        argument = {"partition": number, "wait_ms": wait_ms, **({} if awaits_deferred else {"awaits_deferred": False})}
+        await self._peers.call(tenant, partitions, HOME, "settle", argument)
 
     async def find_unpurged_places(self, tenant: str, partitions: PartitionMap) -> tuple[str, ...]:
         """Wait until no file of any partition holds erased content. Return where it may be left."""
@@ -157,7 +160,8 @@ class HomeCopier:
         return copies
 
     async def _settle(self, home: Tenant, argument: dict[str, Any]) -> None:
-        await home.readiness.memory_progress(home.position, argument["wait_ms"]).wait()
+        awaits_deferred = argument.get("awaits_deferred", True)
+        await home.readiness.memory_progress(home.position, argument["wait_ms"], awaits_deferred=awaits_deferred).wait()
         await self._send(home, argument["partition"], home.position, shows=True)
 
     # In the background

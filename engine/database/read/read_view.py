@@ -53,7 +53,8 @@ class ReadView:
 
     `position_at` returns the last position recorded at or before a time in microseconds. `latest_position` is the last
     position that this request may show, also in clauses with an AS OF of their own. `missing_vector_count` is how
-    many items have no vector of the embedder's model yet.
+    many items other than sections have no vector of the embedder's model yet, and `count_unembedded` returns how many
+    sections in a mask have none.
     """
 
     scope: Scope
@@ -84,6 +85,7 @@ class ReadView:
     now: int = 0
     """When the read began, in microseconds, whatever times it asks for."""
     prompt_rules: PromptRules = NO_PROMPT_RULES
+    count_unembedded: Callable[[Mask], int] = lambda _: 0
     is_as_of: bool = False
     """Whether the request has named the position, or its time."""
     redact: Callable[[ItemState], ItemState] | None = None

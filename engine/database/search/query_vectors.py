@@ -61,10 +61,12 @@ class QueryVectors:
         self._sentence_count = 0
         self._outage: Refusal | None = None
 
-    @property
+    @cached_property
     def missing_count(self) -> int:
-        """The number of items that have no vector of the model yet, and will get one."""
-        return self._view.missing_vector_count if self._view.embedder else 0
+        """The number of items that have no vector of the model yet, and will get one. Of sections, only those count
+        that the view shows."""
+        view = self._view
+        return view.missing_vector_count + view.count_unembedded(view.scope.visible_mask) if view.embedder else 0
 
     def _add_notice(self, notice: str) -> None:
         self.notices[notice] = None

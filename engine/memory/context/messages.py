@@ -236,7 +236,8 @@ class MessageReader:
         self.erasure_count = view.scope.columns.erasure_count
         self.model = view.embedder.model if view.embedder else "none"
         self.classifier = find_classifier(self.model)
-        self.vector_state = view.stores.vectors.count_added(self.model) if self.classifier else 0
+        are_sections = view.scope.columns.are_put_sections  # Their labels don't depend on vectors.
+        self.vector_state = view.stores.vectors.count_added(self.model, are_sections) if self.classifier else 0
         """It changes when older items get vectors, and with what is withheld. Cached labels hold while it stays."""
         if view.redact:
             self.vector_state = hash((self.vector_state, view.redaction_state))

@@ -1,14 +1,15 @@
 """The events that wait for consolidation, and which of them may go next.
 
-An event never overtakes one of the same owner. A stream has one owner, so its progress stays a single number.
+An event never overtakes one of the same owner, except for the deferred sections of other streams. A stream has one
+owner, so its progress stays a single number.
 """
 
-from collections.abc import Collection, Iterator, Sequence, Set
-from dataclasses import dataclass, field
+from collections.abc import Callable, Collection, Iterator, Sequence, Set
+from dataclasses import dataclass, field, replace
 
 import numpy as np
 
-from engine.database.projections.columns.visibility import Columns, Numbers
+from engine.database.projections.columns.visibility import Columns, Mask, Numbers
 from engine.database.read.read_view import ReadView
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
@@ -40,16 +41,43 @@ class AwaitedEvents:
 
 @dataclass(frozen=True, slots=True)
 class Backlog:
-    """The dense ids of the unprocessed events up to a position, in ascending order. Any thread may read it."""
+    """The dense ids of the unprocessed events up to a position, in ascending order. Those of deferred sections are
+    apart, and most methods leave them out. Any thread may read it."""
 
     events: Numbers = field(default_factory=lambda: np.empty(0, np.int64))
     position: int = 0
+    deferred: Numbers = field(default_factory=lambda: np.empty(0, np.int64))
+
+    def extend(self, columns: Columns, new_events: Numbers, position: int) -> "Backlog":
+        """Return the backlog at a later position. An event follows the deferred ones of its stream."""
+        deferred = self.deferred
+        if len(deferred) and len(new_events):
+            streams = columns.column("stream")
+            is_behind = np.isin(streams[new_events], streams[deferred])
+            deferred = np.concatenate([deferred, new_events[is_behind]]) if is_behind.any() else deferred
+            new_events = new_events[~is_behind]
+        events = np.concatenate([self.events, new_events]) if len(new_events) else self.events
+        return Backlog(events, position, deferred)
+
+    def defer(self, columns: Columns, is_deferred: Mask) -> "Backlog":
+        """Return the backlog in which the streams of the marked `events` are deferred."""
+        streams = columns.column("stream")[self.events]
+        is_moved = np.isin(streams, streams[is_deferred])
+        deferred = np.sort(np.concatenate([self.deferred, self.events[is_moved]]), kind="stable")
+        return Backlog(self.events[~is_moved], self.position, deferred)
 
     def without(self, dense_ids: Sequence[int]) -> "Backlog":
         """Return the backlog without these events, which it has in this order."""
         if np.array_equal(self.events[: len(dense_ids)], dense_ids):
-            return Backlog(self.events[len(dense_ids) :], self.position)
-        return Backlog(self.events[~np.isin(self.events, dense_ids)], self.position)
+            return replace(self, events=self.events[len(dense_ids) :])
+        if np.array_equal(self.deferred[: len(dense_ids)], dense_ids):
+            return replace(self, deferred=self.deferred[len(dense_ids) :])
+        events, deferred = (each[~np.isin(each, dense_ids)] for each in (self.events, self.deferred))
+        return Backlog(events, self.position, deferred)
+
+    def only_deferred(self) -> "Backlog":
+        """Return a backlog whose `events` are the deferred ones."""
+        return Backlog(self.deferred, self.position)
 
     def find_processed_position(self, columns: Columns, awaited: AwaitedEvents | None = None) -> int:
         """Return the position up to which the awaited events, or else all, are processed."""
@@ -58,7 +86,9 @@ class Backlog:
                 return int(columns.column("born")[pending[0]]) - 1
         return self.position
 
-    def find_own_position(self, columns: Columns, awaited: AwaitedEvents, last_position: int) -> int:
+    def find_own_position(
+        self, columns: Columns, awaited: AwaitedEvents, last_position: int, are_deferred: Callable[[Numbers], Mask]
+    ) -> int:
         """Return the position up to which the awaited events are processed, also beyond that of the backlog and up to
         `last_position`. The worker extends it only between its turns, for which a read would have to wait whenever
         anybody else has written."""
@@ -67,7 +97,7 @@ class Backlog:
             return position
 
         versions = awaited.select(columns, columns.list_recorded(position, last_position))
-        pending = versions[columns.are_of_kinds(versions, ["Event"])]
+        pending = versions[columns.are_of_kinds(versions, ["Event"]) & ~are_deferred(versions)]
         return int(columns.column("born")[pending[0]]) - 1 if len(pending) else last_position
 
     def select(self, columns: Columns, count: int, *, only: Set[str] | None, excluded: Set[str]) -> Numbers:

@@ -70,14 +70,16 @@ _EXISTS_CODE = "EXTERNAL_KEY_TAKEN"
 """The code of the refusal if the memory already exists."""
 
 
-def read_batch(context: StepContext, max_events: int, only: Set[str] | None, excluded: Set[str]) -> Batch:
+def read_batch(
+    context: StepContext, max_events: int, only: Set[str] | None, excluded: Set[str], *, are_deferred: bool = False
+) -> Batch:
     """Return the next unprocessed events of the owners in `only`, or else of all, except for the `excluded`."""
     state, recent_results = context.state, RecentResults(context.tenant.columns)
     with context.read_view() as view:
         state.update_entities(view)
         state.update_run(view)
         state.update_backlog(view.scope)
-        events = state.next_events(view, max_events, only, excluded)
+        events = state.next_events(view, max_events, only, excluded, are_deferred=are_deferred)
         state.update_streams(view, events)
         remembered_ids = state.find_remembered(view, events)
         remembered = [event for event in events if event.id in remembered_ids]

@@ -12,6 +12,7 @@ from engine.database.journal.provenance import read_creations
 from engine.database.projections.columns.visibility import Numbers, Scope
 from engine.database.read.read_view import ReadView
 from engine.memory.lifecycle.backlog import Backlog, read_first_batch
+from engine.memory.lifecycle.documents.deferred import DeferredSections
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.messages import is_transcript_only
 from engine.model.state import ItemState
@@ -29,7 +30,9 @@ _NO_IDS: Numbers = np.empty(0, np.int64)
 class ConsolidationState:
     """What the worker remembers between two batches. Used by one thread."""
 
-    def __init__(self) -> None:
+    def __init__(self, deferred: DeferredSections | None = None) -> None:
+        self._deferred = deferred
+        self._deferred_revision = 0
         self.gazetteer = Gazetteer()
         self.link_index = LinkIndex()
         self.backlog = Backlog()
@@ -67,20 +70,30 @@ class ConsolidationState:
         new_events = scope.columns.remove_copies(new_events)
         if is_first_read:  # the first read since the tenant was opened
             new_events = new_events[new_events > _stream_progress(scope)[scope.columns.column("stream")[new_events]]]
-        events = np.concatenate([self.backlog.events, new_events]) if len(new_events) else self.backlog.events
-        self.backlog = Backlog(events, scope.position)
+        backlog = self.backlog.extend(scope.columns, new_events, scope.position)
+
+        # A read may show a put just before or after it is known to be deferred.
+        if (deferred := self._deferred) and deferred.revision:
+            revision = deferred.revision
+            if revision != self._deferred_revision or deferred.are_deferred(new_events).any():
+                backlog = backlog.defer(scope.columns, deferred.are_deferred(backlog.events))
+            self._deferred_revision = revision
+        self.backlog = backlog
 
     def next_events(
-        self, view: ReadView, max_events: int, only: Set[str] | None, excluded: Set[str]
+        self, view: ReadView, max_events: int, only: Set[str] | None, excluded: Set[str], *, are_deferred: bool = False
     ) -> list[ItemState]:
         """Return the oldest unprocessed events that fit into one batch. The owners are those of `Backlog.select`."""
         columns = view.scope.columns
-        while len(dense_ids := self.backlog.select(columns, max_events, only=only, excluded=excluded)):
+        while True:
+            backlog = self.backlog.only_deferred() if are_deferred else self.backlog
+            dense_ids = backlog.select(columns, max_events, only=only, excluded=excluded)
+            if not len(dense_ids):
+                return []
             is_current = columns.column("died")[dense_ids] > view.position
             self.backlog = self.backlog.without(dense_ids[~is_current].tolist())  # Forgotten or erased meanwhile.
             if is_current.any():
                 return read_first_batch(view, dense_ids[is_current])
-        return []
 
     def mark_processed(self, events: Sequence[ItemState]) -> None:
         self.backlog = self.backlog.without([event.dense for event in events])

@@ -79,6 +79,11 @@ async def read_consolidation(field: RootField) -> Any:
     return add_up(values) if values else None
 
 
+async def read_document_progress(field: RootField) -> Any:
+    progress = add_up(await _read_values(field))
+    return replace(progress, seconds_left=None) if progress.problem else progress
+
+
 async def read_catalog(field: RootField) -> Any:
     """All journals have the same declarations, but their own plain nodes."""
     if selects_only_settings(field.info):

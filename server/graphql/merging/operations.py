@@ -145,6 +145,7 @@ TABLE: Mapping[Rule, str] = {
     Rule(merges.list_users, "Merges the users of all partitions."): "users",
     Rule(merges.read_analytics, "Adds up all journals, and merges their rankings."): "analytics",
     Rule(merges.read_consolidation, "Adds up all journals."): "consolidation",
+    Rule(merges.read_document_progress, "Adds up all journals."): "documentProgress",
     Rule(report.read_operations, "Adds up all journals, and lists their load in `partitions`."): "operations",
     Rule(merges.read_catalog, "Has the plain names of all journals."): "catalog",
     Rule(merges.read_position, "Is that of the home. With `waitForMemories`, it waits for all journals."): "position",

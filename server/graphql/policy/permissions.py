@@ -37,7 +37,7 @@ REQUIRED_SCOPES: Mapping[str, Mapping[str, Scope]] = {
             "insights", "goal", "goals", "task", "tasks", "stream", "streams", "entity", "entities", "proposal",
             "proposals", "itemDiff", "search", "memql", "memqlDiff", "memqlCheck", "memqlComplete", "memqlDescribe",
             "memqlExplain", "memqlFormat", "memqlWord", "graph", "embeddingMap", "shortestPaths", "catalog",
-            "consolidation", "coMentionSentences", "tools", "toolOutput", "typeSummary", "userNodeIds",
+            "consolidation", "documentProgress", "coMentionSentences", "tools", "toolOutput", "typeSummary", "userNodeIds",
             "position", "export", "me", "promptContext", "expectedHits", "profile", "answers", "grants", "documents",
             "blockedSharers", "users", "timeZone", "agenda", "pinnedItems", "turnChanges", "lessons", "recap",
         ),

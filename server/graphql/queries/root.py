@@ -37,6 +37,7 @@ from server.graphql.queries.catalog import Catalog, read_catalog
 from server.graphql.queries.cluster import ClusterOverview, read_cluster
 from server.graphql.queries.co_mentions import CoMentionSentences, read_co_mention_sentences
 from server.graphql.queries.diff import DEFAULT_ROWS, DIFF_RESULT, ItemDiffConnection, compare_items, compare_query
+from server.graphql.queries.document_progress import DocumentProgress, read_document_progress
 from server.graphql.queries.documents import list_documents
 from server.graphql.queries.embedding_map import EmbeddingMap, read_embedding_map
 from server.graphql.queries.export import ExportPart, read_export
@@ -448,6 +449,11 @@ class Query:
     consolidation: Consolidation | None = strawberry.field(
         resolver=resolve_consolidation,
         description="The progress of making memories from events; null if this server makes none.",
+        directives=[Cost(weight=5)],
+    )
+    document_progress: DocumentProgress = strawberry.field(
+        resolver=read_document_progress,
+        description="How many sections of documents still wait for their vectors, entities and facts, and for how long.",
         directives=[Cost(weight=5)],
     )
     erasure_preview: ErasurePreview = strawberry.field(

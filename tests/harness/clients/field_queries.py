@@ -436,6 +436,7 @@ QUERIES: Mapping[str, Sequence[str]] = {
         )
     ],
     "export": [f"{{ export(history: {history}, vectors: true) {{ lines }} }}" for history in ("true", "false")],
+    "documentProgress": ["{ documentProgress { sections sectionsWithoutVectors unreadSections problem } }"],
     "consolidation": ["{ consolidation { pendingEvents problem } }"],
     "me": ["{ me { principal kind owners tenant role scopes expiresAt } }"],
     "operations": ["{ operations { version embedder { name } settings { name } } }"],

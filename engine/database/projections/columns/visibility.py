@@ -230,6 +230,19 @@ class Columns:
     def are_of_kinds(self, versions: Numbers, kinds: Iterable[str]) -> Mask:
         return isin_codes(self.column("kind").take(versions), self.find_codes(kinds))
 
+    def are_put_sections(self, versions: Numbers) -> Mask:
+        """Return which of these versions are the event or the memory of a section that was put. Only a put records an
+        event and its memory together, one after the other."""
+        roots = self.column("root")[versions]
+        events = roots - self.are_of_kinds(roots, ["Memory"])
+        memories = np.minimum(events + 1, self.count - 1)
+
+        born = self.column("born")
+        streams = self.column("stream")
+        is_pair = (born[events] == born[memories]) & (streams[events] == streams[memories])
+        is_section: Mask = is_pair & self.are_of_kinds(events, ["Event"]) & self.are_of_kinds(memories, ["Memory"])
+        return is_section
+
     def are_copies(self, versions: Numbers) -> Mask:
         """Return which of these versions a partition has copied from its home, as `is_shared` says of one item."""
         if not self.has_copies:

@@ -14,7 +14,7 @@ only decides which rows are scored.
 
 import shutil
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import compress
 from pathlib import Path
@@ -65,6 +65,8 @@ ADDED = "\0added"
 """Suffix of the model's name for the space of vectors that were added later."""
 SENTENCES = "\0sentences"
 """Suffix of the model's name under which the vectors of single sentences are read."""
+_MAX_ADDED_SPACES = 16
+"""Spaces that vectors fill which are added out of order by choice: each search reads all of them."""
 _STATE_FILE = "spaces.json"
 _PURGE_STEP_SECONDS = 0.02
 _BACKLOG_VECTORS = 250
@@ -271,21 +273,25 @@ class VectorIndex(Projection):
                 counts[name.replace(ADDED, ""), width] += space.remaining_count
         return dict(counts)
 
-    def find_missing(self, model: str, dense_ids: DenseIds, *, has_copies: bool = False) -> DenseIds:
-        """Return which of these versions, in ascending order, have no vector of the model and can still get one. They
-        get it in this order, so those before the last added one are done, unless other journals add some too."""
-        is_ordered = not has_copies and all(name != model + 2 * ADDED for name, _ in self._spaces)
+    def find_missing(self, model: str, dense_ids: DenseIds) -> DenseIds:
+        """Return which of these versions, in ascending order, have no vector of the model."""
         for (name, _), space in self._spaces.items():
-            if name == model + ADDED and is_ordered:
-                dense_ids = dense_ids[dense_ids > space.last_dense]
-            elif name.replace(ADDED, "") == model:
+            if name.replace(ADDED, "") == model:
                 dense_ids = dense_ids[~isin_sorted(dense_ids, space.dense_ids)]
         return dense_ids
 
-    def count_added(self, model: str) -> int:
-        """Return the number of vectors of a model that were added to older versions."""
+    def find_order_bound(self, model: str, width: int) -> int:
+        """Return the version after which vectors may be added out of order, without making too many spaces. One space
+        stays free for those that are added in order."""
+        space = self._spaces.get((model + (_MAX_ADDED_SPACES - 1) * ADDED, width))
+        return space.last_dense if space else 0
+
+    def count_added(self, model: str, are_left_out: Callable[[DenseIds], Mask]) -> int:
+        """Return the number of vectors of a model that were added to older versions. Each call must leave out the same
+        versions."""
         prefixes = model + ADDED, model + SENTENCES + ADDED
-        return sum(space.count for (name, _), space in self._spaces.items() if name.startswith(prefixes))
+        spaces = (space for (name, _), space in self._spaces.items() if name.startswith(prefixes))
+        return sum(space.count_without(are_left_out) for space in spaces)
 
     def count_by_model(self, mask: Mask) -> dict[str, int]:
         """Return how many of the versions in the mask have a vector of each model."""

@@ -7,7 +7,7 @@ that every row they see is in memory or on disk.
 """
 
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Generic, TypeVar
@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 from engine.database.projections.contract import ProjectionError
 from engine.database.projections.machine import find_index_problem
 from engine.database.projections.vectors.index_parts import IndexPart, find_due_ranges, open_parts
-from engine.database.projections.vectors.nearest import DenseIds, locate_rows, normalize
+from engine.database.projections.vectors.nearest import DenseIds, Mask, locate_rows, normalize
 from engine.database.projections.vectors.snapshot import SpaceSnapshot
 from engine.database.projections.vectors.vector_file import FileState, VectorFile
 from engine.model.events import ItemRecorded, VectorRecorded
@@ -67,6 +67,8 @@ class Space:
         self.needs_index = True
         """False from a purge until a search misses the parts that it deleted. Where users search only their own
         memories, each erasure would otherwise cost an index that nobody reads."""
+        self._counted_rows = 0, 0, 0
+        """The rows that `count_without` has tested, the version of the last one, and its result."""
         self.snapshot: SpaceSnapshot
         self._open(state)
 
@@ -115,6 +117,18 @@ class Space:
     @property
     def count(self) -> int:
         return len(self._dense_ids.rows)
+
+    def count_without(self, are_left_out: Callable[[DenseIds], Mask]) -> int:
+        """Return the number of rows without some, which must be the same in each call. Only new rows are tested."""
+        dense_ids = self.dense_ids
+        tested, last_dense, count = self._counted_rows
+        if tested > len(dense_ids) or (tested and dense_ids[tested - 1] != last_dense):  # Rows were erased.
+            tested = count = 0
+
+        if tested < len(dense_ids):
+            count += int(np.count_nonzero(~are_left_out(dense_ids[tested:])))
+            self._counted_rows = len(dense_ids), int(dense_ids[-1]), count
+        return count
 
     @property
     def size(self) -> int:

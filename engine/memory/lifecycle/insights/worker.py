@@ -8,7 +8,7 @@ its owner is chatting, messages that tell no fact are collected for some minutes
 
 import math
 import threading
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence, Set
 
 import structlog
 
@@ -53,8 +53,11 @@ _CATCH_UP_DAYS = 7
 class InsightWorker(Worker):
     """Updates the insights of one tenant."""
 
-    def __init__(self, tenant: TenantInterface, embedder: Embedder | None) -> None:
+    def __init__(
+        self, tenant: TenantInterface, embedder: Embedder | None, find_deferred_groups: Callable[[], Set[GroupKey]]
+    ) -> None:
         super().__init__("insights")
+        self._find_deferred_groups = find_deferred_groups
         self._tenant = tenant
         self._clock = tenant.clock
         self._updater = InsightUpdater(tenant, embedder, _MAX_STORE_WAIT_MS)
@@ -155,14 +158,20 @@ class InsightWorker(Worker):
             return False
 
     def _update(self, written_roots: Collection[int], changed_memories: Collection[int]) -> None:
+        deferred_groups = self._find_deferred_groups()
         with self._tenant.read_view(WORKER) as view:
             written_groups = self._postpone_chats(view, written_roots, changed_memories)
+
+            # Each update would read all sections again, and the first ones would lack their vectors.
+            self._postponed_groups += sorted(deferred_groups)
+            written_groups = [key for key in written_groups if key not in deferred_groups]
             self._outdated_groups.update(find_outdated_groups(view, written_groups, changed_memories))
             self._outdated_groups.update(() if self._has_caught_up else find_unranked_groups(view))
             groups = dict.fromkeys([*sorted(self._outdated_groups), *written_groups])
             recent = [] if self._has_caught_up else find_recent_groups(view, view.now - _CATCH_UP_DAYS * DAY)
         self._has_caught_up, now = True, self._clock.monotonic()
         self._visits |= dict.fromkeys([*groups, *recent], now)
+        self._visits |= dict.fromkeys(deferred_groups - groups.keys(), now + max(self._quiet_seconds, 1.0))
         for key in dict.fromkeys([*groups, *(key for key, due_at in self._visits.items() if due_at <= now)]):
             self._tenant.priorities.begin_turn(Priority.INSIGHTS)
             if self._is_closing:

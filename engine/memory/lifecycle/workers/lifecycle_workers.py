@@ -6,6 +6,7 @@ from typing import TypeAlias
 from engine.database.journal.record_log import NOT_OWNER
 from engine.database.tenant_interface import TenantInterface
 from engine.embedding.recent_results import RecentResults
+from engine.memory.lifecycle.documents.deferred import DeferredSections
 from engine.memory.lifecycle.insights.worker import InsightWorker
 from engine.memory.lifecycle.retention.usage import UsageWorker
 from engine.memory.lifecycle.retention.worker import RetentionWorker
@@ -28,12 +29,19 @@ _LifecycleWorker: TypeAlias = (
 
 
 class LifecycleWorkers:
-    """The workers of a tenant; none without `consolidate`."""
+    """The workers of a tenant; without `consolidate`, only the one that embeds deferred sections."""
 
     def __init__(self, tenant: TenantInterface, *, consolidate: bool, readers: Sequence[AttachmentReader] = ()) -> None:
         self._recent_results = RecentResults(tenant.columns)
-        self.consolidation = ConsolidationWorker(tenant) if consolidate else None
-        self._vectors = VectorWorker(tenant, tenant.embedder) if consolidate and tenant.embedder else None
+        self.deferred = DeferredSections(tenant)
+        self.consolidation = ConsolidationWorker(tenant, self.deferred) if consolidate else None
+        # A put may leave its vectors to the background even if nothing is consolidated.
+        self._vectors = (
+            VectorWorker(tenant, tenant.embedder, self.deferred, only_sections=not consolidate)
+            if tenant.embedder
+            else None
+        )
+        self.deferred.listeners += [worker.wake for worker in (self.consolidation, self._vectors) if worker]
         self._rereading = RereadingWorker(tenant, tenant.reader) if consolidate and tenant.reader else None
         self.usage = UsageWorker(tenant) if consolidate else None
         self._attachments = [AttachmentWorker(tenant, reader) for reader in readers if consolidate]
@@ -43,8 +51,9 @@ class LifecycleWorkers:
         workers: list[_LifecycleWorker | None] = [
             self.mentions, self.filling, self.consolidation, self._vectors, self._rereading, self.usage,
         ]  # fmt: skip
-        if consolidate:
-            workers += [*self._attachments, InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant), self.facts]
+        if self.consolidation:
+            insights = InsightWorker(tenant, tenant.embedder, self.consolidation.find_deferred_groups)
+            workers += [*self._attachments, insights, RetentionWorker(tenant), self.facts]
         self._workers = [worker for worker in workers if worker]
 
     def pause(self) -> None:
@@ -68,12 +77,13 @@ class LifecycleWorkers:
         """Process committed records."""
         if any(record.erases_content for record in records):
             self._recent_results.clear()
+        self.deferred.notify(records)
         for worker in self._workers:
             worker.notify(records)
 
     @property
     def missing_vector_count(self) -> int:
-        """Items that have no vector of the present embedding model yet."""
+        """Items other than sections that have no vector of the present embedding model yet."""
         return self._vectors.remaining_count if self._vectors else 0
 
     def statuses(self) -> Iterator[WorkerStatus]:

@@ -1,9 +1,9 @@
-"""The worker that computes the vectors that items lack: those written without an embedder or with another model, and
-loaded plain nodes. It starts when a tenant is opened, and again after such a load.
+"""The worker that computes the vectors that items lack: deferred sections, those written without an embedder or with
+another model, and loaded plain nodes. It starts when a tenant is opened, and again after such a write.
 
-It goes through the current versions from the oldest to the newest. Until then,
-searches find their texts by words. After an interruption it continues with the last vector recorded. Memories that
-quote events also get their relations to similar ones, and those of earlier releases the vectors of their sentences.
+It goes through the current versions from the oldest to the newest, and then through the sections, of which those go
+first that searches have found. Until then, searches find their texts by words. Memories that quote messages also get
+their relations to similar ones, and those of earlier releases the vectors of their sentences.
 """
 
 import time
@@ -22,13 +22,15 @@ from engine.database.tenant_interface import TenantInterface
 from engine.embedding.contract import Embedder
 from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.memory.lifecycle.batch import WORKER, PendingEvent, is_temporary
+from engine.memory.lifecycle.documents.deferred import DeferredSections
+from engine.memory.lifecycle.documents.section_vectors import SectionEmbedder
 from engine.memory.lifecycle.similar_memories import relate_memories
 from engine.model.commands import Curate, RecordVectors, VectorInput
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.runtime.priorities import Priority
 from engine.runtime.refusals import RefusedError, describe_bug, unwrap
-from engine.runtime.worker import Worker, WorkerPhase, WorkerStatus, increase_backoff
+from engine.runtime.worker import BUG_PROBLEM, Worker, WorkerPhase, WorkerStatus, increase_backoff
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import read_annotation
 from engine.text.model_inputs import find_embedded_sentences
@@ -56,8 +58,15 @@ class VectorWorker(Worker):
 
     name = "embedding"
 
-    def __init__(self, tenant: TenantInterface, embedder: Embedder) -> None:
+    def __init__(
+        self, tenant: TenantInterface, embedder: Embedder, deferred: DeferredSections, *, only_sections: bool = False
+    ) -> None:
         super().__init__(self.name)
+        self._deferred = deferred
+        self._sections = SectionEmbedder(tenant, embedder, deferred)
+        self._only_sections = only_sections
+        self._has_other_items = not only_sections
+        """Whether items that are no sections may lack vectors."""
         self._tenant = tenant
         self._embedder = embedder
         self._last_dense = 0
@@ -65,26 +74,32 @@ class VectorWorker(Worker):
         self._position = 0
         """The position up to which all versions have vectors."""
         self.remaining_count = 0
-        """Items whose vectors are still missing, without plain nodes: searches show this number to all users."""
+        """Items whose vectors are still missing, without plain nodes and sections: searches show this to all users."""
         self._is_behind = False
         """Whether any vectors are missing, also those of plain nodes."""
         self._problem = ""
 
     def notify(self, records: Sequence[Record]) -> None:
-        """Start again for plain nodes without a vector, and for the items of a statement, which gets none while it
-        holds back other writes. Other texts are embedded when they are written."""
+        """Start again for sections and plain nodes without a vector, and for the items of a statement, which gets none
+        while it holds back other writes. Other texts are embedded when they are written."""
         for record in records:
+            if record.erases_content:
+                self._sections.forget_passages()
             kinds = {item.kind for item in record.item_events if item.vector is None}
             if PLAIN_KIND in kinds or (record.command == Curate.__name__ and kinds - _WITHOUT_VECTORS):
+                self._has_other_items = not self._only_sections
                 self.wake()
-                return
+            elif "Memory" in kinds and self._deferred.has_unembedded(record):
+                self.wake()
 
     def status(self) -> WorkerStatus | None:
         """Return the progress, or None if no vectors are missing."""
-        if not self._is_behind:
+        columns = self._tenant.columns
+        positions = (columns.column("born")[self._deferred.list_unembedded()[:1]] - 1).tolist()
+        positions += [self._position] if self._is_behind else []
+        if not positions:
             return None
-        target = self._tenant.position
-        return WorkerStatus(self.name, WorkerPhase.FOLLOWING, self._position, target, self._problem)
+        return WorkerStatus(self.name, WorkerPhase.FOLLOWING, min(positions), self._tenant.position, self._problem)
 
     # The thread
 
@@ -93,20 +108,45 @@ class VectorWorker(Worker):
         while not self._is_closing:
             self._tenant.priorities.begin_turn(Priority.IMPORT)
             self._has_news = False  # The next batch sees all that was committed until now.
-            start = time.perf_counter()
             try:
-                if not self._embed_batch() and self._finish():
+                pause = self._take_turn()
+                backoff = 0.0
+                self._report_problem("")
+                if pause is None and self._finish():
                     return
-                backoff, self._problem = 0.0, ""
-                pause = _REST * (time.perf_counter() - start)
             except RefusedError as error:
                 pause = backoff = increase_backoff(backoff)
-                self._problem = error.refusal.problems[0].message
+                self._report_problem(error.refusal.problems[0].message, is_blocking=not _is_store_behind(error))
                 log.warning("vectors not computed", problem=self._problem, seconds=backoff)
             except Exception as error:  # A bug: the next start of the tenant tries again.
                 log.error("vectors not computed", **describe_bug(error))
+                self._report_problem(BUG_PROBLEM)
                 return
-            self._sleep(pause)
+            self._sleep(pause or 0.0)
+
+    def _take_turn(self) -> float | None:
+        """Embed one batch. Return the seconds until the next, or None if no vectors are missing."""
+        if not self._deferred.is_scanned:
+            self._sections.find_unembedded()
+            return 0.0
+
+        start = time.perf_counter()
+        if self._has_other_items:
+            self._has_other_items = False  # Before the read, so that a write during it sets this again.
+            has_more = True
+            try:
+                has_more = self._embed_batch()
+            finally:
+                self._has_other_items |= has_more
+            if has_more:
+                return _REST * (time.perf_counter() - start)
+        return self._sections.embed_batch(lambda: self._is_closing)
+
+    def _report_problem(self, problem: str, *, is_blocking: bool = True) -> None:
+        self._problem = problem
+        if is_blocking and problem != self._deferred.embedding_problem:
+            self._deferred.embedding_problem = problem
+            self._deferred.announce()
 
     def _finish(self) -> bool:
         """Return whether the thread ends, in which case `wake` starts another."""
@@ -124,8 +164,8 @@ class VectorWorker(Worker):
             dense_ids = view.scope.columns.remove_copies(
                 np.flatnonzero(view.scope.visible_of_kinds(*kinds, PLAIN_KIND))
             )
-            later, has_copies = dense_ids[dense_ids > self._last_dense], view.scope.columns.has_copies
-            missing = view.stores.vectors.find_missing(self._embedder.model, later, has_copies=has_copies)
+            missing = view.stores.vectors.find_missing(self._embedder.model, dense_ids[dense_ids > self._last_dense])
+            missing = missing[~view.scope.columns.are_put_sections(missing)]
             if view.stores.vectors.position < view.position:
                 return True  # A rebuild has just cleared the store, so vectors only seem to be missing.
             missing = _remove_exempt(view, missing)
@@ -158,9 +198,8 @@ class VectorWorker(Worker):
         end = next((run.dense for run in runs if not older or run.dense > older[-1].dense), None)
         memories = view.scope.columns.remove_copies(np.flatnonzero(view.scope.visible_of_kinds("Memory")[:end]))
         memories = memories[(memories > self._last_dense) & (view.scope.columns.column("stream")[memories] > 0)]
-        return view.stores.vectors.find_missing(
-            self._embedder.model + SENTENCES, memories, has_copies=view.scope.columns.has_copies
-        )
+        memories = memories[~view.scope.columns.are_put_sections(memories)]
+        return view.stores.vectors.find_missing(self._embedder.model + SENTENCES, memories)
 
     def _relate_memories(self, items: Sequence[ItemState], vectors: Sequence[VectorInput]) -> None:
         embeddings = {vector.id: vector.embedding for vector in vectors}
@@ -187,6 +226,11 @@ class VectorWorker(Worker):
             else:
                 vectors.append(VectorInput(id=item.id, dense=item.dense, embedding=result))
         return vectors
+
+
+def _is_store_behind(error: RefusedError) -> bool:
+    """Return whether a failure passes by itself, so that nobody needs to go on without vectors."""
+    return error.refusal.problems[0].code in ("STORE_BEHIND", "STORE_REBUILDING")
 
 
 def _remove_exempt(view: ReadView, versions: Numbers) -> Numbers:

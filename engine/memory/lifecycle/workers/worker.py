@@ -3,28 +3,33 @@
 It reads the next events, and takes them through the steps of `lifecycle/pipeline.py`. Owners take turns: a batch
 with much text is interrupted for those of other owners, and a short queue or an awaited one passes a long one.
 The messages of people who are chatting go before all others, and contexts before these (`engine.runtime.priorities`).
+Deferred sections come last, once they have their vectors.
 """
 
 from collections import deque
 from collections.abc import Collection, Sequence, Set
+from itertools import filterfalse
 from typing import NamedTuple
 
+import numpy as np
 import structlog
 
 from engine.database.tenant_interface import TenantInterface
 from engine.memory.lifecycle.backlog import AwaitedEvents
 from engine.memory.lifecycle.batch import WORKER, Batch, StepContext
 from engine.memory.lifecycle.documents.changes import find_changed_documents, find_interrupted_documents
+from engine.memory.lifecycle.documents.deferred import DeferredSections
 from engine.memory.lifecycle.insights.groups import GroupKey
 from engine.memory.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.memory.lifecycle.revision.label_changes import find_changed_streams, find_outdated_streams, revise_group
-from engine.memory.lifecycle.state import ConsolidationState
+from engine.memory.lifecycle.state import ConsolidationState, find_pending_events
 from engine.memory.lifecycle.tracking.changed_groups import ChangedGroups, find_changed_memories
 from engine.memory.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.catalog_commands import ConfigureTenant
 from engine.model.commands import AcceptProposal, Curate, RecordEvents, Undo
 from engine.model.document_commands import PutDocument
 from engine.model.record_format import Record
+from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.runtime.priorities import Priority
 from engine.runtime.refusals import RefusedError, describe_bug
@@ -49,6 +54,8 @@ _MAX_CHAT_SECONDS = 2.0
 _POLITE_EVENTS, _POLITE_SECONDS = 8, 60.0
 """Events of a batch while several users are chatting, and for some time after the worker had to give way: nobody can
 pass a step that has begun."""
+_POLITE_SECTIONS = 32
+"""Deferred sections of a batch while anybody is chatting."""
 
 
 class _OpenBatch(NamedTuple):
@@ -60,6 +67,7 @@ class _OpenBatch(NamedTuple):
     repaired: GroupKey | None = None
     position: int = 0
     queue: ChangedGroups | None = None
+    is_deferred: bool = False
 
 
 def has_events(record: Record) -> bool:
@@ -79,19 +87,22 @@ class ConsolidationWorker(Worker):
 
     name = "consolidation"
 
-    def __init__(self, tenant: TenantInterface) -> None:
+    def __init__(self, tenant: TenantInterface, deferred: DeferredSections) -> None:
         super().__init__(self.name)
+        self.deferred = deferred
+        self._deferred_started_at = 0.0
+        """When the last batch of deferred sections began."""
         self._clock = tenant.clock
         self._limits = tenant.limits
         self._priorities = tenant.priorities
         self._chats: set[str] = set()
         """The chatting users whose messages wait."""
         self._chats_first_until = self._polite_until = 0.0
-        self._context = StepContext(tenant, tenant.embedder, tenant.extractor, ConsolidationState())
+        self._context = StepContext(tenant, tenant.embedder, tenant.extractor, ConsolidationState(deferred))
         self._last_position = self._last_event_position = tenant.position
         """The last committed position, and the last one with events."""
         self._processed_position = 0
-        """All events up to this position are processed."""
+        """All events up to this position are processed, except for deferred sections."""
         self._awaited_position = 0
         """The highest position that a caller waits for."""
         self._awaited_owners: set[str] = set()
@@ -132,7 +143,8 @@ class ConsolidationWorker(Worker):
                     self._changes.add_streams(find_changed_streams(record), record.position)
                 self._last_event_position = with_events[-1]
                 self.wake()
-            for record in records:
+            # A document with deferred sections is updated after them.
+            for record in filterfalse(self.deferred.defers, records):
                 self._add_documents(find_changed_documents(self._context.tenant.columns, record), record.position)
 
     def _add_documents(self, streams: Collection[int], position: int) -> None:
@@ -153,17 +165,28 @@ class ConsolidationWorker(Worker):
     def find_interrupted_work(self) -> None:
         """Note the groups whose memories changed just before the tenant was last closed, or in another process."""
         self._changes.add_interrupted()
-        documents = find_interrupted_documents(self._context.tenant.columns)
+        columns = self._context.tenant.columns
+        pending = find_pending_events(columns.scope(columns.position, WORKER, None))
+        if len(sections := pending[columns.are_put_sections(pending)]):
+            self.deferred.defer(np.concatenate([sections, sections + 1]))  # Each is followed by its memory.
+
+        deferred_documents = set(columns.column("stream")[sections].tolist())
+        documents = [root for root in find_interrupted_documents(columns) if root not in deferred_documents]
         with self._condition:
             self._add_documents(documents, self._last_position)
             self._settings_position = self._last_position
 
     def find_memory_position(self, position: int, awaited: AwaitedEvents | None = None) -> int | None:
         """Return the position at which the memories of the awaited events, or else of all, up to `position` are
-        recorded. Return None if they do not exist yet; the worker then processes them without waiting for others."""
+        recorded. Return None if they do not exist yet; the worker then processes them without waiting for others.
+        Deferred sections don't count."""
         state = self._context.state
         columns = self._context.tenant.columns
-        processed = state.backlog.find_own_position(columns, awaited, self._last_position) if awaited else 0
+        processed = 0
+        if awaited:
+            processed = state.backlog.find_own_position(
+                columns, awaited, self._last_position, self.deferred.are_deferred
+            )
         with self._condition:
             processed = self._skip_other_records(max(processed, self._processed_position))
             if self._changes.limit_position(processed, awaited) >= position:
@@ -174,15 +197,39 @@ class ConsolidationWorker(Worker):
                 self._condition.notify_all()
             return None
 
-    def status(self) -> WorkerStatus:
+    def find_deferred_position(self, owners: Set[str] | None = None) -> int | None:
+        """Return the position of the first deferred section of these owners, or of any, that isn't processed."""
+        if not self.deferred.revision:
+            return None
+        columns = self._context.tenant.columns
+        backlog = self._context.state.backlog
+        newer = columns.list_recorded(backlog.position, columns.position)
+        candidates = np.concatenate([backlog.events, newer[columns.are_of_kinds(newer, ["Event"])]])
+
+        events = np.concatenate([backlog.deferred, candidates[self.deferred.are_deferred(candidates)]])
+        events = events if owners is None else AwaitedEvents(frozenset(owners)).select(columns, events)
+        return int(columns.column("born")[events.min()]) if len(events) else None
+
+    def find_deferred_groups(self) -> set[GroupKey]:
+        """Return the owners and domains that have deferred sections to process."""
+        columns = self._context.tenant.columns
+        events = self._context.state.backlog.deferred
+        owners = columns.column("owner")[events].astype(np.int64)
+        groups = np.unique(owners * len(DOMAINS) + columns.column("domain")[events])
+        return {GroupKey(columns.names[it // len(DOMAINS)], DOMAINS[it % len(DOMAINS)]) for it in groups.tolist()}
+
+    def status(self, *, includes_deferred: bool = True) -> WorkerStatus:
         """Return the progress: all events up to `position` are processed. After a problem the worker retries with a
         backoff."""
+        deferred_position = self.find_deferred_position() if includes_deferred else None
         with self._condition:
             problem = self._problem if self._is_blocked else ""
             position = self._changes.limit_position(self._skip_other_records(self._processed_position), None)
             position = self._outdated.limit_position(position, None)
             if self._listed_position < self._settings_position:
                 position = min(position, self._settings_position - 1)
+            if deferred_position is not None:
+                position = min(position, deferred_position - 1)
             return WorkerStatus(self.name, WorkerPhase.FOLLOWING, position, self._last_position, problem)
 
     def _skip_other_records(self, processed_position: int) -> int:
@@ -220,9 +267,15 @@ class ConsolidationWorker(Worker):
         if self._has_more or self._problem:
             return 0
         if self._first_event_at is None:
-            return None
+            return self._seconds_until_deferred()
         gather_delay = self._first_event_at + self._limits.consolidation_gather_ms / 1000 - now
         return 0 if self._awaited_position > self._processed_position or self._changes else max(gather_delay, 0)
+
+    def _seconds_until_deferred(self) -> float | None:
+        """Return when deferred sections may be processed; None if there are none, or if they wait for vectors."""
+        if not len(self._context.state.backlog.deferred):
+            return None
+        return self.deferred.seconds_until_quiet or (None if self.deferred.awaits_vectors else 0)
 
     def _finish_batch(self, problem: str, *, is_temporary: bool = False) -> None:
         """Continue at once, or after a backoff if there is a problem."""
@@ -268,9 +321,9 @@ class ConsolidationWorker(Worker):
         if not self._chats or self._clock.monotonic() > self._chats_first_until:
             self._take_general_turn()
             self._chats_first_until = self._clock.monotonic() + _MAX_CHAT_SECONDS
-        if not len(state.backlog.events):
+        if not (len(state.backlog.events) or len(state.backlog.deferred)):
             self._max_events = self._limits.consolidation_events
-        return len(state.backlog.events) > 0 or bool(self._changes or self._outdated)
+        return len(state.backlog.events) > 0 or bool(self._changes or self._outdated or self._open_batches)
 
     def _find_chats(self) -> None:
         state, tenant = self._context.state, self._context.tenant
@@ -306,6 +359,7 @@ class ConsolidationWorker(Worker):
         self._start_batch(None)
         if (owner := self._find_preferred_owner()) is not None:
             self._start_batch({owner})
+        self._start_deferred_batch()
         if self._open_batches:
             self._continue_batch(self._open_batches.popleft())
 
@@ -347,6 +401,24 @@ class ConsolidationWorker(Worker):
         if batch.events:
             self._continue_batch(_OpenBatch(batch.events, consolidate(self._context, self._reader, batch)))
 
+    def _start_deferred_batch(self) -> None:
+        """Begin a batch of deferred sections whose owner has no other events. One at a time is open."""
+        if any(batch.is_deferred for batch in self._open_batches) or self._seconds_until_deferred() != 0:
+            return
+        columns = self._context.tenant.columns
+        codes = np.unique(columns.column("owner")[self._context.state.backlog.events]).tolist()
+        excluded = self._busy_owners | {columns.names[code] for code in codes}
+
+        # The next message of their owner has to wait for the end of the batch.
+        is_polite = self._priorities.find_chatting(self._context.tenant.name)
+        max_events = min(self._max_events, _POLITE_SECTIONS) if is_polite else self._max_events
+        self._deferred_started_at = self._clock.monotonic()
+        batch = read_batch(self._context, max_events, None, excluded, are_deferred=True)
+        self._publish_progress(has_finished_batch=not batch.events)
+        if batch.events:
+            work = consolidate(self._context, self._reader, batch)
+            self._continue_batch(_OpenBatch(batch.events, work, is_deferred=True))
+
     def _continue_batch(self, batch: _OpenBatch) -> None:
         """Do one turn of a batch. One that fails, or has lost an event, is dropped: the backlog still has the rest."""
         self._begin_turn()
@@ -360,6 +432,8 @@ class ConsolidationWorker(Worker):
         except StopIteration:
             if batch.repaired and batch.queue is not None:
                 batch.queue.remove(batch.repaired, batch.position)
+            if batch.is_deferred:
+                self.deferred.reading_pace.add(self._clock.monotonic() - self._deferred_started_at, len(batch.events))
             self._publish_progress(has_finished_batch=True)
             self._priorities.count_consolidated(len(self._chats & {event.owner for event in batch.events}))
         self._current_events = ()
