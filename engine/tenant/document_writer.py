@@ -1,12 +1,13 @@
 """Write a version of a document, with vectors for only those sections that need new ones."""
 
-from engine.embedding.passage_embedding import embed_accepted_texts
+from engine.embedding.passage_embedding import embed_sections
 from engine.model.commands import Principal
 from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
 from engine.runtime.refusals import unwrap
+from engine.runtime.turns import finish
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 
@@ -36,7 +37,7 @@ def write_document(
         texts = list(dict.fromkeys(str(each.properties["text"]) for each in memories if each.vector is None))
         if sum(map(len, texts)) > tenant.limits.foreground_characters:
             return unwrap(tenant.write_sync(command.model_copy(update={"defers": True}), principal, key, budget))
-        results = unwrap(embed_accepted_texts(tenant.embedder, texts)) if texts else ()
+        results = unwrap(finish(embed_sections(tenant.embedder, texts))) if texts else ()
         embeddings = {text: each for text, each in zip(texts, results, strict=True) if not isinstance(each, Refusal)}
         command = command.model_copy(update={"embeddings": embeddings})
     return unwrap(tenant.write_sync(command, principal, key, budget))

@@ -43,7 +43,12 @@ def find_document_names(
 
 def blank_addresses(text: str) -> str:
     """Return the text without URLs and the targets of links. Nothing else moves."""
-    return blank_urls(_LINK_TARGET.sub(lambda match: "|" * len(match[0]), text))
+    return blank_urls(blank_link_targets(text))
+
+
+def blank_link_targets(text: str) -> str:
+    """Return the text without the targets of links, which a reader doesn't see. Nothing else moves."""
+    return _LINK_TARGET.sub(lambda match: "|" * len(match[0]), text)
 
 
 def is_sentence_opening(text: str, start: int) -> bool:

@@ -1,4 +1,4 @@
-"""What the embedder reads of a section of a document: its words, without markup, and little of its code and tables.
+"""What the embedder reads of a section of a document: its words, without markup, code and most of its tables.
 
 A model says little about a listing or a row of figures, and takes three times as long for them as for as much prose.
 They are found by their words, and by the vector of the headings and sentences around them.
@@ -6,20 +6,23 @@ They are found by their words, and by the vector of the headings and sentences a
 
 import re
 
+from engine.model.documents import SEPARATOR
 from engine.text.machine_text import blank_machine_text
 from engine.text.passages import Span, TokenCounter, split_passages
 
-TABLE_CHARACTERS = 400
+TABLE_CHARACTERS = 240
 """Characters of the tables of a section that are embedded: the header and the first rows tell what a table is about."""
-CODE_CHARACTERS = 60
-"""Characters at the start of a block of code that are embedded, which name its command or function."""
+HEADER_CHARACTERS = 80
+"""Length of a section's title and headings from which only the title and the last heading are embedded."""
 
 _GAP = "\0"
 """Stands for a character that is left out, so that the others keep their places."""
 _FENCED_CODE = re.compile(
-    r"^[ \t]*(?P<fence>`{3,}|~{3,})[^\n`]*\n\s*(?P<code>.*?)(?:^[ \t]*(?P=fence)|\Z)", re.DOTALL | re.MULTILINE
+    r"^[ \t]*(?P<fence>`{3,}|~{3,})[^\n`]*\n.*?(?:^[ \t]*(?P=fence)|\Z)", re.DOTALL | re.MULTILINE
 )
 _TABLE_ROW = re.compile(r"^[ \t]*\|.*", re.MULTILINE)
+_LINK_LIST = re.compile(r"(?:^[ \t]*[-*+] +\[[^\]\n]{0,300}\]\([^\s]{0,2000}\)[ \t]*(?:\n|\Z)){3,}", re.MULTILINE)
+"""A table of contents, or the like."""
 _MARKUP = re.compile(
     r"<!--.{0,2000}?-->"
     r"|</?(?:a|b|i|u|p|br|em|strong|sub|sup|span|div|img|code|kbd)\b[^<>\n]{0,500}>"
@@ -29,6 +32,7 @@ _MARKUP = re.compile(
     r"|\\(?=[!-/:-@\[-`{-~])|\*\*|`",
     re.DOTALL | re.MULTILINE,
 )
+_SPACES = re.compile(r"[ \t]{2,}")
 _WORD = re.compile(r"\w")
 
 
@@ -48,14 +52,16 @@ def split_section(text: str, max_tokens: int, count_tokens: TokenCounter) -> lis
 
 
 def _leave_out_markup(text: str) -> str:
-    text = _FENCED_CODE.sub(_shorten_code, text)
-    text = _MARKUP.sub(lambda match: _GAP * len(match[0]), text)
-    return _shorten_tables(_leave_out_listings(text))
+    for pattern in (_FENCED_CODE, _LINK_LIST, _MARKUP):
+        text = pattern.sub(lambda match: _GAP * len(match[0]), text)
+    return _shorten_tables(_leave_out_listings(_shorten_header(text)))
 
 
-def _shorten_code(block: re.Match[str]) -> str:
-    opening = block["code"][:CODE_CHARACTERS]
-    return (_GAP * (block.start("code") - block.start()) + opening).ljust(len(block[0]), _GAP)
+def _shorten_header(text: str) -> str:
+    header = text.partition("\n")[0]
+    start = header.find(SEPARATOR)
+    end = header.rfind(SEPARATOR)
+    return text[:start] + _GAP * (end - start) + text[end:] if len(header) > HEADER_CHARACTERS and start < end else text
 
 
 def _leave_out_listings(text: str) -> str:
@@ -73,13 +79,12 @@ def _shorten_tables(text: str) -> str:
 
     def shorten(row: re.Match[str]) -> str:
         nonlocal room
-        if room <= 0:
-            return _GAP * len(row[0])
-        room -= len(_close_gaps(row[0]))
-        return row[0].replace("|", " ")
+        kept = row[0][: max(room, 0)]
+        room -= len(kept.replace(_GAP, ""))
+        return kept.replace("|", " ").ljust(len(row[0]), _GAP)
 
     return _TABLE_ROW.sub(shorten, text)
 
 
 def _close_gaps(part: str) -> str:
-    return part.replace(_GAP, "").strip() if _GAP in part else part
+    return _SPACES.sub(" ", part.replace(_GAP, "")).strip() if _GAP in part else part

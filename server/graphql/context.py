@@ -335,8 +335,8 @@ class Context:
                         awaits_deferred=not is_chat and deferred_owners is None,
                     )  # fmt: skip
                 progress = tenant.readiness.memory_progress(
-                    options.at_least or tenant.position, options.wait_ms, awaited, skips_mentions=options.skips_mentions,
-                    awaits_deferred=not is_chat, deferred_owners=deferred_owners,
+                    options.at_least or tenant.position, options.wait_ms, awaited,
+                    skips_mentions=options.skips_mentions, awaits_deferred=not is_chat, deferred_owners=deferred_owners,
                 )  # fmt: skip
                 await progress.wait()
                 is_home = route.partitions and route.partition == HOME

@@ -10,6 +10,7 @@ from memql.text.lazy_pattern import compile_lazily
 FIRST_PERSON = compile_lazily(r"(?i)\b(?:i|im|ive|we|me|my|our)\b")
 PRONOUN_I = compile_lazily(r"(?<![^\W_])I(?![^\W_])", re.IGNORECASE)
 HE_OR_SHE = compile_lazily(r"\b(?:he|she)\b", re.IGNORECASE)
+SECOND_PERSON = compile_lazily(r"\byour?\b", re.IGNORECASE)
 Pronoun: TypeAlias = Literal["he", "she"]
 PRONOUN_FORMS: dict[str, Pronoun] = {
     "he": "he", "him": "he", "his": "he", "himself": "he",

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 
 from engine.runtime.priorities import current_turn
 from engine.runtime.refusals import unwrap
@@ -34,6 +34,8 @@ MAX_PARSED_CHARACTERS = 50_000
 """Characters of one text that are parsed, in a few seconds. A longer text is a document rather than speech."""
 _INFO_MODULE = "spacy.cli.info"
 _INSTALL_HINT = "run `memql parser install`, or set `fact_extractor` to rules"
+_FindRuns: TypeAlias = Callable[[AnnotatedText], Sequence[Characters]]
+"""Returns the runs of sentences of a message that are parsed."""
 
 
 class _Paragraph(NamedTuple):
@@ -97,11 +99,13 @@ class Parser:
         """Return the sentences of each text, or a refusal if the model can't be loaded."""
         return finish(self._parse_in_turns([(text, [(0, len(text))]) for text in texts]))
 
-    def parse_messages(self, messages: Sequence[AnnotatedText]) -> InTurns[None]:
+    def parse_messages(
+        self, messages: Sequence[AnnotatedText], find_runs: _FindRuns = find_parsed_runs
+    ) -> InTurns[None]:
         """Set the `parse` of each message that lacks one, with only the sentences that may give a fact or a name. Take
         a turn for each few paragraphs. Raise `RefusedError` if the model can't be loaded."""
         new = [each for each in messages if each.parse is None]
-        texts = [(each.text, find_parsed_runs(each.shorten(MAX_PARSED_CHARACTERS))) for each in new]
+        texts = [(each.text, find_runs(each.shorten(MAX_PARSED_CHARACTERS))) for each in new]
         for message, parsed in zip(new, unwrap((yield from self._parse_in_turns(texts))), strict=True):
             message.parse = parsed
 

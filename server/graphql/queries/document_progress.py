@@ -25,7 +25,7 @@ class DocumentProgress:
         "Number of sections that wait for their entities, facts and links; 0 if consolidation is off."
     )
     seconds_left: int | None = field(
-        "Estimated seconds of work for these sections, at the recent pace; 0 if none waits, and null during a `problem`."
+        "Estimated seconds of work for these sections, at the recent pace: 0 if none waits, null during a `problem`."
     )
     problem: str | None = field("What the work waits for, such as an embedding API that is down; null if it runs.")
 

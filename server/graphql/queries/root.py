@@ -453,7 +453,7 @@ class Query:
     )
     document_progress: DocumentProgress = strawberry.field(
         resolver=read_document_progress,
-        description="How many sections of documents still wait for their vectors, entities and facts, and for how long.",
+        description="How many sections of documents wait for their vectors, entities and facts, and for how long.",
         directives=[Cost(weight=5)],
     )
     erasure_preview: ErasurePreview = strawberry.field(

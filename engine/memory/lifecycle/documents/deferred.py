@@ -86,10 +86,8 @@ class DeferredSections:
 
     def _add_sections(self, record: Record, sections: Sequence[ItemRecorded]) -> None:
         memories = [each for each in sections if each.kind == "Memory"]
-        versions = np.array([each.dense for each in memories if each.vector is None], np.int64)
-        unembedded = (
-            versions[self._tenant.columns.are_put_sections(versions)] if self._tenant.embedder else versions[:0]
-        )
+        versions = np.array([it.dense for it in memories if it.vector is None and self._tenant.embedder], np.int64)
+        unembedded = versions[self._tenant.columns.are_put_sections(versions)]
         self.mark_unembedded(unembedded)
         if record.command != PutDocument.__name__ or record.is_copy:
             return

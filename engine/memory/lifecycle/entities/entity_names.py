@@ -6,6 +6,8 @@ exist, and a tool adds addresses and tickets.
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
+from itertools import groupby
 
 from engine.memory.lifecycle.batch import Batch, StepContext
 from engine.model.documents import is_section
@@ -15,7 +17,13 @@ from engine.text.analyzer import compose
 from engine.text.annotated_text import AnnotatedText
 from engine.text.annotation import Attribution
 from engine.text.control_characters import remove_control_characters
-from engine.text.document_names import blank_addresses, count_lower_case, is_in_capitalized_run, is_sentence_opening
+from engine.text.document_names import (
+    blank_addresses,
+    blank_link_targets,
+    count_lower_case,
+    is_in_capitalized_run,
+    is_sentence_opening,
+)
 from engine.text.entity_patterns import (
     EntityMention,
     find_capitalized_names,
@@ -23,20 +31,35 @@ from engine.text.entity_patterns import (
     sort_mentions,
 )
 from engine.text.event_text import read_content, read_prose
+from engine.text.gazetteer import Lexicon
 from engine.text.label_matching import blank_spans
 from engine.text.machine_text import blank_machine_text
 from engine.text.parse_tree import ParsedText, Sentence
 from engine.text.parsing.names import Name, find_names, find_section_category
+from engine.text.parsing.parser import Parser
+from engine.text.passages import Span
 from engine.text.roles import read_role
+from engine.text.section_sentences import find_parsed_sentences
 from engine.text.speakers import is_from_person
 from engine.text.spellings import find_abbreviations
 
 
 def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
-    """Parse what people say in the events that have or get a memory, if there is a parser."""
-    if parser := context.tenant.parser:
-        spoken = (event for event in batch.events_with_memories if is_from_person(event) or is_section(event))
-        yield from parser.parse_messages([batch.messages[event.id] for event in spoken])
+    """Parse what people and documents say in the events that have or get a memory, if there is a parser."""
+    parser = context.tenant.parser
+    if parser is None:
+        return
+    events = batch.events_with_memories
+    yield from parser.parse_messages([batch.messages[event.id] for event in events if is_from_person(event)])
+
+    for (owner, domain), sections in groupby(filter(is_section, events), lambda event: (event.owner, event.domain)):
+        own_names, shared_names = context.state.gazetteer.lexicons(owner, domain)
+        find_runs = partial(_find_parsed_sentences, [own_names, shared_names], parser)
+        yield from parser.parse_messages([batch.messages[event.id] for event in sections], find_runs)
+
+
+def _find_parsed_sentences(lexicons: Sequence[Lexicon], parser: Parser, section: AnnotatedText) -> list[Span]:
+    return find_parsed_sentences(section.text, lexicons, parser.is_common_word)
 
 
 def find_new_names(context: StepContext, batch: Batch) -> None:
@@ -58,6 +81,7 @@ def _find_mentions(event: ItemState, message: AnnotatedText) -> list[EntityMenti
     sentences = message.annotation.sentences if message.annotation else ()
     fiction = ((each.start, each.end) for each in sentences if each.source is Attribution.FICTION)
     prose = blank_machine_text(compose(remove_control_characters(blank_spans(read_prose(event), fiction))))
+    prose = blank_link_targets(prose) if is_section(event) else prose
     marked_names, rest = find_marked_names(prose)
     names = find_capitalized_names(rest) if message.parse is None else _locate_names(event, message.parse, rest)
     mentions = sort_mentions([*marked_names, *names])
