@@ -7,13 +7,14 @@ from engine.database.write.decide.decision import Decision
 from engine.database.write.decide.validation import Validator
 from engine.database.write.prepared_decision import PreparedDecision
 from engine.embedding.contract import Embedder
-from engine.embedding.passage_embedding import embed_accepted_texts
+from engine.embedding.passage_embedding import embed_sections
 from engine.model.commands import CommandRequest, Principal
 from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt
 from engine.model.write_budget import WriteBudget
 from engine.runtime.refusals import RefusedError, unwrap
+from engine.runtime.turns import finish
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 
@@ -79,7 +80,7 @@ def _add_vectors(tenant: Tenant, embedder: Embedder, put: _Put, max_characters: 
     if not 0 < characters <= max_characters:
         return 0
 
-    results = unwrap(embed_accepted_texts(embedder, texts))
+    results = unwrap(finish(embed_sections(embedder, texts)))
     embeddings = {text: each for text, each in zip(texts, results, strict=True) if not isinstance(each, Refusal)}
 
     validator = Validator(tenant.catalog, tenant.limits)
