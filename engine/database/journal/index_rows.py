@@ -1,6 +1,9 @@
 """The rows of versions in the index: their columns, their checksums, and how they become states.
 
 SQLite does not detect a flipped byte. Each row therefore has a checksum of its numbers, and one of its id and content.
+
+The event of a section refers to the next row, that of its memory, for its text and its place. Memories stay whole,
+since searches and contexts read them. The checksum is that of the unpacked content, so it covers both rows.
 """
 
 import struct
@@ -16,6 +19,7 @@ import orjson
 from numpy.typing import NDArray
 
 from engine.database.journal.journal import JournalError
+from engine.database.journal.section_references import PACKED_START, unpack_section
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState, RelationState
 from memql.types.values import Value, properties_from_json
@@ -32,6 +36,11 @@ RELATION_COLUMNS = (
     "recorded_at", "retired_at", "read_version", "crc",
 )  # fmt: skip
 WEIGHT_COLUMN = RELATION_COLUMNS.index("weight")
+
+ITEM_BODY = """CASE WHEN i.body BETWEEN x'01' AND x'02'
+    THEN CAST(i.body || char(2) || (SELECT body FROM items WHERE dense = i.dense + 1) AS BLOB) ELSE i.body END"""
+"""The SQL for the content of the item `i`, for `unpack_bodies`. One that is packed is followed by a byte 2 and its
+source: a second statement could come after the erasure of that."""
 
 _UINT64_MASK = 2**64 - 1
 _CHECKSUM_FACTORS = tuple((0x9E3779B97F4A7C15 * (2 * n + 1)) & _UINT64_MASK for n in range(16))
@@ -132,12 +141,23 @@ def _damaged_row(row: Row) -> JournalError:
 # States
 
 
+def unpack_bodies(bodies: Iterable[Any]) -> list[Any]:
+    """Return the contents for values of `ITEM_BODY`. Those of erased or damaged rows, of any type, stay as they are."""
+    return [_unpack_body(body) if type(body) is bytes and body.startswith(PACKED_START) else body for body in bodies]
+
+
+def _unpack_body(body: bytes) -> bytes:
+    packed, _, source = body.partition(b"\2")
+    return unpack_section(packed, source)
+
+
 def decode_items(rows: Sequence[Row], name_of: Callable[[int], str]) -> list[ItemState]:
     """Return the states of these rows, after verifying their checksums. `name_of` returns the name with a number."""
     if not rows:
         return []
     check_numbers(rows, ITEM_COLUMNS)
-    *numbers, _, ids, bodies = zip(*rows, strict=True)
+    *numbers, _, ids, stored_bodies = zip(*rows, strict=True)
+    bodies = unpack_bodies(stored_bodies)
     try:
         if list(map(content_checksum, ids, bodies)) != list(numbers[-1]):
             raise ValueError
@@ -155,9 +175,10 @@ def decode_contents(
     match their checksum are left out.
     """
     try:
-        numbers[:, -1] = [content_checksum(id_, body) for _, id_, body in rows]
-        are_valid = numbers @ _SIGNED_FACTORS[: len(ITEM_COLUMNS)] == [checksum for checksum, _, _ in rows]
-        _, ids, bodies = zip(*rows, strict=True)
+        checksums, ids, stored_bodies = zip(*rows, strict=True)
+        bodies = unpack_bodies(stored_bodies)
+        numbers[:, -1] = list(map(content_checksum, ids, bodies))
+        are_valid = numbers @ _SIGNED_FACTORS[: len(ITEM_COLUMNS)] == list(checksums)
         states = _create_items(numbers.T.tolist(), ids, bodies, name_of)
     except BAD_ROW_ERRORS:
         return {}

@@ -8,6 +8,7 @@ import zlib
 from array import array
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
+from itertools import pairwise
 from operator import attrgetter
 from typing import Any, TypeAlias
 
@@ -18,6 +19,7 @@ from numpy.typing import NDArray
 from engine.database.journal import relation_blocks
 from engine.database.journal.index_rows import (
     BAD_ROW_ERRORS,
+    ITEM_BODY,
     ITEM_COLUMNS,
     RELATION_COLUMNS,
     WEIGHT_COLUMN,
@@ -31,10 +33,12 @@ from engine.database.journal.index_rows import (
     float_bits,
     row_checksum,
     row_checksums,
+    unpack_bodies,
 )
-from engine.database.journal.journal import JournalError
+from engine.database.journal.journal import REFERENCES_FILE_VERSION, JournalError, raise_file_version
 from engine.database.journal.name_index import DOMAIN_NUMBERS, delete_names, find_roots, insert_names
 from engine.database.journal.row_insertion import insert_columns
+from engine.database.journal.section_references import PACKED_START, pack_section
 from engine.model.events import (
     DECLARATION_EVENTS,
     Event,
@@ -63,6 +67,7 @@ from memql.catalog.catalog import LASTING
 from memql.types.values import properties_to_json
 
 _ITEM = ", ".join(f"i.{name}" for name in ITEM_COLUMNS)
+_SELECT_ITEMS = f"SELECT {_ITEM}, i.sum, i.id, {ITEM_BODY} FROM items i"
 _RELATION = ", ".join(f"r.{name}" for name in RELATION_COLUMNS)
 _RELATION_FIELDS = attrgetter(
     "id", "row", "root", "version", "kind", "source", "target", "weight", "valid_from", "valid_to", "read_version"
@@ -177,7 +182,8 @@ class ItemIndex:
         ]
         ids = [event.id for event in versions]
         columns = [*self._list_item_columns(record), content_checksums(ids, [body or b"" for body in bodies])]
-        insert_columns(self.db, "items", [*columns, column_checksums(columns), ids, bodies])
+        packed_bodies = self._pack_bodies(versions, bodies)
+        insert_columns(self.db, "items", [*columns, column_checksums(columns), ids, packed_bodies])
         self._insert_ids("items", "dense", columns[0])
 
         new_items = [event for event in versions if event.version == 1]
@@ -188,6 +194,23 @@ class ItemIndex:
         if later := [event for event in versions if event.version > 1]:
             self._end_versions("items", [event.previous for event in later], record)
             self.db.executemany(_SET_CURRENT, [(event.dense, event.id) for event in later])
+
+    def _pack_bodies(self, versions: Sequence[ItemRecorded], bodies: list[bytes | None]) -> list[bytes | None]:
+        """Return the contents of a record's items, of which the events of sections refer to their memories."""
+        packed = bodies.copy()
+        for index, (event, memory) in enumerate(pairwise(versions)):
+            if event.kind == "Event" and memory.kind == "Memory" and memory.dense == event.dense + 1:
+                body = bodies[index]
+                packed[index] = body and pack_section(body, bodies[index + 1] or b"")
+        if packed != bodies:
+            raise_file_version(self.db, REFERENCES_FILE_VERSION)
+        return packed
+
+    def _unpack_row(self, dense: int) -> None:
+        """Let a row do without the next one, whose content is about to be erased. Its checksum stays."""
+        row = self.db.execute(f"SELECT {ITEM_BODY} FROM items i WHERE dense = ?", (dense,)).fetchone()
+        if row and isinstance(row[0], bytes) and row[0].startswith(PACKED_START):
+            self.db.execute("UPDATE items SET body = ? WHERE dense = ?", (*unpack_bodies(row), dense))
 
     def _insert_ids(self, table: str, number: str, numbers: Sequence[int]) -> None:
         """Add the ids of the first versions among the rows that were just inserted, between which are no others."""
@@ -326,6 +349,7 @@ class ItemIndex:
         for dense in versions:
             (authors[dense],) = self.db.execute("SELECT author FROM items WHERE dense = ?", (dense,)).fetchone()
             self._update_numbers("items", "dense", dense, crc=crc, author=0)
+            self._unpack_row(dense - 1)
             self.db.execute("UPDATE items SET body = NULL WHERE dense = ?", (dense,))
         return authors
 
@@ -370,10 +394,7 @@ class ItemIndex:
 
     def item(self, id_: str) -> ItemState | None:
         """Return the newest version of the item with that id, or None."""
-        row = self.db.execute(
-            f"SELECT {_ITEM}, i.sum, i.id, i.body FROM ids JOIN items i ON i.dense = ids.current WHERE ids.id = ?",
-            (id_,),
-        ).fetchone()
+        row = self.db.execute(f"{_SELECT_ITEMS} JOIN ids ON i.dense = ids.current WHERE ids.id = ?", (id_,)).fetchone()
         if row is None or id_.startswith("rel_"):
             return None
         (item,) = decode_items([row], self.name_of)
@@ -390,9 +411,10 @@ class ItemIndex:
     def item_ids(self, roots: Iterable[int]) -> dict[int, str]:
         """Return the ids of these items, each verified. Their content is not decoded."""
         roots_json = orjson.dumps(list(map(int, roots))).decode()
-        query = "SELECT dense, id, crc, body FROM items WHERE dense IN (SELECT value FROM json_each(?))"
+        query = f"SELECT dense, id, crc, {ITEM_BODY} FROM items i WHERE dense IN (SELECT value FROM json_each(?))"
+        rows = self.db.execute(query, (roots_json,)).fetchall()
         ids: dict[int, str] = {}
-        for root, id_, crc, body in self.db.execute(query, (roots_json,)):
+        for (root, id_, crc, _), body in zip(rows, unpack_bodies(row[-1] for row in rows), strict=True):
             try:
                 is_valid = content_checksum(id_, body) == crc
             except BAD_ROW_ERRORS:
@@ -406,8 +428,7 @@ class ItemIndex:
         """Return versions by their dense ids, each verified against its checksums."""
         ids_json = orjson.dumps(list(map(int, dense_ids))).decode()
         rows = self.db.execute(
-            f"SELECT {_ITEM}, i.sum, i.id, i.body FROM items i WHERE i.dense IN (SELECT value FROM json_each(?))",
-            (ids_json,),
+            f"{_SELECT_ITEMS} WHERE i.dense IN (SELECT value FROM json_each(?))", (ids_json,)
         ).fetchall()
         return {state.dense: state for state in decode_items(rows, self.name_of)}
 
@@ -418,7 +439,8 @@ class ItemIndex:
         Only ids and contents are read, so this takes half as long as `items`.
         """
         ids_json = orjson.dumps(numbers[:, 0].tolist()).decode()
-        query = "SELECT sum, id, body FROM items WHERE dense IN (SELECT value FROM json_each(?)) ORDER BY dense"
+        query = f"""SELECT sum, id, {ITEM_BODY} FROM items i WHERE dense IN (SELECT value FROM json_each(?))
+            ORDER BY dense"""
         return decode_contents(self.db.execute(query, (ids_json,)).fetchall(), numbers, self.name_of)
 
     def newest_version(self, root: int) -> int:

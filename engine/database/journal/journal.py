@@ -15,7 +15,14 @@ from typing import Self, TypeVar
 
 from engine.database.journal.commit_witness import CommitWitness
 from engine.database.journal.page_scrubber import PageScrubber
-from engine.database.journal.record_rows import RECORD_COLUMNS, is_packed, pack_record, unpack_record
+from engine.database.journal.record_rows import (
+    RECORD_COLUMNS,
+    RecordRow,
+    has_references,
+    is_packed,
+    pack_record,
+    unpack_record,
+)
 from engine.model.record_format import GENESIS, PREFIX_BYTES, RecordDamage, StoredRecord, weigh_record
 from engine.runtime.durable_files import sync_file, sync_handle
 
@@ -27,6 +34,8 @@ PACKED_FILE_VERSION = 6
 older release reads only the last records when it opens a journal, so the file itself has to say that it is newer."""
 MAX_FILE_VERSION = 11
 """That schema and `relation_blocks`, once it holds a record of version 10. Versions 6 to 9 need 7 to 10."""
+REFERENCES_FILE_VERSION = 11
+"""The version of a file in which the contents of sections refer to each other."""
 _FILE_VERSIONS = {
     b'{"v":5,': PACKED_FILE_VERSION,
     b'{"v":6,': 7,
@@ -213,9 +222,10 @@ class Journal:
 
     def replace_frames(self, stored_record: StoredRecord) -> None:
         """Replace the frames of a record after an erasure. Header and hash stay the same."""
-        position, _, header, frames, _ = pack_record(stored_record)
+        row = pack_record(stored_record)
+        position, _, header, frames, _ = row
         self.db.execute("UPDATE records SET header = ?, frames = ? WHERE position = ?", (header, frames, position))
-        _raise_file_version(self.db, [header])
+        raise_file_version(self.db, _find_file_version(row))
 
     def truncate_wal(self) -> bool:
         """Checkpoint SQLite's write-ahead log and truncate it, so that erased content remains in neither file. Return
@@ -323,15 +333,19 @@ def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> N
     """Insert records into the open transaction."""
     rows = list(map(pack_record, records))
     db.executemany("INSERT INTO records VALUES (?, ?, ?, ?, ?)", rows)
-    _raise_file_version(db, [header for _, _, header, _, _ in rows])
+    raise_file_version(db, max(map(_find_file_version, rows), default=0))
 
 
-def _raise_file_version(db: sqlite3.Connection, headers: Sequence[bytes]) -> None:
-    """Give the file the number that rows with these headers need, in the open transaction."""
-    versions = (
-        _FILE_VERSIONS.get(each[:PREFIX_BYTES], PACKED_FILE_VERSION if is_packed(each) else 0) for each in headers
-    )
-    if (version := max(versions, default=0)) and db.execute("PRAGMA user_version").fetchone()[0] < version:
+def _find_file_version(row: RecordRow) -> int:
+    """Return the version that a file with this row needs; 0 for any."""
+    _, _, header, frames, _ = row
+    version = _FILE_VERSIONS.get(header[:PREFIX_BYTES], PACKED_FILE_VERSION if is_packed(header) else 0)
+    return max(version, REFERENCES_FILE_VERSION) if has_references(frames) else version
+
+
+def raise_file_version(db: sqlite3.Connection, version: int) -> None:
+    """Give the file at least this version, in the open transaction."""
+    if version and db.execute("PRAGMA user_version").fetchone()[0] < version:
         db.execute(f"PRAGMA user_version = {version}")
 
 

@@ -5,6 +5,7 @@ cluster contain. A row that is damaged unpacks to a record that fails these chec
 
 A packed header is its first fields as they are, a zero byte, the others compressed, and the digests as bytes. So SQL
 can still search for an actor or a command. Texts are never compressed: anybody can search the file for an erased one.
+But the frames of a document's sections refer to each other for what they share (`section_references.py`).
 """
 
 import zlib
@@ -15,6 +16,7 @@ from typing import Any, TypeAlias
 import numpy as np
 import orjson
 
+from engine.database.journal.section_references import PACKED_START, SECTION_MARK, pack_section, unpack_section
 from engine.model.record_format import ERASED_LENGTH, SALT_BYTES, StoredRecord, content_json, may_have_vectors
 from engine.model.relation_runs import RUN_TAG
 from engine.model.rounded_vectors import pack_vectors, packed_type, unpack_vectors
@@ -44,11 +46,13 @@ _RUN = f'"t":"{RUN_TAG}"'.encode()
 """Nor does a slower level find much in the numbers of a run of relations."""
 _HAS_PACKED_VECTORS = 1 << 31
 """A flag in the length of a frame. Its JSON is then followed by the width of its vectors, and these packed."""
+MAX_CHAINED_FRAMES = 32
+"""After so many frames that each refer to the one before, one is whole. Damage to one can't cost more of them."""
 
 
 def pack_record(record: StoredRecord) -> RecordRow:
     header = _pack_header(record.header)
-    frames = _pack_frames(record.frames) if is_packed(header) else record.frames
+    frames = _pack_sections(_pack_frames(record.frames)) if is_packed(header) else record.frames
     return record.position, record.recorded_at, header, frames, record.hash
 
 
@@ -57,13 +61,18 @@ def unpack_record(row: Sequence[Any]) -> StoredRecord:
     position, recorded_at, header, frames, hash_ = row
     if isinstance(header, bytes) and is_packed(header):
         header = _unpack_header(header)
-        frames = _convert_frames(frames, _unpack_content) if isinstance(frames, bytes) else frames
+        frames = _convert_frames(_unpack_sections(frames), _unpack_content) if isinstance(frames, bytes) else frames
     return StoredRecord(position, recorded_at, header, frames, hash_)
 
 
 def is_packed(header: bytes) -> bool:
     """Return whether a row with this header is packed. JSON has no zero byte."""
     return 0 in header
+
+
+def has_references(frames: bytes) -> bool:
+    """Return whether the frames of a row refer to each other."""
+    return PACKED_START in frames
 
 
 def _pack_header(header: bytes) -> bytes:
@@ -121,6 +130,45 @@ def _unpack_content(flag: int, content: bytes) -> tuple[int, bytes]:
     return 0, content[:start] + unpack_vectors(np.frombuffer(content, packed_type(width), offset=start + 4)).tobytes()
 
 
+def _pack_sections(frames: bytes) -> bytes:
+    """Let the frame of each section refer to the last frame with content before it."""
+    source = b""
+    chain_length = 0
+
+    def pack_content(flag: int, content: bytes) -> tuple[int, bytes]:
+        nonlocal source, chain_length
+        text = content_json(content)
+        packed = pack_section(text, source) if chain_length < MAX_CHAINED_FRAMES else text
+        source = text
+        if packed is text:
+            chain_length = 1
+            return flag, content
+        chain_length += 1
+        return flag, _replace_json(content, packed)
+
+    return _convert_frames(frames, pack_content) if SECTION_MARK in frames else frames
+
+
+def _unpack_sections(frames: bytes) -> bytes:
+    source = b""
+
+    def unpack_content(flag: int, content: bytes) -> tuple[int, bytes]:
+        nonlocal source
+        text = content_json(content)
+        if not text.startswith(PACKED_START):
+            source = text
+            return flag, content
+        source = unpack_section(text, source)
+        return flag, _replace_json(content, source)
+
+    return _convert_frames(frames, unpack_content) if has_references(frames) else frames
+
+
+def _replace_json(content: bytes, text: bytes) -> bytes:
+    end = 4 + int.from_bytes(content[:4], "little")
+    return b"".join((len(text).to_bytes(4, "little"), text, content[end:]))
+
+
 def _convert_frames(frames: bytes, convert: Callable[[int, bytes], tuple[int, bytes]]) -> bytes:
     """Return the frames with the flag and the content of each converted. Erased and truncated ones stay."""
     parts: list[bytes] = []
@@ -133,8 +181,9 @@ def _convert_frames(frames: bytes, convert: Callable[[int, bytes], tuple[int, by
         flag, start = field & _HAS_PACKED_VECTORS, offset + 4 + SALT_BYTES
         end = start + field - flag
         if start < end <= len(frames):
-            new_flag, content = convert(flag, frames[start:end])
-            if new_flag != flag:
+            old_content = frames[start:end]
+            new_flag, content = convert(flag, old_content)
+            if new_flag != flag or content is not old_content:
                 length = (new_flag | len(content)).to_bytes(4, "little")
                 parts += (frames[copied_end:offset], length, frames[offset + 4 : start], content)
                 copied_end = end

@@ -19,6 +19,7 @@ import numpy as np
 import orjson
 from numpy.typing import NDArray
 
+from engine.database.journal.index_rows import ITEM_BODY, unpack_bodies
 from engine.database.journal.item_index import ItemIndex
 from engine.database.journal.journal import JournalError
 from engine.database.projections.columns.visibility import Numbers
@@ -406,10 +407,10 @@ def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, 
 def _read_rows(index: ItemIndex, first: int, count: int) -> tuple[list[bytes], list[bytes]]:
     """Return the ids and the contents of consecutive versions, verified. Erased content is empty."""
     # As one row, since each hands the interpreter to another thread and back. JSON has no line breaks.
-    query = """
+    query = f"""
         SELECT json_group_array(dense), json_group_array(crc), CAST(group_concat(id, char(10)) AS BLOB),
-            CAST(group_concat(' ' || ifnull(body, ''), char(10)) AS BLOB)
-        FROM items WHERE dense >= ? AND dense < ?"""
+            CAST(group_concat(' ' || ifnull({ITEM_BODY}, ''), char(10)) AS BLOB)
+        FROM items i WHERE dense >= ? AND dense < ?"""
     if count <= 0:
         return [], []
     try:
@@ -423,7 +424,8 @@ def _read_rows(index: ItemIndex, first: int, count: int) -> tuple[list[bytes], l
     if orjson.loads(numbers) != list(range(first, first + count)):
         raise JournalError("rows of items are missing")
     with suppress(TypeError, ValueError, AttributeError):
-        bodies: list[bytes] = contents[1:].split(b"\n ")  # The space keeps older SQLite from dropping empty ones.
+        # The space keeps older SQLite from dropping empty ones.
+        bodies: list[bytes] = unpack_bodies(contents[1:].split(b"\n "))
         ids: list[bytes] = id_lines.split(b"\n")
         actual = list(map(zlib.crc32, bodies, map(zlib.crc32, ids)))
         if len(ids) == len(bodies) == count and actual == orjson.loads(checksums):
